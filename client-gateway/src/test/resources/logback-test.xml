@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <!-- the simulator loses writes all the time -->
-  <logger name="io.troupe.gateway.content.FileFlusher" level="OFF"/>
+  <logger name="io.troupe.gateway.data.FileFlusher" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="console"/>
   </root>

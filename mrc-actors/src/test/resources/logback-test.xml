@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <!-- The tests let commits fail. -->
-  <logger name="io.troupe.mrc.volume.MetadataBatchCommitter" level="OFF"/>
+  <logger name="io.troupe.mrc.journal.MetadataBatchCommitter" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="console"/>
   </root>

@@ -15,7 +15,7 @@
   <!-- Of connections that end, with their node or with this process: who needs them says what is missing. -->
   <logger name="org.apache.pekko.stream.Materializer" level="ERROR"/>
   <!-- Its Volume tells what went wrong, unless another MRC has just become master: then nothing did. -->
-  <logger name="io.troupe.mrc.volume.MetadataBatchCommitter" level="OFF"/>
+  <logger name="io.troupe.mrc.journal.MetadataBatchCommitter" level="OFF"/>
   <root level="${troupe.log.root:-WARN}">
     <appender-ref ref="err"/>
   </root>

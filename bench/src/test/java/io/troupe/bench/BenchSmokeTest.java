@@ -26,7 +26,7 @@ final class BenchSmokeTest {
     List<String> arguments = new ArrayList<>(Arrays.asList(benchmark));
     arguments.addAll(List.of("--rounds", "1", "--seconds", "0.02", "--json", json.toString()));
 
-    assertThat(Main.run(arguments.toArray(String[]::new))).isZero();
+    assertThat(BenchMain.run(arguments.toArray(String[]::new))).isZero();
 
     Config figures = ConfigFactory.parseFile(json.toFile());
     Files.delete(json);
@@ -82,7 +82,7 @@ final class BenchSmokeTest {
     Path picture = dir.resolve("growth.svg");
 
     int code =
-        Main.run(
+        BenchMain.run(
             "engines",
             "--dir=" + dir,
             "--engines=troupe",
@@ -126,7 +126,7 @@ final class BenchSmokeTest {
     Path peer = Files.createDirectory(dir.resolve("peer"));
 
     int code =
-        Main.run(
+        BenchMain.run(
             "mount",
             "--ours=" + ours,
             "--peer=" + peer,
@@ -144,10 +144,10 @@ final class BenchSmokeTest {
 
   @Test
   void reportsUsageErrors() {
-    assertThat(Main.run("mount")).isEqualTo(2);
-    assertThat(Main.run("nothing")).isEqualTo(2);
-    assertThat(Main.run("engines", "--engines=nobody")).isEqualTo(2);
-    assertThat(Main.run("engines", "--engines=babudb")).isEqualTo(2);
+    assertThat(BenchMain.run("mount")).isEqualTo(2);
+    assertThat(BenchMain.run("nothing")).isEqualTo(2);
+    assertThat(BenchMain.run("engines", "--engines=nobody")).isEqualTo(2);
+    assertThat(BenchMain.run("engines", "--engines=babudb")).isEqualTo(2);
   }
 
   @Test

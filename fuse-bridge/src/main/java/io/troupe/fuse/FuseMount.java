@@ -14,8 +14,8 @@ import io.troupe.fuse.mount.Mounter;
 import io.troupe.fuse.mount.StagingMountPoint;
 import io.troupe.fuse.ops.FuseOperationDispatcher;
 import io.troupe.fuse.ops.KernelCachePolicy;
-import io.troupe.fuse.protocol.InitFlags;
-import io.troupe.fuse.protocol.InitIn;
+import io.troupe.fuse.protocol.FuseInitFlags;
+import io.troupe.fuse.protocol.FuseInitRequest;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.protocol.RootInodeMapping;
 import io.troupe.fuse.takeover.HandoverDescriptors;
@@ -240,7 +240,7 @@ public final class FuseMount implements AutoCloseable {
       }
       fuseOperationDispatcher.startNotifications(first);
       FuseConnection connection = FuseConnection.of(at);
-      InitIn kernel = fuseOperationDispatcher.offer();
+      FuseInitRequest kernel = fuseOperationDispatcher.offer();
       HandoverState.MountParameters agreed =
           new HandoverState.MountParameters(
               path, connection.minor(), kernel.minor(), kernel.flags(), rootInodeMapping);
@@ -285,7 +285,7 @@ public final class FuseMount implements AutoCloseable {
       HandoverState.MountParameters mount,
       List<FuseDeviceChannel> channels)
       throws IOException {
-    boolean resends = (mount.flags() & InitFlags.HAS_RESEND) != 0;
+    boolean resends = (mount.flags() & FuseInitFlags.HAS_RESEND) != 0;
     HandoverDescriptors handoverDescriptors =
         HandoverDescriptors.create(
             mount, resends ? channels.stream().map(FuseDeviceChannel::fd).toList() : List.of());

@@ -7,7 +7,7 @@ import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
@@ -261,7 +261,9 @@ final class KernelCoherenceTest {
 
   private void renameAsOtherClient(long from, String name, long to, String newName) {
     value(fs.rename(from, Name.of(name), to, Name.of(newName), RenameMode.REPLACE));
-    recall(DelegationKeys.ofName(from, Name.of(name)), DelegationKeys.ofName(to, Name.of(newName)));
+    recall(
+        DelegationCacheKeys.ofName(from, Name.of(name)),
+        DelegationCacheKeys.ofName(to, Name.of(newName)));
   }
 
   private static void awaitDirectory(Process program, Path expected) {
@@ -280,7 +282,7 @@ final class KernelCoherenceTest {
       assertThat(root.resolve("never")).doesNotExist();
 
       value(fs.makeDirectory(1, Name.of(name), 0755, Caller.ROOT));
-      recall(DelegationKeys.ofName(1, Name.of(name)));
+      recall(DelegationCacheKeys.ofName(1, Name.of(name)));
 
       assertThat(root.resolve(name)).exists();
     }

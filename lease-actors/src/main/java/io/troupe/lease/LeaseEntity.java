@@ -1,7 +1,7 @@
 package io.troupe.lease;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.lease.LeaseReply;
@@ -19,9 +19,9 @@ import org.apache.pekko.persistence.typed.state.javadsl.SignalHandler;
 
 /**
  * The Lease entity: a thin handle on the node's {@link LeaseNodeActor}, which has the live state of
- * all cells. The entity persists the state that must survive a restart ({@link LeaseMemory}) and
- * opens the cell with it. Closing a view, and granting an epoch that no other node remembers, are
- * made durable before the reply. Nothing else waits for the disk.
+ * all cells. The entity persists the state that must survive a restart ({@link DurableLeaseState})
+ * and opens the cell with it. Closing a view, and granting an epoch that no other node remembers,
+ * are made durable before the reply. Nothing else waits for the disk.
  */
 public final class LeaseEntity {
   /** Tells the entity to stop, when it is passivated. The cell stays open as long as it is used. */
@@ -35,7 +35,7 @@ public final class LeaseEntity {
   private LeaseEntity() {}
 
   public static Behavior<LeaseCommand> create(
-      String entityId, CellId cell, ActorRef<LeaseNodeCommand> leases) {
+      String entityId, LeasedResourceId cell, ActorRef<LeaseNodeCommand> leases) {
     return Behaviors.setup(
         context ->
             new Participant(
@@ -47,7 +47,7 @@ public final class LeaseEntity {
 
   private static final class Participant
       extends DurableStateBehavior<LeaseCommand, PersistedLeaseState> {
-    private final CellId cell;
+    private final LeasedResourceId cell;
     private final ActorRef<LeaseNodeCommand> leases;
     private final ActorRef<LeaseReply> replyAdapter;
 
@@ -56,7 +56,7 @@ public final class LeaseEntity {
 
     Participant(
         String entityId,
-        CellId cell,
+        LeasedResourceId cell,
         ActorRef<LeaseNodeCommand> leases,
         ActorRef<LeaseReply> replyAdapter) {
       super(PersistenceId.ofUniqueId("Lease|" + entityId));
@@ -67,7 +67,7 @@ public final class LeaseEntity {
 
     @Override
     public PersistedLeaseState emptyState() {
-      return new LeaseMemory(Epoch.NONE, 0);
+      return new DurableLeaseState(MasterEpoch.NONE, 0);
     }
 
     @Override
@@ -78,7 +78,7 @@ public final class LeaseEntity {
     }
 
     /** Opens the cell. Called repeatedly, because idle cells are evicted from memory. */
-    private void open(LeaseMemory memory) {
+    private void open(DurableLeaseState memory) {
       leases.tell(new LeaseNodeActor.Open(cell, memory.view(), memory.epoch()));
     }
 
@@ -135,10 +135,10 @@ public final class LeaseEntity {
       if (requester == null) {
         return Effect().none();
       }
-      LeaseMemory memory = state.memory();
+      DurableLeaseState memory = state.memory();
       if (m.reply() instanceof LeaseReply.Granted g && g.epoch().compareTo(memory.epoch()) > 0) {
         return Effect()
-            .persist(new LeaseMemory(g.epoch(), memory.view()))
+            .persist(new DurableLeaseState(g.epoch(), memory.view()))
             .thenRun(persisted -> requester.tell(g));
       }
       requester.tell(m.reply());
@@ -146,13 +146,13 @@ public final class LeaseEntity {
     }
 
     private Effect<PersistedLeaseState> close(PersistedLeaseState state, LeaseCommand.Close m) {
-      LeaseMemory memory = state.memory();
+      DurableLeaseState memory = state.memory();
       if (memory.view() > m.view()) {
         open(memory);
         leases.tell(new LeaseNodeActor.Close(cell, m.view(), m.replyTo()));
         return Effect().none();
       }
-      LeaseMemory closed = new LeaseMemory(memory.epoch(), m.view() + 1);
+      DurableLeaseState closed = new DurableLeaseState(memory.epoch(), m.view() + 1);
       return Effect()
           .persist(closed)
           .thenRun(

@@ -1,11 +1,11 @@
 package io.troupe.lease;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
-import io.troupe.actors.lease.LeaseBatch;
+import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
+import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.flease.LeaseEvent;
 import io.troupe.lease.flease.LeaseStateMachine;
@@ -40,30 +40,40 @@ public final class LeaseNodeActor {
   private static final Duration CLOCK_SKEW_LOG_INTERVAL = Duration.ofSeconds(10);
 
   /** See {@link LeaseStateMachine#open}. */
-  public record Open(CellId cell, long view, Epoch epoch) implements LeaseNodeCommand {}
-
-  public record Acquire(CellId cell, CellView view, Duration duration, ActorRef<LeaseReply> replyTo)
+  public record Open(LeasedResourceId cell, long view, MasterEpoch epoch)
       implements LeaseNodeCommand {}
 
-  public record Hold(CellId cell, CellView view, Duration duration, ActorRef<LeaseReply> watcher)
+  public record Acquire(
+      LeasedResourceId cell,
+      LeaseParticipantView view,
+      Duration duration,
+      ActorRef<LeaseReply> replyTo)
+      implements LeaseNodeCommand {}
+
+  public record Hold(
+      LeasedResourceId cell,
+      LeaseParticipantView view,
+      Duration duration,
+      ActorRef<LeaseReply> watcher)
       implements LeaseNodeCommand {}
 
   /**
    * Confirms that the watcher is alive and still wants the lease. Required after each {@link
    * LeaseReply.Granted}, so that a hung holder's lease expires. If the watcher is unknown, because
    * this actor restarted or the {@link Hold} was lost, the reply is {@link LeaseReply.Lost} with
-   * {@link Epoch#NONE}.
+   * {@link MasterEpoch#NONE}.
    */
-  public record Confirm(CellId cell, ActorRef<LeaseReply> watcher) implements LeaseNodeCommand {}
+  public record Confirm(LeasedResourceId cell, ActorRef<LeaseReply> watcher)
+      implements LeaseNodeCommand {}
 
   /**
    * Releases the lease of the given epoch.
    *
    * @param successor the node that may try first, unless a hand-over request has named one
    */
-  public record Release(CellId cell, Epoch epoch, Optional<NodeId> successor)
+  public record Release(LeasedResourceId cell, MasterEpoch epoch, Optional<NodeId> successor)
       implements LeaseNodeCommand {
-    public Release(CellId cell, Epoch epoch) {
+    public Release(LeasedResourceId cell, MasterEpoch epoch) {
       this(cell, epoch, Optional.empty());
     }
   }
@@ -71,9 +81,10 @@ public final class LeaseNodeActor {
   /** See {@link LeaseStateMachine#onProcessExited}. */
   public record ProcessExited(long incarnation) implements LeaseNodeCommand {}
 
-  record HandOver(CellId cell, Optional<NodeId> successor) implements LeaseNodeCommand {}
+  record HandOver(LeasedResourceId cell, Optional<NodeId> successor) implements LeaseNodeCommand {}
 
-  record Close(CellId cell, long view, ActorRef<LeaseReply> replyTo) implements LeaseNodeCommand {}
+  record Close(LeasedResourceId cell, long view, ActorRef<LeaseReply> replyTo)
+      implements LeaseNodeCommand {}
 
   /**
    * Asks all holders to release their leases because the node is stopping. The reply is sent when
@@ -93,13 +104,13 @@ public final class LeaseNodeActor {
   private final TimerScheduler<LeaseNodeCommand> timers;
   private final NodeId self;
   private final LeaseSettings settings;
-  private final LeasePeers peers;
+  private final LeasePeerTransport peers;
   private final Clock clock;
   private final LeaseStateMachine leases;
-  private final Map<CellId, List<ActorRef<LeaseReply>>> requesters = new HashMap<>();
-  private final Map<CellId, ActorRef<LeaseReply>> watchers = new HashMap<>();
-  private final Map<ActorRef<LeaseReply>, Set<CellId>> watched = new HashMap<>();
-  private final Map<CellId, NodeId> successors = new HashMap<>();
+  private final Map<LeasedResourceId, List<ActorRef<LeaseReply>>> requesters = new HashMap<>();
+  private final Map<LeasedResourceId, ActorRef<LeaseReply>> watchers = new HashMap<>();
+  private final Map<ActorRef<LeaseReply>, Set<LeasedResourceId>> watched = new HashMap<>();
+  private final Map<LeasedResourceId, NodeId> successors = new HashMap<>();
   private final List<ActorRef<Done>> shutdownWaiters = new ArrayList<>();
   private boolean stopping;
   private boolean ticking;
@@ -111,7 +122,7 @@ public final class LeaseNodeActor {
       TimerScheduler<LeaseNodeCommand> timers,
       NodeId self,
       LeaseSettings settings,
-      LeasePeers peers,
+      LeasePeerTransport peers,
       Clock clock,
       Instant began,
       long incarnation) {
@@ -133,7 +144,7 @@ public final class LeaseNodeActor {
   public static Behavior<LeaseNodeCommand> create(
       NodeId self,
       LeaseSettings settings,
-      LeasePeers peers,
+      LeasePeerTransport peers,
       Clock clock,
       LongSupplier incarnations) {
     return create(self, settings, peers, clock, clock::instant, incarnations);
@@ -149,7 +160,7 @@ public final class LeaseNodeActor {
   public static Behavior<LeaseNodeCommand> create(
       NodeId self,
       LeaseSettings settings,
-      LeasePeers peers,
+      LeasePeerTransport peers,
       Clock clock,
       Supplier<Instant> began,
       LongSupplier incarnations) {
@@ -171,7 +182,7 @@ public final class LeaseNodeActor {
 
   private Behavior<LeaseNodeCommand> receive() {
     return Behaviors.receive(LeaseNodeCommand.class)
-        .onMessage(LeaseBatch.class, m -> runStep(() -> receive(m)))
+        .onMessage(LeaseMessageBatch.class, m -> runStep(() -> receive(m)))
         .onMessage(Open.class, m -> runStep(() -> open(m)))
         .onMessage(Acquire.class, m -> runStep(() -> acquire(m)))
         .onMessage(Hold.class, m -> runStep(() -> hold(m)))
@@ -187,7 +198,7 @@ public final class LeaseNodeActor {
             Flush.class,
             m -> {
               flushing = false;
-              leases.flush((to, batch) -> peers.send(to, new LeaseBatch(self, batch)));
+              leases.flush((to, batch) -> peers.send(to, new LeaseMessageBatch(self, batch)));
               return Behaviors.same();
             })
         .onMessage(HandOverTimeout.class, m -> runStep(this::completeShutdown))
@@ -224,7 +235,7 @@ public final class LeaseNodeActor {
     return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 
-  private void receive(LeaseBatch batch) {
+  private void receive(LeaseMessageBatch batch) {
     leases.receive(batch.from(), batch.messages(), now());
   }
 
@@ -251,7 +262,7 @@ public final class LeaseNodeActor {
     }
     unwatch(m.cell());
     watchers.put(m.cell(), m.watcher());
-    Set<CellId> cells = watched.get(m.watcher());
+    Set<LeasedResourceId> cells = watched.get(m.watcher());
     if (cells == null) {
       cells = new HashSet<>();
       watched.put(m.watcher(), cells);
@@ -261,14 +272,14 @@ public final class LeaseNodeActor {
     leases.acquire(m.cell(), m.view(), m.duration().toNanos() / 1000, true, now());
   }
 
-  private void refuse(CellId cell, String reason, ActorRef<LeaseReply> replyTo) {
+  private void refuse(LeasedResourceId cell, String reason, ActorRef<LeaseReply> replyTo) {
     replyTo.tell(new LeaseReply.Refused(cell, reason, clock.instant().plus(settings.tick())));
   }
 
   private void confirm(Confirm m) {
     boolean known = m.watcher().equals(watchers.get(m.cell()));
     if (!known || !leases.confirm(m.cell(), now())) {
-      m.watcher().tell(new LeaseReply.Lost(m.cell(), Epoch.NONE));
+      m.watcher().tell(new LeaseReply.Lost(m.cell(), MasterEpoch.NONE));
     }
   }
 
@@ -307,7 +318,7 @@ public final class LeaseNodeActor {
     stopping = true;
     shutdownWaiters.add(m.replyTo());
     timers.startSingleTimer(new HandOverTimeout(), settings.handOverLimit());
-    for (CellId cell : List.copyOf(watchers.keySet())) {
+    for (LeasedResourceId cell : List.copyOf(watchers.keySet())) {
       if (leases.held(cell, now()).isPresent()) {
         handOver(new HandOver(cell, Optional.empty()));
       } else {
@@ -326,15 +337,15 @@ public final class LeaseNodeActor {
 
   private void completeShutdown() {
     // The last messages must be sent before the shutdown continues.
-    leases.flush((to, batch) -> peers.send(to, new LeaseBatch(self, batch)));
+    leases.flush((to, batch) -> peers.send(to, new LeaseMessageBatch(self, batch)));
     shutdownWaiters.forEach(r -> r.tell(Done.getInstance()));
     shutdownWaiters.clear();
   }
 
   private void onWatcherTerminated(ActorRef<LeaseReply> watcher) {
-    Set<CellId> cells = watched.remove(watcher);
+    Set<LeasedResourceId> cells = watched.remove(watcher);
     if (cells != null) {
-      for (CellId cell : cells) {
+      for (LeasedResourceId cell : cells) {
         watchers.remove(cell);
         successors.remove(cell);
         leases.withdraw(cell, now());
@@ -342,11 +353,11 @@ public final class LeaseNodeActor {
     }
   }
 
-  private void unwatch(CellId cell) {
+  private void unwatch(LeasedResourceId cell) {
     successors.remove(cell);
     ActorRef<LeaseReply> watcher = watchers.remove(cell);
     if (watcher != null) {
-      Set<CellId> cells = watched.get(watcher);
+      Set<LeasedResourceId> cells = watched.get(watcher);
       if (cells != null) {
         cells.remove(cell);
         if (cells.isEmpty()) {
@@ -385,7 +396,7 @@ public final class LeaseNodeActor {
     }
   }
 
-  private void replyToAll(CellId cell, LeaseReply reply) {
+  private void replyToAll(LeasedResourceId cell, LeaseReply reply) {
     List<ActorRef<LeaseReply>> all = requesters.remove(cell);
     if (all != null) {
       all.forEach(r -> r.tell(reply));

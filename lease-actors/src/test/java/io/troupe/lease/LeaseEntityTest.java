@@ -3,11 +3,11 @@ package io.troupe.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.LeaseBatch;
 import io.troupe.actors.lease.LeaseCommand;
+import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lsm.pekko.LsmPluginConfig;
@@ -27,19 +27,19 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the Lease entity on a real store. */
 final class LeaseEntityTest {
   private static final Duration LIMIT = Duration.ofSeconds(15);
-  private static final CellId CELL = new CellId("cell");
+  private static final LeasedResourceId CELL = new LeasedResourceId("cell");
 
   private static final NodeId SELF = new NodeId(new UUID(0, 1));
 
-  private static final LeasePeers NO_PEERS =
-      new LeasePeers() {
+  private static final LeasePeerTransport NO_PEERS =
+      new LeasePeerTransport() {
         @Override
-        public void send(NodeId to, LeaseBatch batch) {
+        public void send(NodeId to, LeaseMessageBatch batch) {
           throw new AssertionError(batch);
         }
 
         @Override
-        public void wake(CellId cell) {
+        public void wake(LeasedResourceId cell) {
           throw new AssertionError(cell);
         }
       };
@@ -75,7 +75,7 @@ final class LeaseEntityTest {
     kit.shutdownTestKit();
   }
 
-  private Epoch acquire() {
+  private MasterEpoch acquire() {
     TestProbe<LeaseReply> probe = kit.createTestProbe(LeaseReply.class);
     participant.tell(new LeaseCommand.Acquire(CELL, Duration.ofMinutes(1), probe.ref()));
     return probe.expectMessageClass(LeaseReply.Granted.class, LIMIT).epoch();
@@ -83,7 +83,7 @@ final class LeaseEntityTest {
 
   @Test
   void epochIncreasesAfterRestartEvenIfClockWentBack() {
-    Epoch first = acquire();
+    MasterEpoch first = acquire();
     assertThat(acquire()).isEqualTo(first);
 
     stop();
@@ -95,9 +95,9 @@ final class LeaseEntityTest {
 
   @Test
   void onlyTheReleaseOfThisEpochEndsTheLease() {
-    Epoch first = acquire();
+    MasterEpoch first = acquire();
     participant.tell(new LeaseCommand.Release(CELL, first));
-    Epoch second = acquire();
+    MasterEpoch second = acquire();
     assertThat(second).isGreaterThan(first);
 
     participant.tell(new LeaseCommand.Release(CELL, first));

@@ -2,12 +2,12 @@ package io.troupe.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
-import io.troupe.actors.lease.LeaseBatch;
+import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
+import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.flease.LeaseResourceLimits;
 import io.troupe.lease.flease.LeaseTiming;
@@ -37,8 +37,8 @@ final class LeaseNodeActorTest {
   private static final NodeId A = new NodeId(new UUID(0, 1));
   private static final NodeId B = new NodeId(new UUID(0, 2));
   private static final NodeId C = new NodeId(new UUID(0, 3));
-  private static final CellView VIEW = new CellView(1, List.of(A, B, C));
-  private static final CellId CELL = new CellId("cell");
+  private static final LeaseParticipantView VIEW = new LeaseParticipantView(1, List.of(A, B, C));
+  private static final LeasedResourceId CELL = new LeasedResourceId("cell");
   private static final Duration LEASE = Duration.ofMillis(1500);
   private static final Duration LIMIT = Duration.ofSeconds(10);
   private static final LeaseSettings SETTINGS =
@@ -55,7 +55,7 @@ final class LeaseNodeActorTest {
   private record Timer(Effect.TimerScheduled<?> scheduled, Instant due) {}
 
   /** One lease actor, with the timers and death watches that it has requested. */
-  private final class Node implements LeasePeers {
+  private final class Node implements LeasePeerTransport {
     private final NodeId self;
     private final BehaviorTestKit<LeaseNodeCommand> actor;
     private final Map<Object, Timer> timers = new LinkedHashMap<>();
@@ -77,15 +77,15 @@ final class LeaseNodeActorTest {
     }
 
     @Override
-    public void send(NodeId to, LeaseBatch batch) {
+    public void send(NodeId to, LeaseMessageBatch batch) {
       if (!cutOff.contains(self) && !cutOff.contains(to)) {
         node(to).tell(batch);
       }
     }
 
     @Override
-    public void wake(CellId cell) {
-      tell(new LeaseNodeActor.Open(cell, 0, Epoch.NONE));
+    public void wake(LeasedResourceId cell) {
+      tell(new LeaseNodeActor.Open(cell, 0, MasterEpoch.NONE));
     }
 
     void tell(LeaseNodeCommand command) {
@@ -160,7 +160,7 @@ final class LeaseNodeActorTest {
 
   private TestInbox<LeaseReply> hold(NodeId n) {
     TestInbox<LeaseReply> watcher = TestInbox.create();
-    node(n).tell(new LeaseNodeActor.Open(CELL, 0, Epoch.NONE));
+    node(n).tell(new LeaseNodeActor.Open(CELL, 0, MasterEpoch.NONE));
     node(n).tell(new LeaseNodeActor.Hold(CELL, VIEW, LEASE, watcher.getRef()));
     return watcher;
   }
@@ -206,7 +206,7 @@ final class LeaseNodeActorTest {
   @Test
   void hungWatcherLosesLeaseToStandby() {
     TestInbox<LeaseReply> hangs = hold(A);
-    Epoch epoch = next(hangs, LeaseReply.Granted.class).epoch();
+    MasterEpoch epoch = next(hangs, LeaseReply.Granted.class).epoch();
     TestInbox<LeaseReply> standby = hold(B);
 
     assertThat(expect(standby, LeaseReply.Granted.class).epoch()).isGreaterThan(epoch);
@@ -214,11 +214,11 @@ final class LeaseNodeActorTest {
 
   @Test
   void unknownWatcherReceivesLost() {
-    node(A).tell(new LeaseNodeActor.Open(CELL, 0, Epoch.NONE));
+    node(A).tell(new LeaseNodeActor.Open(CELL, 0, MasterEpoch.NONE));
     TestInbox<LeaseReply> forgotten = TestInbox.create();
     confirm(A, forgotten);
 
-    assertThat(next(forgotten, LeaseReply.Lost.class).epoch()).isEqualTo(Epoch.NONE);
+    assertThat(next(forgotten, LeaseReply.Lost.class).epoch()).isEqualTo(MasterEpoch.NONE);
   }
 
   @Test
@@ -231,7 +231,7 @@ final class LeaseNodeActorTest {
     next(other, LeaseReply.Refused.class);
 
     node(A).tell(new LeaseNodeActor.HandOver(CELL, Optional.of(C)));
-    Epoch epoch = expect(holder, LeaseReply.Wanted.class).epoch();
+    MasterEpoch epoch = expect(holder, LeaseReply.Wanted.class).epoch();
     node(A).tell(new LeaseNodeActor.Release(CELL, epoch));
 
     assertThat(expect(named, LeaseReply.Granted.class).epoch()).isGreaterThan(epoch);
@@ -255,7 +255,7 @@ final class LeaseNodeActorTest {
   @Test
   void stoppingNodeWaitsForHoldersUntilTimeout() {
     TestInbox<LeaseReply> watcher = hold(A);
-    Epoch epoch = next(watcher, LeaseReply.Granted.class).epoch();
+    MasterEpoch epoch = next(watcher, LeaseReply.Granted.class).epoch();
     TestInbox<Done> end = TestInbox.create();
 
     node(A).tell(new LeaseNodeActor.HandOverAll(end.getRef()));
@@ -276,7 +276,7 @@ final class LeaseNodeActorTest {
   @Test
   void excessAcquireRequestsAreRefused() {
     cutOff.add(A);
-    node(A).tell(new LeaseNodeActor.Open(CELL, 0, Epoch.NONE));
+    node(A).tell(new LeaseNodeActor.Open(CELL, 0, MasterEpoch.NONE));
     TestInbox<LeaseReply> probe = TestInbox.create();
     for (int i = 0; i <= LeaseSettings.MAX_PENDING_ACQUIRES; i++) {
       node(A).tell(new LeaseNodeActor.Acquire(CELL, VIEW, LEASE, probe.getRef()));

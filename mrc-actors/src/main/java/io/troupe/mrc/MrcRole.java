@@ -9,23 +9,23 @@ import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.GroupPositionReader;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.GroupRecordReader;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.file.FileEntity;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
+import io.troupe.mrc.read.RelaxedReadClient;
+import io.troupe.mrc.read.RelaxedReadInterceptor;
 import io.troupe.mrc.volume.MrcSettings;
-import io.troupe.mrc.volume.RelaxedPartitionClient;
-import io.troupe.mrc.volume.RelaxedReadInterceptor;
 import io.troupe.mrc.volume.VolumeEntity;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.EntityIds;
-import io.troupe.sharding.EntityTypes;
-import io.troupe.sharding.Hosting;
-import io.troupe.sharding.group.GroupIds;
+import io.troupe.sharding.HostedEntitySpec;
+import io.troupe.sharding.ReplicationGroupIdFactory;
+import io.troupe.sharding.ShardedEntityIds;
+import io.troupe.sharding.ShardedEntityTypes;
 import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.GroupMembershipReconciler;
 import io.troupe.sharding.group.ReplicationGroup;
@@ -60,11 +60,11 @@ public final class MrcRole {
   private final ActorSystem<?> system;
   private final MrcSettings settings;
   private final Store store;
-  private final DirViewCache dirViewCache;
+  private final ClusterViewCache dirViewCache;
   private final int spreadLevels;
   private final Clock clock = Clock.systemUTC();
   private final AtomicReference<@Nullable Entities> entities = new AtomicReference<>();
-  private final PartitionGroups joined = new PartitionGroups();
+  private final PartitionReplicationGroups joined = new PartitionReplicationGroups();
   private final ActivePartitionLimit partitionLimit;
 
   /** Creates the role. Call {@link #started} once the entities are reachable. */
@@ -74,28 +74,29 @@ public final class MrcRole {
     this.partitionLimit = new ActivePartitionLimit(settings.maxActiveVolumes());
     this.spreadLevels = system.settings().config().getInt("troupe.mrc.spread-levels");
     this.store = LsmStores.get(system).store();
-    this.dirViewCache = DirViewCache.get(system);
-    GroupMemberStorage.names(GroupStore.of(store))
+    this.dirViewCache = ClusterViewCache.get(system);
+    GroupMemberStorage.names(ReplicationGroupStore.of(store))
         .forEach(
             (group, name) -> {
-              if (!group.equals(GroupIds.DIR) && OsdSet.ofLog(PartitionId.of(name)) == 0) {
+              if (!group.equals(ReplicationGroupIdFactory.DIR)
+                  && OsdSet.ofLog(PartitionId.of(name)) == 0) {
                 joined.close(PartitionId.of(name));
               }
             });
   }
 
   /** Returns the entity types that this role hosts. */
-  public List<Hosting<?>> hostings() {
+  public List<HostedEntitySpec<?>> hostings() {
     return List.of(
-        new Hosting<>(
-            EntityTypes.VOLUME,
-            context -> metered(behaviorOf(EntityIds.volume(context.getEntityId()))),
+        new HostedEntitySpec<>(
+            ShardedEntityTypes.VOLUME,
+            context -> metered(behaviorOf(ShardedEntityIds.volume(context.getEntityId()))),
             new VolumeEntity.Stop(),
             NO_PASSIVATION_LIMIT,
             DISPATCHER),
-        new Hosting<>(
-            EntityTypes.FILE,
-            context -> file(EntityIds.file(context.getEntityId())),
+        new HostedEntitySpec<>(
+            ShardedEntityTypes.FILE,
+            context -> file(ShardedEntityIds.file(context.getEntityId())),
             new FileEntity.Stop(),
             settings.maxActiveFiles(),
             DISPATCHER));
@@ -135,7 +136,7 @@ public final class MrcRole {
 
   private Behavior<VolumeCommand> metered(Behavior<VolumeCommand> volume) {
     return ClientOperationMetrics.of(system)
-        .map(a -> new MetadataMeter(a).around(volume))
+        .map(a -> new MetadataOperationMeter(a).around(volume))
         .orElse(volume);
   }
 
@@ -173,11 +174,11 @@ public final class MrcRole {
         volume,
         partition,
         store,
-        new GroupPositionReader(store, GroupIds.of(partition))::position,
+        new GroupRecordReader(store, ReplicationGroupIdFactory.of(partition))::position,
         leadership::holdsLease,
         () -> entities().ask(partition, VolumeCommand.GetPosition::new, settings.requestTimeout()),
         maxAge ->
-            new RelaxedPartitionClient(entities(), dirViewCache, maxAge, settings.requestTimeout()),
+            new RelaxedReadClient(entities(), dirViewCache, maxAge, settings.requestTimeout()),
         System::nanoTime);
   }
 

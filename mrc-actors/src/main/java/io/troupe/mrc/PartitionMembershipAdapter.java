@@ -8,7 +8,7 @@ import io.troupe.lsm.StoreException;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.volume.LsmMetadataRecords;
+import io.troupe.mrc.read.LsmMetadataRecords;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.group.DamagedMemberTracker;
@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
  * Presents the partitions of all volumes to {@link GroupMembershipReconciler} as replicated groups.
  */
 record PartitionMembershipAdapter(
-    NodeId self, Entities entities, PartitionGroups joined, LsmStores stores)
+    NodeId self, Entities entities, PartitionReplicationGroups joined, LsmStores stores)
     implements GroupMembershipReconciler.GroupAdapter {
   @Override
   public DamagedMemberTracker.Kind kind() {
@@ -51,7 +51,7 @@ record PartitionMembershipAdapter(
 
   @Override
   public GroupRanges ranges(PartitionId partition) {
-    return PartitionRanges.of(partition);
+    return PartitionKeyRanges.of(partition);
   }
 
   /** An unreadable partition counts as present, so that the other partitions are still checked. */

@@ -6,7 +6,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.volume.VolumeEntity;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 final class ActivePartitionLimitTest {
   private final ActorTestKit kit = ActorTestKit.create();
   private final ActivePartitionLimit activePartitionLimit = new ActivePartitionLimit(2);
-  private final TestProbe<Result<Incarnation>> answers = kit.createTestProbe();
+  private final TestProbe<Result<PartitionServerIncarnation>> answers = kit.createTestProbe();
   private int partitions;
 
   @AfterEach
@@ -67,7 +67,9 @@ final class ActivePartitionLimitTest {
 
   private Errno answerOf(ActorRef<VolumeCommand> volume) {
     volume.tell(new VolumeCommand.GetIncarnation(answers.ref()));
-    return ((Result.Failed<Incarnation>) answers.receiveMessage(MrcNodeFixture.TIMEOUT)).errno();
+    return ((Result.Failed<PartitionServerIncarnation>)
+            answers.receiveMessage(MrcNodeFixture.TIMEOUT))
+        .errno();
   }
 
   private void terminate(ActorRef<VolumeCommand> volume, VolumeCommand last) {

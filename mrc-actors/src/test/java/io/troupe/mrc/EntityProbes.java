@@ -5,7 +5,7 @@ import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.EntityTypes;
+import io.troupe.sharding.ShardedEntityTypes;
 import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -41,10 +41,10 @@ public final class EntityProbes {
         node.system(),
         MrcNodeFixture.SELF,
         Map.of(
-            EntityTypes.VOLUME, unwrapping(realVolume),
-            EntityTypes.FILE, unwrapping(file.ref()),
-            EntityTypes.LEASE, unwrapping(lease.ref()),
-            EntityTypes.REPLICA, replicas.ref()));
+            ShardedEntityTypes.VOLUME, unwrapping(realVolume),
+            ShardedEntityTypes.FILE, unwrapping(file.ref()),
+            ShardedEntityTypes.LEASE, unwrapping(lease.ref()),
+            ShardedEntityTypes.REPLICA, replicas.ref()));
   }
 
   private <M> ActorRef<ShardingEnvelope<M>> unwrapping(ActorRef<M> receiver) {

@@ -10,23 +10,23 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -34,8 +34,8 @@ import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.mrc.volume.MrcSettings;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.EntityTypes;
-import io.troupe.sharding.group.GroupIds;
+import io.troupe.sharding.ReplicationGroupIdFactory;
+import io.troupe.sharding.ShardedEntityTypes;
 import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
@@ -77,7 +77,7 @@ final class LateCommitTest {
       """;
 
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(6, 1)), 0);
-  private static final CellId CELL = CellId.ofPartition(PARTITION);
+  private static final LeasedResourceId CELL = LeasedResourceId.ofPartition(PARTITION);
   private static final Duration LEASE = Duration.ofSeconds(10);
   private static final MrcSettings SETTINGS =
       new MrcSettings(
@@ -88,7 +88,7 @@ final class LateCommitTest {
   @TempDir Path dir;
   private MrcNodeFixture node;
   private Entities entities;
-  private final PartitionGroups joined = new PartitionGroups();
+  private final PartitionReplicationGroups joined = new PartitionReplicationGroups();
   private ReplicationGroupHost replicationGroupHost;
   private ReplicationGroupHandle group;
 
@@ -119,18 +119,18 @@ final class LateCommitTest {
             node.system(),
             MrcNodeFixture.SELF,
             Map.of(
-                EntityTypes.VOLUME, node.<ShardingEnvelope<VolumeCommand>>probe().ref(),
-                EntityTypes.FILE, node.<ShardingEnvelope<FileCommand>>probe().ref(),
-                EntityTypes.LEASE, lease(),
-                EntityTypes.REPLICA, node.<ShardingEnvelope<ReplicaCommand>>probe().ref()));
+                ShardedEntityTypes.VOLUME, node.<ShardingEnvelope<VolumeCommand>>probe().ref(),
+                ShardedEntityTypes.FILE, node.<ShardingEnvelope<FileCommand>>probe().ref(),
+                ShardedEntityTypes.LEASE, lease(),
+                ShardedEntityTypes.REPLICA, node.<ShardingEnvelope<ReplicaCommand>>probe().ref()));
     ReplicationGroupSpec spec =
         new ReplicationGroupSpec(
-            GroupIds.of(PARTITION),
+            ReplicationGroupIdFactory.of(PARTITION),
             PARTITION.toString(),
             CELL,
             ReplicationGroupSpec.StartMode.ADOPTING,
             List.of(MrcNodeFixture.SELF),
-            PartitionRanges.of(PARTITION),
+            PartitionKeyRanges.of(PARTITION),
             LEASE);
     replicationGroupHost =
         ReplicationGroupHost.start(
@@ -151,8 +151,8 @@ final class LateCommitTest {
   }
 
   /** The node's store, which the test can make appear full to the group. */
-  private final class FillableStore implements GroupStore {
-    private final GroupStore store = GroupStore.of(node.store());
+  private final class FillableStore implements ReplicationGroupStore {
+    private final ReplicationGroupStore store = ReplicationGroupStore.of(node.store());
 
     @Override
     public Index index(String name) {
@@ -202,7 +202,7 @@ final class LateCommitTest {
             Behaviors.receiveMessage(
                 envelope -> {
                   if (envelope.message() instanceof LeaseCommand.Hold hold) {
-                    Epoch next = new Epoch(epoch.incrementAndGet());
+                    MasterEpoch next = new MasterEpoch(epoch.incrementAndGet());
                     Instant until = Instant.now().plus(LEASE);
                     hold.watcher().tell(new LeaseReply.Granted(CELL, next, until));
                   } else if (envelope.message() instanceof LeaseCommand.Acquire acquire) {
@@ -213,13 +213,15 @@ final class LateCommitTest {
                     Instant until = Instant.now().plus(LEASE);
                     acquire
                         .replyTo()
-                        .tell(new LeaseReply.Granted(CELL, new Epoch(unreplicatedEpoch), until));
+                        .tell(
+                            new LeaseReply.Granted(
+                                CELL, new MasterEpoch(unreplicatedEpoch), until));
                   }
                   return Behaviors.same();
                 }));
   }
 
-  private void awaitMastership(Epoch after) {
+  private void awaitMastership(MasterEpoch after) {
     Eventually.holds(
         "the group to serve",
         MrcNodeFixture.TIMEOUT,
@@ -251,7 +253,7 @@ final class LateCommitTest {
     return answer;
   }
 
-  private TestProbe<Result<CreatedFile>> create(ActorRef<VolumeCommand> volume, String name) {
+  private TestProbe<Result<CreateFileReply>> create(ActorRef<VolumeCommand> volume, String name) {
     return ask(
         volume,
         r ->
@@ -267,7 +269,7 @@ final class LateCommitTest {
 
   @Test
   void aBatchOfAnEarlierEpochIsNotWrittenUnderTheNext() throws Exception {
-    awaitMastership(Epoch.NONE);
+    awaitMastership(MasterEpoch.NONE);
     ActorRef<VolumeCommand> first = volume();
     this.<Done>ask(first, r -> new VolumeCommand.Initialize(POLICY, r))
         .expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(Done.DONE));
@@ -276,14 +278,14 @@ final class LateCommitTest {
     create(first, "a");
     assertThat(late.reached().await(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
-    Epoch before = group.mastership().epoch();
+    MasterEpoch before = group.mastership().epoch();
     group.stepDown();
     awaitMastership(before);
     ActorRef<VolumeCommand> second = volume();
-    TestProbe<Result<CreatedFile>> created = create(second, "b");
+    TestProbe<Result<CreateFileReply>> created = create(second, "b");
     late.over().countDown();
 
-    Result<CreatedFile> b = created.receiveMessage(MrcNodeFixture.TIMEOUT);
+    Result<CreateFileReply> b = created.receiveMessage(MrcNodeFixture.TIMEOUT);
     assertThat(b).isInstanceOf(Result.Ok.class);
     assertThat(lookup(second, "b")).isEqualTo(Result.ok(b.orThrow().file().attributes()));
     assertThat(lookup(second, "a"))
@@ -294,7 +296,7 @@ final class LateCommitTest {
   /** Lease epochs and log epochs are unrelated, but can have the same number. */
   @Test
   void aBatchFromBeforeTheLogIsNotWrittenUnderAnEpochOfTheSameNumber() throws Exception {
-    awaitMastership(Epoch.NONE);
+    awaitMastership(MasterEpoch.NONE);
     joined.remove(PARTITION);
     ActorRef<VolumeCommand> sole = volume();
     this.<Done>ask(sole, r -> new VolumeCommand.Initialize(POLICY, r))
@@ -305,7 +307,7 @@ final class LateCommitTest {
     assertThat(late.reached().await(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
     while (group.mastership().epoch().number() < unreplicatedEpoch) {
-      Epoch before = group.mastership().epoch();
+      MasterEpoch before = group.mastership().epoch();
       group.stepDown();
       awaitMastership(before);
     }
@@ -318,14 +320,14 @@ final class LateCommitTest {
 
   @Test
   void diskFillingDuringCommitKeepsMastership() throws Exception {
-    awaitMastership(Epoch.NONE);
-    Epoch epoch = group.mastership().epoch();
+    awaitMastership(MasterEpoch.NONE);
+    MasterEpoch epoch = group.mastership().epoch();
     ActorRef<VolumeCommand> volume = volume();
     this.<Done>ask(volume, r -> new VolumeCommand.Initialize(POLICY, r))
         .expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(Done.DONE));
     Pause late = Pause.begun();
     pause = late;
-    TestProbe<Result<CreatedFile>> created = create(volume, "a");
+    TestProbe<Result<CreateFileReply>> created = create(volume, "a");
     assertThat(late.reached().await(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
     full = true;
@@ -356,15 +358,18 @@ final class LateCommitTest {
   /** Otherwise this node's later writes to the partition would wait forever behind the proposal. */
   @Test
   void proposalToDepartedMemberFails() throws Exception {
-    awaitMastership(Epoch.NONE);
+    awaitMastership(MasterEpoch.NONE);
     assertThat(
             replicationGroupHost
-                .leave(GroupIds.of(PARTITION), PartitionRanges.of(PARTITION), Integer.MAX_VALUE)
+                .leave(
+                    ReplicationGroupIdFactory.of(PARTITION),
+                    PartitionKeyRanges.of(PARTITION),
+                    Integer.MAX_VALUE)
                 .toCompletableFuture()
                 .get(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
         .isTrue();
 
-    assertThat(group.propose(new WriteBatch(), new Epoch(2)).toCompletableFuture())
+    assertThat(group.propose(new WriteBatch(), new MasterEpoch(2)).toCompletableFuture())
         .failsWithin(MrcNodeFixture.TIMEOUT)
         .withThrowableThat()
         .withMessageContaining("has left");

@@ -3,7 +3,7 @@ package io.troupe.mrc;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -14,7 +14,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -130,19 +130,19 @@ public final class MrcNodeFixture implements AutoCloseable {
 
   /** Publishes a view with the current OSDs and the newest protocol number. */
   public void upgraded() {
-    DirViewCache dirViewCache = DirViewCache.get(kit.system());
+    ClusterViewCache dirViewCache = ClusterViewCache.get(kit.system());
     dirViewCache.publish(
         new DirectoryView(
             new ViewVersion(1, ++views),
             dirViewCache.view().services(),
             List.of(),
             Optional.empty(),
-            Protocol.NEWEST));
+            ProtocolVersions.NEWEST));
   }
 
   /** Publishes a view with the current OSDs and this volume. */
   public void publish(VolumeRecord volume) {
-    DirViewCache dirViewCache = DirViewCache.get(kit.system());
+    ClusterViewCache dirViewCache = ClusterViewCache.get(kit.system());
     dirViewCache.publish(
         new DirectoryView(
             new ViewVersion(1, ++views), dirViewCache.view().services(), List.of(volume)));
@@ -150,7 +150,7 @@ public final class MrcNodeFixture implements AutoCloseable {
 
   private void publish(List<ServiceStatus> services) {
     ViewVersion next = new ViewVersion(1, ++views);
-    DirViewCache.get(kit.system()).publish(new DirectoryView(next, services, List.of()));
+    ClusterViewCache.get(kit.system()).publish(new DirectoryView(next, services, List.of()));
   }
 
   @Override

@@ -37,8 +37,7 @@ final class ArchitectureTest {
    * {@code Store}, which uses those subpackages, so they cannot move to a lower package.
    */
   private static final DescribedPredicate<JavaClass> RELEASED_ENGINE_TYPES =
-      belongToAnyOf(
-          Compression.class, CorruptionException.class, Index.class, StoreException.class)
+      belongToAnyOf(Compression.class, CorruptionException.class, Index.class, StoreException.class)
           .onResultOf(JavaClass::getBaseComponentType);
 
   private ArchitectureTest() {}
@@ -81,7 +80,8 @@ final class ArchitectureTest {
           .beFreeOfCycles()
           .ignoreDependency(alwaysTrue(), RELEASED_ENGINE_TYPES)
           // Programs import the audit log's records, which both describe and travel in commands.
-          .ignoreDependency(belongToAnyOf(VolumeCommand.class), belongToAnyOf(AuditEntry.class, AuditPage.class));
+          .ignoreDependency(
+              belongToAnyOf(VolumeCommand.class), belongToAnyOf(AuditEntry.class, AuditPage.class));
 
   /** Ensures that no cycle of classes can pass through the exempted types. */
   @ArchTest
@@ -89,7 +89,10 @@ final class ArchitectureTest {
       classes()
           .that(RELEASED_ENGINE_TYPES)
           .should()
-          .onlyDependOnClassesThat(resideOutsideOfPackage("io.troupe..").or(RELEASED_ENGINE_TYPES).onResultOf(JavaClass::getBaseComponentType));
+          .onlyDependOnClassesThat(
+              resideOutsideOfPackage("io.troupe..")
+                  .or(RELEASED_ENGINE_TYPES)
+                  .onResultOf(JavaClass::getBaseComponentType));
 
   @ArchTest
   static final ArchRule LSM_ENGINE_DOES_NOT_USE_PEKKO =

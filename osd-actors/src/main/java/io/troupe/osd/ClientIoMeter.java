@@ -3,18 +3,18 @@ package io.troupe.osd;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
-import io.troupe.actors.metrics.MeteredReply;
-import io.troupe.actors.metrics.MeteringInterceptor;
-import io.troupe.actors.metrics.OperationKind;
+import io.troupe.actors.metrics.FileSystemOperationKind;
+import io.troupe.actors.metrics.LatencyRecordingReplyRef;
 import io.troupe.actors.metrics.OperationOutcome;
+import io.troupe.actors.metrics.RequestMetricsInterceptor;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.actors.stream.ObjectBatch;
-import io.troupe.actors.stream.ObjectPosition;
+import io.troupe.actors.stream.FilePositionCodec;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.osd.replica.ObjectIoTask;
-import io.troupe.osd.set.ReplicaSetHost;
+import io.troupe.osd.replicaset.ReplicaSetHost;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.Behavior;
@@ -33,13 +33,14 @@ final class ClientIoMeter {
   Behavior<ReplicaCommand> around(FileId file, Behavior<ReplicaCommand> replica) {
     return ReplicaSetHost.isSegment(file)
         ? replica
-        : MeteringInterceptor.around(replica, ReplicaCommand.class, this::meterSync);
+        : RequestMetricsInterceptor.around(replica, ReplicaCommand.class, this::meterSync);
   }
 
   private ReplicaCommand meterSync(ReplicaCommand command) {
     return command instanceof ReplicaCommand.Sync(var soon, var to)
         ? new ReplicaCommand.Sync(
-            soon, new MeteredReply<>(to, activity.stats(OperationKind.SYNC_DATA)))
+            soon,
+            new LatencyRecordingReplyRef<>(to, activity.stats(FileSystemOperationKind.SYNC_DATA)))
         : command;
   }
 
@@ -58,15 +59,15 @@ final class ClientIoMeter {
     int bytes = outcome == OperationOutcome.OK ? request.lengthBytes() : 0;
     switch (request.kind()) {
       case READ -> {
-        activity.stats(OperationKind.READ).record(outcome, nanos);
+        activity.stats(FileSystemOperationKind.READ).record(outcome, nanos);
         activity.readBytes().add(bytes);
       }
       case WRITE -> {
-        activity.stats(OperationKind.WRITE).record(outcome, nanos);
+        activity.stats(FileSystemOperationKind.WRITE).record(outcome, nanos);
         activity.writtenBytes().add(bytes);
       }
-      case PUNCH -> activity.stats(OperationKind.PUNCH).record(outcome, nanos);
-      case BATCH -> activity.stats(OperationKind.BATCH).record(outcome, nanos);
+      case PUNCH -> activity.stats(FileSystemOperationKind.PUNCH).record(outcome, nanos);
+      case BATCH -> activity.stats(FileSystemOperationKind.BATCH).record(outcome, nanos);
       case SHOW -> {}
     }
   }
@@ -95,7 +96,7 @@ final class ClientIoMeter {
     private void succeed(MemorySegment reply) {
       if (request.kind() == ObjectRequest.Kind.BATCH && !hasEnded) {
         long nanos = System.nanoTime() - startNanos;
-        ObjectBatch.decode(request, payload)
+        SmallIoBatchCodec.decode(request, payload)
             .forEachServed(reply, member -> record(member, OperationOutcome.OK, nanos));
       }
       end(OperationOutcome.OK);
@@ -105,7 +106,7 @@ final class ClientIoMeter {
     private void endAppend(long position) {
       int objectBytes = request.append().map(ObjectRequest.Append::objectSizeBytes).orElse(0);
       boolean isWritten =
-          ObjectPosition.offset(position, objectBytes)
+          FilePositionCodec.offset(position, objectBytes)
               == request.object() * objectBytes + request.offsetInObject();
       end(isWritten ? OperationOutcome.OK : OperationOutcome.RETRY);
     }

@@ -1,6 +1,6 @@
 package io.troupe.osd;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
@@ -12,30 +12,31 @@ import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
-import io.troupe.actors.stream.Referral;
+import io.troupe.actors.stream.ReadRedirectState;
 import io.troupe.actors.stream.StreamSettings;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.osd.access.CapabilityVerifier;
-import io.troupe.osd.move.OsdDrainer;
-import io.troupe.osd.move.OsdToMrcClient;
-import io.troupe.osd.names.DamagedFileReporter;
+import io.troupe.osd.migration.OsdDrainer;
+import io.troupe.osd.migration.OsdToMrcClient;
+import io.troupe.osd.paths.DamagedFileReporter;
 import io.troupe.osd.persistence.ReplicaPersistence;
 import io.troupe.osd.replica.MigrationClient;
 import io.troupe.osd.replica.ObjectBatchTask;
 import io.troupe.osd.replica.ObjectIoTask;
+import io.troupe.osd.replica.OsdSettings;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.replica.ServedObjectStore;
-import io.troupe.osd.set.ReadLoadBalancer;
-import io.troupe.osd.set.RecoveryThrottle;
-import io.troupe.osd.set.ReplicaSetHost;
+import io.troupe.osd.replicaset.ReadLoadBalancer;
+import io.troupe.osd.replicaset.RecoveryThrottle;
+import io.troupe.osd.replicaset.ReplicaSetHost;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.Scrubber;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.EntityIds;
-import io.troupe.sharding.EntityTypes;
-import io.troupe.sharding.Hosting;
+import io.troupe.sharding.HostedEntitySpec;
+import io.troupe.sharding.ShardedEntityIds;
+import io.troupe.sharding.ShardedEntityTypes;
 import io.troupe.sharding.group.GroupMembershipReconciler;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import java.io.IOException;
@@ -156,11 +157,11 @@ public final class OsdRole implements AutoCloseable {
     return role;
   }
 
-  public Hosting<ReplicaCommand> hosting() {
-    return new Hosting<>(
-        EntityTypes.REPLICA,
+  public HostedEntitySpec<ReplicaCommand> hosting() {
+    return new HostedEntitySpec<>(
+        ShardedEntityTypes.REPLICA,
         context -> {
-          EntityIds.ReplicaId id = EntityIds.replica(context.getEntityId());
+          ShardedEntityIds.ReplicaId id = ShardedEntityIds.replica(context.getEntityId());
           Behavior<ReplicaCommand> entity =
               Behaviors.intercept(
                   () -> new CopyRangeInterceptor(id.file()),
@@ -205,7 +206,7 @@ public final class OsdRole implements AutoCloseable {
   }
 
   private Behavior<ReplicaCommand> replica(
-      EntityIds.ReplicaId id, Consumer<ActorRef<ReplicaCommand>> end) {
+      ShardedEntityIds.ReplicaId id, Consumer<ActorRef<ReplicaCommand>> end) {
     ReplicaSetHost all = sets;
     boolean isSegment = ReplicaSetHost.isSegment(id.file());
     if (!isSegment && !id.osd().isSet()) {
@@ -225,7 +226,9 @@ public final class OsdRole implements AutoCloseable {
   }
 
   private Behavior<ReplicaCommand> file(
-      ServedObjectStore served, EntityIds.ReplicaId id, Consumer<ActorRef<ReplicaCommand>> end) {
+      ServedObjectStore served,
+      ShardedEntityIds.ReplicaId id,
+      Consumer<ActorRef<ReplicaCommand>> end) {
     ReplicaEntity.MigrationContext migration =
         new ReplicaEntity.MigrationContext(
             id.osd(), id.file(), migrationClient, served.servedSince());
@@ -235,8 +238,10 @@ public final class OsdRole implements AutoCloseable {
   /** Starts this node's participation in its replica sets. */
   public void started(
       Entities entities, ReplicationGroupHost replicationGroupHost, StreamSettings streams) {
-    DirViewCache dirViewCache = DirViewCache.get(system);
-    store.sequencer().enableReplayWhen(() -> dirViewCache.view().protocol() >= Protocol.REWRITES);
+    ClusterViewCache dirViewCache = ClusterViewCache.get(system);
+    store
+        .sequencer()
+        .enableReplayWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.REWRITES);
     ObjectStreamClient client = ObjectStreamClient.startWithInProcessLinks(streams);
     migrationClient.connect(entities, dirViewCache, client);
     OsdToMrcClient mrcs = new OsdToMrcClient(entities, dirViewCache, osd);
@@ -315,7 +320,7 @@ public final class OsdRole implements AutoCloseable {
                 return;
               }
               if (request.kind() == ObjectRequest.Kind.READ
-                  && request.lengthBytes() >= Referral.LEAST_BYTES) {
+                  && request.lengthBytes() >= ReadRedirectState.LEAST_BYTES) {
                 sharing.recordRead(request.lengthBytes(), System.nanoTime());
               }
               if (!ReplicaSetHost.isSegment(request.file()) || request.referral().isPresent()) {
@@ -380,7 +385,7 @@ public final class OsdRole implements AutoCloseable {
   }
 
   private boolean isDraining() {
-    return DirViewCache.get(system)
+    return ClusterViewCache.get(system)
         .view()
         .service(osd.node())
         .filter(ServiceStatus::drains)

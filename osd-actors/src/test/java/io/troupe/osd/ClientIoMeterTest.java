@@ -6,12 +6,12 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
-import io.troupe.actors.metrics.OperationKind;
+import io.troupe.actors.metrics.FileSystemOperationKind;
 import io.troupe.actors.metrics.OperationOutcome;
-import io.troupe.actors.stream.ObjectBatch;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectRequest.Kind;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.osd.replica.ObjectIoTask;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -48,8 +48,8 @@ final class ClientIoMeterTest {
     return new ObjectRequest(kind, new FileId(VOLUME, length), 0, 0, length, 0, view);
   }
 
-  private static Optional<ObjectBatch.MemberResult> served(int length) {
-    return Optional.of(new ObjectBatch.MemberResult(0, 0, 0, bytes(length)));
+  private static Optional<SmallIoBatchCodec.MemberResult> served(int length) {
+    return Optional.of(new SmallIoBatchCodec.MemberResult(0, 0, 0, bytes(length)));
   }
 
   private ObjectResponder meter(ObjectRequest request, MemorySegment payload) {
@@ -60,14 +60,14 @@ final class ClientIoMeterTest {
 
   @Test
   void countsTheServedMembersOfABatch() {
-    ObjectBatch batch = new ObjectBatch();
+    SmallIoBatchCodec batch = new SmallIoBatchCodec();
     for (ObjectRequest r :
         List.of(request(Kind.READ, 10, 0), request(Kind.READ, 20, 0), request(Kind.WRITE, 40, 0))) {
-      assertThat(batch.add(new ObjectBatch.Member(r, bytes(r.lengthBytes())))).isTrue();
+      assertThat(batch.add(new SmallIoBatchCodec.Member(r, bytes(r.lengthBytes())))).isTrue();
     }
 
-    meter(batch.request(), ObjectBatch.payloadOf(batch.encode()))
-        .ok(ObjectBatch.encodeReply(List.of(served(10), Optional.empty(), served(0))), 0);
+    meter(batch.request(), SmallIoBatchCodec.payloadOf(batch.encode()))
+        .ok(SmallIoBatchCodec.encodeReply(List.of(served(10), Optional.empty(), served(0))), 0);
 
     assertThat(activity.readBytes().sum()).isEqualTo(10);
     assertThat(activity.writtenBytes().sum()).isEqualTo(40);
@@ -81,6 +81,6 @@ final class ClientIoMeterTest {
     late.failed(Errno.EIO, "a second reply");
 
     assertThat(activity.writtenBytes().sum()).isZero();
-    assertThat(activity.stats(OperationKind.WRITE).count(OperationOutcome.ERROR)).isOne();
+    assertThat(activity.stats(FileSystemOperationKind.WRITE).count(OperationOutcome.ERROR)).isOne();
   }
 }

@@ -51,7 +51,7 @@ final class CrashNotifierActor {
                       peers.add(event.member().uniqueAddress());
                     }
                     notifier.setPeers(
-                        peers.stream().map(p -> ClusterNode.hostPort(p.address())).toList());
+                        peers.stream().map(p -> NodeAddresses.hostPort(p.address())).toList());
                     return Behaviors.same();
                   })
               .onSignal(

@@ -2,7 +2,7 @@ package io.troupe.sharding;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.ask.InlineAskPattern;
-import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
@@ -12,8 +12,8 @@ import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.id.CellId;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -26,8 +26,6 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lease.LeaseEntity;
 import io.troupe.lease.LeaseNodeActor;
 import io.troupe.lease.LeaseSettings;
-import io.troupe.sharding.group.GroupIds;
-import io.troupe.sharding.group.Masters;
 import io.troupe.sharding.link.CrashNotice;
 import java.time.Clock;
 import java.time.Duration;
@@ -79,34 +77,36 @@ public final class Entities {
   /** How long a request waits for the master of a group to be found. */
   private static final Duration MASTER_WAIT = Duration.ofMillis(500);
 
-  /** {@link Masters} repeats a look-up no more often than the longest of these delays. */
+  /**
+   * {@link MasterLocationCache} repeats a look-up no more often than the longest of these delays.
+   */
   private static final Backoff LOOKUP_BACKOFF = Backoff.ofMillis(2, 20);
 
   private final Map<EntityTypeKey<?>, ActorRef<?>> regions = new ConcurrentHashMap<>();
 
   private final ActorSystem<?> system;
-  private final DirViewCache dirViewCache;
+  private final ClusterViewCache dirViewCache;
 
   /** Empty if all nodes count as reachable. */
   private final Optional<ReachabilityTracker> presence;
 
   private final AtomicLong lastViewRefresh =
       new AtomicLong(System.nanoTime() - VIEW_REFRESH_INTERVAL.toNanos());
-  private final Masters masters = new Masters(System::nanoTime);
+  private final MasterLocationCache masters = new MasterLocationCache(System::nanoTime);
   private volatile Optional<ActorRef<LeaseNodeCommand>> leaseNode = Optional.empty();
   private final Optional<SystemActorRouter<ShardingEnvelope<VolumeCommand>>> volumes;
   private final Optional<SystemActorRouter<ShardingEnvelope<FileCommand>>> files;
   private final Optional<SystemActorRouter<ShardingEnvelope<ReplicaCommand>>> replicas;
-  private final Optional<SystemActorRouter<ShardingEnvelope<DirectoryCommand>>> dirRoutes;
+  private final Optional<SystemActorRouter<ShardingEnvelope<DirServiceCommand>>> dirRoutes;
 
   private Entities(ActorSystem<?> system, Optional<ReachabilityTracker> presence) {
     this.system = system;
-    this.dirViewCache = DirViewCache.get(system);
+    this.dirViewCache = ClusterViewCache.get(system);
     this.presence = presence;
-    this.volumes = presence.map(p -> routes(EntityTypes.VOLUME));
-    this.files = presence.map(p -> routes(EntityTypes.FILE));
-    this.replicas = presence.map(p -> routes(EntityTypes.REPLICA));
-    this.dirRoutes = presence.map(p -> routes(EntityTypes.DIRECTORY));
+    this.volumes = presence.map(p -> routes(ShardedEntityTypes.VOLUME));
+    this.files = presence.map(p -> routes(ShardedEntityTypes.FILE));
+    this.replicas = presence.map(p -> routes(ShardedEntityTypes.REPLICA));
+    this.dirRoutes = presence.map(p -> routes(ShardedEntityTypes.DIRECTORY));
   }
 
   private <M> SystemActorRouter<ShardingEnvelope<M>> routes(EntityTypeKey<M> type) {
@@ -123,24 +123,25 @@ public final class Entities {
       ActorSystem<?> system,
       NodeId self,
       Supplier<ServiceRecord> service,
-      List<Hosting<?>> hostings) {
-    DirViewCache dirViewCache = DirViewCache.get(system);
+      List<HostedEntitySpec<?>> hostings) {
+    ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     dirViewCache.setSelf(self);
     Entities entities = new Entities(system, Optional.of(ReachabilityTracker.start(system)));
-    List<Hosting<?>> all = new ArrayList<>(hostings);
+    List<HostedEntitySpec<?>> all = new ArrayList<>(hostings);
     all.add(leases(system, self, entities));
-    for (EntityTypeKey<?> type : EntityTypes.ALL) {
-      Optional<Hosting<?>> hosted = all.stream().filter(h -> h.type().equals(type)).findFirst();
+    for (EntityTypeKey<?> type : ShardedEntityTypes.ALL) {
+      Optional<HostedEntitySpec<?>> hosted =
+          all.stream().filter(h -> h.type().equals(type)).findFirst();
       if (hosted.isPresent()) {
         entities.host(system, hosted.get());
       } else {
         entities.proxy(system, type);
       }
     }
-    ActorRef<DirHeartbeatActor.Command> heartbeat =
+    ActorRef<NodeHeartbeatActor.Command> heartbeat =
         system.systemActorOf(
             Behaviors.supervise(
-                    DirHeartbeatActor.create(
+                    NodeHeartbeatActor.create(
                         entities,
                         dirViewCache,
                         service,
@@ -154,7 +155,7 @@ public final class Entities {
             "heartbeat",
             DispatcherSelector.blocking());
     Duration limit = system.settings().config().getDuration("troupe.directory.request-timeout");
-    dirViewCache.setRefresher(() -> DirHeartbeatActor.ask(system, heartbeat, limit));
+    dirViewCache.setRefresher(() -> NodeHeartbeatActor.ask(system, heartbeat, limit));
     return entities;
   }
 
@@ -166,7 +167,7 @@ public final class Entities {
    */
   public static Entities over(
       ActorSystem<?> system, NodeId self, Map<EntityTypeKey<?>, ActorRef<?>> regions) {
-    DirViewCache dirViewCache = DirViewCache.get(system);
+    ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     dirViewCache.setSelf(self);
     dirViewCache.setRefresher(
         () -> CompletableFuture.completedFuture(DirectoryNews.none(dirViewCache.view().version())));
@@ -175,7 +176,7 @@ public final class Entities {
     return entities;
   }
 
-  private static Hosting<LeaseCommand> leases(
+  private static HostedEntitySpec<LeaseCommand> leases(
       ActorSystem<?> system, NodeId self, Entities entities) {
     Config config = system.settings().config().getConfig("troupe.lease");
     LeaseSettings settings = LeaseSettings.of(config);
@@ -213,18 +214,18 @@ public final class Entities {
                     LeaseNodeActor.HandOverAll::new,
                     settings.handOverLimit().multipliedBy(2),
                     system.scheduler()));
-    return new Hosting<>(
-        EntityTypes.LEASE,
+    return new HostedEntitySpec<>(
+        ShardedEntityTypes.LEASE,
         context -> {
           String id = context.getEntityId();
-          return LeaseEntity.create(id, EntityIds.lease(id).cell(), node);
+          return LeaseEntity.create(id, ShardedEntityIds.lease(id).cell(), node);
         },
         new LeaseEntity.Stop(),
         config.getInt("max-active"),
         "");
   }
 
-  private <M> void host(ActorSystem<?> system, Hosting<M> hosting) {
+  private <M> void host(ActorSystem<?> system, HostedEntitySpec<M> hosting) {
     PassivationStrategySettings bounded =
         ClusterShardingSettings.PassivationStrategySettings$.MODULE$
             .defaults()
@@ -232,7 +233,7 @@ public final class Entities {
             .withActiveEntityLimit(hosting.maxActive())
             .withIdleEntityPassivation(
                 system.settings().config().getDuration("troupe.node.passivate-after"));
-    String placeholder = EntityIds.placeholder(dirViewCache.self());
+    String placeholder = ShardedEntityIds.placeholder(dirViewCache.self());
     Entity<M, ShardingEnvelope<M>> entity =
         entity(
                 system,
@@ -267,7 +268,7 @@ public final class Entities {
         Entity.of(type, factory)
             .withMessageExtractor(new PrefixShardExtractor<M>())
             .withAllocationStrategy(new PinnedShardAllocation(Cluster.get(system.classicSystem())));
-    Optional<Role> role = EntityTypes.roleOf(type);
+    Optional<Role> role = ShardedEntityTypes.roleOf(type);
     return role.isPresent() ? entity.withRole(role.get().label()) : entity;
   }
 
@@ -281,7 +282,8 @@ public final class Entities {
   /** Sends to a node's Volume entity, which refuses unless that node serves the partition. */
   public void tell(NodeId node, PartitionId partition, VolumeCommand command) {
     volumeAt(node)
-        .ifPresent(v -> v.tell(new ShardingEnvelope<>(EntityIds.volume(partition, node), command)));
+        .ifPresent(
+            v -> v.tell(new ShardingEnvelope<>(ShardedEntityIds.volume(partition, node), command)));
   }
 
   /** Sends to the File entity on the master of the file's partition. */
@@ -294,7 +296,7 @@ public final class Entities {
   /** Sends to a node's File entity, which refuses unless that node serves the partition. */
   public void tell(NodeId node, FileId file, FileCommand command) {
     fileAt(node)
-        .ifPresent(f -> f.tell(new ShardingEnvelope<>(EntityIds.file(file, node), command)));
+        .ifPresent(f -> f.tell(new ShardingEnvelope<>(ShardedEntityIds.file(file, node), command)));
   }
 
   /** Sends to a Replica; dropped if no node is known to have it. */
@@ -306,9 +308,9 @@ public final class Entities {
   }
 
   private void tell(NodeId node, OsdId osd, FileId file, ReplicaCommand command) {
-    String id = EntityIds.replica(osd, node, file);
+    String id = ShardedEntityIds.replica(osd, node, file);
     if (replicas.isEmpty() || node.equals(dirViewCache.self())) {
-      send(EntityTypes.REPLICA, id, command);
+      send(ShardedEntityTypes.REPLICA, id, command);
     } else {
       replicaAt(node).ifPresent(r -> r.tell(new ShardingEnvelope<>(id, command)));
     }
@@ -316,17 +318,20 @@ public final class Entities {
 
   /** Sends to the local Replica, which refuses unless this node has the data. */
   public void tellHere(OsdId osd, FileId file, ReplicaCommand command) {
-    send(EntityTypes.REPLICA, EntityIds.replica(osd, dirViewCache.self(), file), command);
+    send(
+        ShardedEntityTypes.REPLICA,
+        ShardedEntityIds.replica(osd, dirViewCache.self(), file),
+        command);
   }
 
   /** Sends to the local Lease entity of a cell. */
-  public void tellHere(CellId cell, LeaseCommand command) {
+  public void tellHere(LeasedResourceId cell, LeaseCommand command) {
     tell(dirViewCache.self(), cell, command);
   }
 
-  public void tell(NodeId node, CellId cell, LeaseCommand command) {
+  public void tell(NodeId node, LeasedResourceId cell, LeaseCommand command) {
     if (isReachable(node)) {
-      send(EntityTypes.LEASE, EntityIds.lease(node, cell), command);
+      send(ShardedEntityTypes.LEASE, ShardedEntityIds.lease(node, cell), command);
     }
   }
 
@@ -336,14 +341,14 @@ public final class Entities {
   }
 
   /** Sends to the DIR's master; dropped if none is known. */
-  public void tell(DirectoryCommand command) {
+  public void tell(DirServiceCommand command) {
     dirMaster().ifPresent(node -> tell(node, command));
   }
 
   /** Sends to a node's DIR entity, which refuses unless it is serving. */
-  public void tell(NodeId node, DirectoryCommand command) {
-    regionAt(node, EntityTypes.DIRECTORY, dirRoutes)
-        .ifPresent(d -> d.tell(new ShardingEnvelope<>(EntityIds.dir(node), command)));
+  public void tell(NodeId node, DirServiceCommand command) {
+    regionAt(node, ShardedEntityTypes.DIRECTORY, dirRoutes)
+        .ifPresent(d -> d.tell(new ShardingEnvelope<>(ShardedEntityIds.dir(node), command)));
   }
 
   /**
@@ -384,7 +389,8 @@ public final class Entities {
       Function<ActorRef<R>, VolumeCommand> command,
       Duration limit) {
     return volumeAt(node)
-        .<CompletionStage<R>>map(v -> request(v, EntityIds.volume(partition, node), command, limit))
+        .<CompletionStage<R>>map(
+            v -> request(v, ShardedEntityIds.volume(partition, node), command, limit))
         .orElseGet(() -> unavailable("MRC " + node));
   }
 
@@ -403,7 +409,7 @@ public final class Entities {
         (master, left) ->
             fileAt(master)
                 .<CompletionStage<R>>map(
-                    f -> request(f, EntityIds.file(file, master), command, left))
+                    f -> request(f, ShardedEntityIds.file(file, master), command, left))
                 .orElseGet(() -> unavailable("the MRC of file " + file)));
   }
 
@@ -412,7 +418,7 @@ public final class Entities {
       FileId file, Function<ActorRef<R>, FileCommand> command, Duration limit) {
     return fileAt(dirViewCache.self())
         .<CompletionStage<R>>map(
-            f -> request(f, EntityIds.file(file, dirViewCache.self()), command, limit))
+            f -> request(f, ShardedEntityIds.file(file, dirViewCache.self()), command, limit))
         .orElseGet(() -> unavailable("the MRC of file " + file));
   }
 
@@ -430,7 +436,12 @@ public final class Entities {
                     node ->
                         replicaAt(node)
                             .map(
-                                r -> request(r, EntityIds.replica(osd, node, file), command, left)))
+                                r ->
+                                    request(
+                                        r,
+                                        ShardedEntityIds.replica(osd, node, file),
+                                        command,
+                                        left)))
                 .orElseGet(() -> unavailable("OSD " + osd)));
   }
 
@@ -493,20 +504,20 @@ public final class Entities {
     if (group.isEmpty()) {
       askForNewer();
     }
-    return group.flatMap(k -> masters.of(GroupIds.of(log), k.keepers()));
+    return group.flatMap(k -> masters.of(ReplicationGroupIdFactory.of(log), k.keepers()));
   }
 
   /** Asks the DIR, waiting for a new master during a failover. */
   public <R> CompletionStage<R> ask(
-      Function<ActorRef<R>, DirectoryCommand> command, Duration limit) {
+      Function<ActorRef<R>, DirServiceCommand> command, Duration limit) {
     return askWhenKnown(
         this::dirMaster,
         isDirReplicated() ? limit.toNanos() - VIEW_REFRESH_INTERVAL.toNanos() : 0,
         limit,
         (node, left) ->
-            node.flatMap(n -> regionAt(n, EntityTypes.DIRECTORY, dirRoutes))
+            node.flatMap(n -> regionAt(n, ShardedEntityTypes.DIRECTORY, dirRoutes))
                 .<CompletionStage<R>>map(
-                    d -> request(d, EntityIds.dir(node.orElseThrow()), command, left))
+                    d -> request(d, ShardedEntityIds.dir(node.orElseThrow()), command, left))
                 .orElseGet(() -> unavailable("the node with role dir")));
   }
 
@@ -542,7 +553,7 @@ public final class Entities {
         .flatMap(
             p ->
                 p.isReplicated()
-                    ? masters.of(GroupIds.of(partition), p.keepers())
+                    ? masters.of(ReplicationGroupIdFactory.of(partition), p.keepers())
                     : Optional.of(p.members().getFirst()));
   }
 
@@ -556,20 +567,20 @@ public final class Entities {
   }
 
   /** This node's cache of group masters. */
-  public Masters masters() {
+  public MasterLocationCache masters() {
     return masters;
   }
 
   private Optional<ActorRef<ShardingEnvelope<VolumeCommand>>> volumeAt(NodeId node) {
-    return regionAt(node, EntityTypes.VOLUME, volumes);
+    return regionAt(node, ShardedEntityTypes.VOLUME, volumes);
   }
 
   private Optional<ActorRef<ShardingEnvelope<FileCommand>>> fileAt(NodeId node) {
-    return regionAt(node, EntityTypes.FILE, files);
+    return regionAt(node, ShardedEntityTypes.FILE, files);
   }
 
   private Optional<ActorRef<ShardingEnvelope<ReplicaCommand>>> replicaAt(NodeId node) {
-    return regionAt(node, EntityTypes.REPLICA, replicas);
+    return regionAt(node, ShardedEntityTypes.REPLICA, replicas);
   }
 
   /**
@@ -591,7 +602,7 @@ public final class Entities {
     }
     ReachabilityTracker.DirNodes present = presence.get().dirNodes();
     return present.replicated()
-        ? masters.of(GroupIds.DIR, present.nodes())
+        ? masters.of(ReplicationGroupIdFactory.DIR, present.nodes())
         : present.nodes().stream().findFirst();
   }
 
@@ -638,7 +649,7 @@ public final class Entities {
 
     @Override
     public String shardId(String entityId) {
-      return EntityIds.shard(entityId);
+      return ShardedEntityIds.shard(entityId);
     }
 
     @Override

@@ -1,16 +1,16 @@
 package io.troupe.sharding;
 
-import io.troupe.actors.id.CellId;
+import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.LeaseBatch;
+import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.lease.LeaseEntity;
 import io.troupe.lease.LeaseNodeActor;
-import io.troupe.lease.LeasePeers;
+import io.troupe.lease.LeasePeerTransport;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Routes lease messages to other nodes. */
-final class LeaseMessageRouter implements LeasePeers {
+final class LeaseMessageRouter implements LeasePeerTransport {
   private final NodeId self;
   private final Entities entities;
   private final SystemActorRouter<LeaseNodeCommand> routes;
@@ -22,12 +22,12 @@ final class LeaseMessageRouter implements LeasePeers {
   }
 
   @Override
-  public void send(NodeId to, LeaseBatch batch) {
+  public void send(NodeId to, LeaseMessageBatch batch) {
     routes.send(to, batch);
   }
 
   @Override
-  public void wake(CellId cell) {
+  public void wake(LeasedResourceId cell) {
     entities.tell(self, cell, new LeaseEntity.Participate());
   }
 }

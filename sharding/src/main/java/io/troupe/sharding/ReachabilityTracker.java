@@ -2,7 +2,6 @@ package io.troupe.sharding;
 
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
-import io.troupe.sharding.directory.DirReplicaCount;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -92,7 +91,7 @@ final class ReachabilityTracker {
         ClusterMemberInfo.nodeOf(m).ifPresent(nodes::add);
         if (m.hasRole(Role.DIR.label())) {
           ClusterMemberInfo.nodeOf(m).ifPresent(dirNodes::add);
-          replicated |= DirReplicaCount.ofRoles(m.getRoles()) > 1;
+          replicated |= DirServiceReplicaCount.ofRoles(m.getRoles()) > 1;
         }
       }
     }

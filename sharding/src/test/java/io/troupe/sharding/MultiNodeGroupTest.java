@@ -4,19 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.GroupRanges;
+import io.troupe.lsm.group.ReplicationGroupId;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.group.GroupLeadership;
-import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.group.ReplicationGroupSpec;
@@ -62,7 +62,7 @@ final class MultiNodeGroupTest {
   private static final int LAST = Integer.MAX_VALUE;
 
   @TempDir static Path dir;
-  private static final List<ClusterNodeFixture> nodes = new ArrayList<>();
+  private static final List<NodeAddressesFixture> nodes = new ArrayList<>();
   private static final List<ReplicationGroupHost> all = new ArrayList<>();
   private static final List<FaultInjectingGroupStore> stores = new ArrayList<>();
   private static int tests;
@@ -75,8 +75,8 @@ final class MultiNodeGroupTest {
 
   private static ReplicationGroupSpec spec(int number) {
     return new ReplicationGroupSpec(
-        new GroupId(number),
-        new CellId("partition/" + number),
+        new ReplicationGroupId(number),
+        new LeasedResourceId("partition/" + number),
         List.of(node(0), node(1), node(2)),
         new GroupRanges(List.of(new GroupRanges.Owned("t", KeyRange.all()))),
         Duration.ofSeconds(2));
@@ -89,7 +89,7 @@ final class MultiNodeGroupTest {
   @BeforeAll
   static void start() throws Exception {
     for (int i = 0; i < 3; i++) {
-      ClusterNodeFixture n = started(i);
+      NodeAddressesFixture n = started(i);
       nodes.add(n);
       FaultInjectingGroupStore store = new FaultInjectingGroupStore(store(n.system));
       stores.add(store);
@@ -104,17 +104,18 @@ final class MultiNodeGroupTest {
           replicationGroupHost
               .join(spec, () -> {})
               .toCompletableFuture()
-              .get(ClusterNodeFixture.LIMIT.toSeconds(), TimeUnit.SECONDS));
+              .get(NodeAddressesFixture.LIMIT.toSeconds(), TimeUnit.SECONDS));
     }
     // The shard coordinator may be on the node that crashes, which this test never evicts.
     eventually(
-        "a place for the leases", () -> nodes.stream().allMatch(n -> n.hosts(EntityTypes.LEASE)));
+        "a place for the leases",
+        () -> nodes.stream().allMatch(n -> n.hosts(ShardedEntityTypes.LEASE)));
   }
 
-  private static ClusterNodeFixture started(int i) throws InterruptedException {
+  private static NodeAddressesFixture started(int i) throws InterruptedException {
     Set<Role> roles = i == 0 ? Set.of(Role.DIR, Role.OSD) : Set.of(Role.OSD);
     String[] seeds = i == 0 ? new String[0] : new String[] {nodes.getFirst().address()};
-    return new ClusterNodeFixture(i, roles, dir, 0, CONFIG, seeds);
+    return new NodeAddressesFixture(i, roles, dir, 0, CONFIG, seeds);
   }
 
   /** Removes the group before the next test. */
@@ -125,7 +126,7 @@ final class MultiNodeGroupTest {
       stores.get(i).full(false);
       if (!nodes.get(i).isTerminated()) {
         assertThat(all.get(i).leave(spec.id(), spec.ranges(), Integer.MAX_VALUE))
-            .succeedsWithin(ClusterNodeFixture.LIMIT)
+            .succeedsWithin(NodeAddressesFixture.LIMIT)
             .isEqualTo(true);
       }
     }
@@ -133,7 +134,7 @@ final class MultiNodeGroupTest {
 
   @AfterAll
   static void stop() {
-    ClusterNodeFixture.closeAll(nodes);
+    NodeAddressesFixture.closeAll(nodes);
   }
 
   private static Store store(ActorSystem<?> system) {
@@ -141,7 +142,7 @@ final class MultiNodeGroupTest {
   }
 
   private static void eventually(String what, BooleanSupplier condition) throws Exception {
-    long end = System.nanoTime() + ClusterNodeFixture.LIMIT.toNanos();
+    long end = System.nanoTime() + NodeAddressesFixture.LIMIT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime()).as("waited for " + what).isLessThan(end);
       TimeUnit.MILLISECONDS.sleep(20);
@@ -166,7 +167,7 @@ final class MultiNodeGroupTest {
     return propose(at, key, value, members.get(at).mastership().epoch());
   }
 
-  private CompletableFuture<Long> propose(int at, String key, String value, Epoch epoch) {
+  private CompletableFuture<Long> propose(int at, String key, String value, MasterEpoch epoch) {
     Index index = store(nodes.get(at).system).index("t");
     return members
         .get(at)
@@ -180,7 +181,7 @@ final class MultiNodeGroupTest {
       all.add(propose(at, prefix + i, prefix));
     }
     for (int i = 0; i < count; i++) {
-      all.get(i).get(ClusterNodeFixture.LIMIT.toSeconds(), TimeUnit.SECONDS);
+      all.get(i).get(NodeAddressesFixture.LIMIT.toSeconds(), TimeUnit.SECONDS);
       written.put(prefix + i, prefix);
     }
   }
@@ -247,13 +248,13 @@ final class MultiNodeGroupTest {
     write(master, "b", 1); // in flight when they became full
     eventually("the master to know", () -> !members.get(master).hasSpace());
     assertThat(propose(master, "c", "c"))
-        .failsWithin(ClusterNodeFixture.LIMIT)
+        .failsWithin(NodeAddressesFixture.LIMIT)
         .withThrowableOfType(ExecutionException.class)
         .withMessageContaining("nearly full");
     Index index = store(nodes.get(master).system).index("t");
     WriteBatch delete = new WriteBatch().delete(index, "a0".getBytes(UTF_8));
     assertThat(members.get(master).propose(delete, members.get(master).mastership().epoch()))
-        .succeedsWithin(ClusterNodeFixture.LIMIT);
+        .succeedsWithin(NodeAddressesFixture.LIMIT);
 
     stores.forEach(s -> s.full(false));
     eventually("room", () -> members.get(master).hasSpace());
@@ -266,7 +267,7 @@ final class MultiNodeGroupTest {
     write(first, "a", 20);
 
     stores.get(first).breakOnce();
-    assertThat(propose(first, "x", "x")).failsWithin(ClusterNodeFixture.LIMIT);
+    assertThat(propose(first, "x", "x")).failsWithin(NodeAddressesFixture.LIMIT);
     write(awaitMaster(first), "b", 20);
 
     eventually("the state at the first", () -> contents(first).equals(written));
@@ -278,10 +279,10 @@ final class MultiNodeGroupTest {
     write(first, "a", 20);
 
     stores.get(first).breakOnce();
-    assertThat(propose(first, "x", "x")).failsWithin(ClusterNodeFixture.LIMIT);
+    assertThat(propose(first, "x", "x")).failsWithin(NodeAddressesFixture.LIMIT);
 
     assertThat(all.get(first).leave(spec.id(), spec.ranges(), Integer.MAX_VALUE))
-        .succeedsWithin(ClusterNodeFixture.LIMIT)
+        .succeedsWithin(NodeAddressesFixture.LIMIT)
         .isEqualTo(true);
     assertThat(contents(first)).isEmpty();
   }
@@ -300,7 +301,7 @@ final class MultiNodeGroupTest {
   void newMasterHasAllAcknowledgedWrites() throws Exception {
     int first = awaitMaster(-1);
     write(first, "a", 200);
-    Mastership before = members.get(first).mastership();
+    GroupMasterLease before = members.get(first).mastership();
 
     // The crashed node may be the DIR node, which this test does not need.
     nodes.get(first).crash();
@@ -321,13 +322,13 @@ final class MultiNodeGroupTest {
     CompletableFuture<Long> refused = propose(other, "a", "a");
 
     assertThat(refused)
-        .failsWithin(ClusterNodeFixture.LIMIT)
+        .failsWithin(NodeAddressesFixture.LIMIT)
         .withThrowableOfType(ExecutionException.class)
         .withMessageContaining("is not the master");
     long epoch = members.get(master).mastership().epoch().number();
     for (long another : new long[] {epoch - 1, epoch + 1}) {
-      assertThat(propose(master, "b", "b", new Epoch(another)))
-          .failsWithin(ClusterNodeFixture.LIMIT)
+      assertThat(propose(master, "b", "b", new MasterEpoch(another)))
+          .failsWithin(NodeAddressesFixture.LIMIT)
           .withThrowableOfType(ExecutionException.class)
           .withMessageContaining("not served under epoch " + another);
     }
@@ -343,7 +344,7 @@ final class MultiNodeGroupTest {
     GroupLeadership old = leaderships.get(first);
     GroupLeadership next = leaderships.get(second);
     assertThat(leaderships).filteredOn(GroupLeadership::tryBegin).containsExactly(old);
-    assertThat(commit(first, "a", old)).succeedsWithin(ClusterNodeFixture.LIMIT);
+    assertThat(commit(first, "a", old)).succeedsWithin(NodeAddressesFixture.LIMIT);
     eventually("the successor to catch up", () -> contents(second).containsKey("a"));
 
     old.group().moveTo(node(second), () -> {});
@@ -352,10 +353,10 @@ final class MultiNodeGroupTest {
     assertThat(leaderships).filteredOn(GroupLeadership::serves).containsExactly(next);
     for (int at : List.of(first, second)) {
       assertThat(commit(at, "late", old))
-          .failsWithin(ClusterNodeFixture.LIMIT)
+          .failsWithin(NodeAddressesFixture.LIMIT)
           .withThrowableOfType(ExecutionException.class);
     }
-    assertThat(commit(second, "b", next)).succeedsWithin(ClusterNodeFixture.LIMIT);
+    assertThat(commit(second, "b", next)).succeedsWithin(NodeAddressesFixture.LIMIT);
     assertThat(contents(second)).containsOnlyKeys("a", "b");
   }
 

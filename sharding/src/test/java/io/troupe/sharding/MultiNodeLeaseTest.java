@@ -3,10 +3,10 @@ package io.troupe.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.id.CellId;
+import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
 import io.troupe.actors.lease.LeaseCommand;
+import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.LeaseNodeActor;
 import java.nio.file.Path;
@@ -44,15 +44,15 @@ final class MultiNodeLeaseTest {
   /** Covers the lease duration, the drifts, and rounds on a busy machine. */
   private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final CellId CELL = new CellId("file/1");
+  private static final LeasedResourceId CELL = new LeasedResourceId("file/1");
 
   /** A reply to a watcher, with its arrival time. */
   private record TimedReply(LeaseReply reply, Instant at) {}
 
   @TempDir Path dir;
-  private final Deque<ClusterNodeFixture> nodes = new ArrayDeque<>();
+  private final Deque<NodeAddressesFixture> nodes = new ArrayDeque<>();
   private final List<BlockingQueue<TimedReply>> replies = new ArrayList<>();
-  private CellView view = CellView.ALONE;
+  private LeaseParticipantView view = LeaseParticipantView.ALONE;
 
   @BeforeEach
   void start() throws Exception {
@@ -60,21 +60,21 @@ final class MultiNodeLeaseTest {
     List<NodeId> members = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       Set<Role> roles = i == 0 ? Set.of(Role.DIR, Role.OSD) : Set.of(Role.OSD);
-      ClusterNodeFixture n = new ClusterNodeFixture(i, roles, dir, 0, CONFIG, seeds);
+      NodeAddressesFixture n = new NodeAddressesFixture(i, roles, dir, 0, CONFIG, seeds);
       nodes.add(n);
       members.add(new NodeId(new UUID(0, i)));
       seeds = new String[] {nodes.getFirst().address()};
       replies.add(new LinkedBlockingQueue<>());
     }
-    view = new CellView(1, members);
+    view = new LeaseParticipantView(1, members);
   }
 
   @AfterEach
   void stop() {
-    ClusterNodeFixture.closeAll(nodes);
+    NodeAddressesFixture.closeAll(nodes);
   }
 
-  private ClusterNodeFixture node(int i) {
+  private NodeAddressesFixture node(int i) {
     return nodes.stream()
         .filter(n -> n.id.equals(new NodeId(new UUID(0, i))))
         .findFirst()
@@ -83,7 +83,7 @@ final class MultiNodeLeaseTest {
 
   /** Requests the lease with automatic renewal, and releases it on demand. */
   private void hold(int i) {
-    ClusterNodeFixture n = node(i);
+    NodeAddressesFixture n = node(i);
     Behavior<LeaseReply> watcher =
         Behaviors.receive(
             (context, reply) -> {
@@ -118,7 +118,7 @@ final class MultiNodeLeaseTest {
   private LeaseReply.Granted held() throws InterruptedException {
     hold(1);
     // The nodes have just started, so they are in the mute period.
-    TimedReply first = await(1, LeaseReply.Granted.class, ClusterNodeFixture.LIMIT);
+    TimedReply first = await(1, LeaseReply.Granted.class, NodeAddressesFixture.LIMIT);
     hold(2);
     await(2, LeaseReply.Refused.class, FAILOVER_TIMEOUT);
     return (LeaseReply.Granted) first.reply();
@@ -160,13 +160,13 @@ final class MultiNodeLeaseTest {
     assertThat(replies.get(1)).noneMatch(t -> t.reply() instanceof LeaseReply.Lost);
   }
 
-  private static void partition(ClusterNodeFixture a, ClusterNodeFixture b) {
+  private static void partition(NodeAddressesFixture a, NodeAddressesFixture b) {
     blackhole(a, b);
     blackhole(b, a);
   }
 
   @SuppressWarnings("deprecation") // the class is deprecated, but Artery's test mode still uses it
-  private static void blackhole(ClusterNodeFixture from, ClusterNodeFixture to) {
+  private static void blackhole(NodeAddressesFixture from, NodeAddressesFixture to) {
     RemoteActorRefProvider provider =
         (RemoteActorRefProvider)
             ((org.apache.pekko.actor.ExtendedActorSystem) from.system.classicSystem()).provider();

@@ -4,17 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.id.CellId;
+import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.GroupMemberStorage;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.ReplicationGroupId;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
@@ -46,7 +46,7 @@ final class MultiNodeMembershipChangeTest {
       troupe.node.down-after = 1h
       """;
 
-  private static final GroupId ID = new GroupId(7);
+  private static final ReplicationGroupId ID = new ReplicationGroupId(7);
   private static final GroupRanges RANGES =
       new GroupRanges(List.of(new GroupRanges.Owned("t", KeyRange.all())));
 
@@ -54,7 +54,7 @@ final class MultiNodeMembershipChangeTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   @TempDir Path dir;
-  private final List<ClusterNodeFixture> nodes = new ArrayList<>();
+  private final List<NodeAddressesFixture> nodes = new ArrayList<>();
   private final List<ReplicationGroupHost> groups = new ArrayList<>();
   private final List<ReplicationGroupHandle> members = new ArrayList<>();
   private final Map<String, String> written = new TreeMap<>();
@@ -68,7 +68,7 @@ final class MultiNodeMembershipChangeTest {
     for (int i = 0; i < 3; i++) {
       Set<Role> roles = i == 0 ? Set.of(Role.DIR, Role.OSD) : Set.of(Role.OSD);
       String[] seeds = i == 0 ? new String[0] : new String[] {nodes.getFirst().address()};
-      ClusterNodeFixture n = new ClusterNodeFixture(i, roles, dir, 0, CONFIG, seeds);
+      NodeAddressesFixture n = new NodeAddressesFixture(i, roles, dir, 0, CONFIG, seeds);
       nodes.add(n);
       groups.add(ReplicationGroupHost.start(n.system, n.id, n.entities, store(i)));
     }
@@ -76,7 +76,7 @@ final class MultiNodeMembershipChangeTest {
 
   @AfterEach
   void stop() {
-    ClusterNodeFixture.closeAll(nodes);
+    NodeAddressesFixture.closeAll(nodes);
   }
 
   private Store store(int at) {
@@ -89,7 +89,7 @@ final class MultiNodeMembershipChangeTest {
         new ReplicationGroupSpec(
             ID,
             "seven",
-            new CellId("partition/7"),
+            new LeasedResourceId("partition/7"),
             startMode,
             List.of(known),
             RANGES,
@@ -191,7 +191,7 @@ final class MultiNodeMembershipChangeTest {
         .succeedsWithin(LIMIT)
         .isEqualTo(true);
     assertThat(contents(0)).isEmpty();
-    assertThat(GroupMemberStorage.exists(GroupStore.of(store(0)), ID)).isFalse();
+    assertThat(GroupMemberStorage.exists(ReplicationGroupStore.of(store(0)), ID)).isFalse();
     eventually(
         "the state at both", () -> contents(1).equals(written) && contents(2).equals(written));
   }

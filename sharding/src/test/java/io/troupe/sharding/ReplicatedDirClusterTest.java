@@ -3,7 +3,7 @@ package io.troupe.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
@@ -18,9 +18,8 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.sharding.group.GroupIds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,33 +49,33 @@ final class ReplicatedDirClusterTest {
       """;
 
   @TempDir Path dir;
-  private final List<ClusterNodeFixture> nodes = new ArrayList<>();
+  private final List<NodeAddressesFixture> nodes = new ArrayList<>();
 
   @AfterEach
   void stopAll() {
-    ClusterNodeFixture.closeAll(nodes);
+    NodeAddressesFixture.closeAll(nodes);
   }
 
-  private ClusterNodeFixture node(int number, Set<Role> roles, String... seeds)
+  private NodeAddressesFixture node(int number, Set<Role> roles, String... seeds)
       throws InterruptedException {
-    ClusterNodeFixture n = new ClusterNodeFixture(number, roles, dir, 0, CONFIG, seeds);
+    NodeAddressesFixture n = new NodeAddressesFixture(number, roles, dir, 0, CONFIG, seeds);
     nodes.add(n);
     return n;
   }
 
   private static void eventually(String what, BooleanSupplier condition) {
-    long end = System.nanoTime() + ClusterNodeFixture.LIMIT.toNanos();
+    long end = System.nanoTime() + NodeAddressesFixture.LIMIT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime()).as(what).isLessThan(end);
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
     }
   }
 
-  private static boolean participates(ClusterNodeFixture n) {
+  private static boolean participates(NodeAddressesFixture n) {
     return n.dirJoined.toCompletableFuture().isDone();
   }
 
-  private static boolean reachesDir(ClusterNodeFixture n) {
+  private static boolean reachesDir(NodeAddressesFixture n) {
     try {
       n.refreshed();
       return true;
@@ -89,14 +88,14 @@ final class ReplicatedDirClusterTest {
    * Requests a volume until the master has had heartbeats from OSDs and MRCs. The record appears
    * even though no MRC initializes the volume.
    */
-  private static void create(ClusterNodeFixture n, String name) {
+  private static void create(NodeAddressesFixture n, String name) {
     eventually(
         "volume " + name,
         () -> {
           var unused =
               n.entities.ask(
                   (ActorRef<Result<VolumeRecord>> r) ->
-                      new DirectoryCommand.CreateVolume(
+                      new DirServiceCommand.CreateVolume(
                           name, new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0), 1, r),
                   Duration.ofSeconds(1));
           return reachesDir(n) && has(n.registry().view(), name);
@@ -107,26 +106,26 @@ final class ReplicatedDirClusterTest {
     return view.volume(volume).isPresent();
   }
 
-  private ClusterNodeFixture master(ClusterNodeFixture asker) {
+  private NodeAddressesFixture master(NodeAddressesFixture asker) {
     List<NodeId> ids = nodes.stream().map(n -> n.id).toList();
     List<NodeId> found = new ArrayList<>();
     // The cached announcement expires during a stall, and the next one arrives asynchronously.
     eventually(
         "a known master",
         () -> {
-          asker.entities.masters().of(GroupIds.DIR, ids).ifPresent(found::add);
+          asker.entities.masters().of(ReplicationGroupIdFactory.DIR, ids).ifPresent(found::add);
           return !found.isEmpty();
         });
     NodeId id = found.getFirst();
     return nodes.stream().filter(n -> n.id.equals(id)).findFirst().orElseThrow();
   }
 
-  private ClusterNodeFixture startCluster() throws InterruptedException {
-    ClusterNodeFixture first = node(1, ROLES);
+  private NodeAddressesFixture startCluster() throws InterruptedException {
+    NodeAddressesFixture first = node(1, ROLES);
     node(2, ROLES, first.address());
     assertThat(participates(first)).isFalse();
     node(3, ROLES, first.address());
-    ClusterNodeFixture user = node(4, Set.of(Role.OSD), first.address());
+    NodeAddressesFixture user = node(4, Set.of(Role.OSD), first.address());
     eventually("all are registered", () -> reachesDir(user) && online(user) == 4);
     // A majority can serve before the third member has finished joining.
     eventually(
@@ -135,13 +134,13 @@ final class ReplicatedDirClusterTest {
     return user;
   }
 
-  private static long online(ClusterNodeFixture n) {
+  private static long online(NodeAddressesFixture n) {
     return n.registry().view().services().stream().filter(ServiceStatus::online).count();
   }
 
   @Test
   void newMasterHasFullCatalogAfterFailover() throws Exception {
-    ClusterNodeFixture user = startCluster();
+    NodeAddressesFixture user = startCluster();
     create(user, "a");
     DirectoryView before = user.awaitFreshView();
 
@@ -171,13 +170,13 @@ final class ReplicatedDirClusterTest {
 
   @Test
   void majorityServesAfterFullOutage() throws Exception {
-    ClusterNodeFixture user = startCluster();
+    NodeAddressesFixture user = startCluster();
     create(user, "a");
     ViewVersion before = user.awaitFreshView().version();
-    nodes.forEach(ClusterNodeFixture::crash);
+    nodes.forEach(NodeAddressesFixture::crash);
     nodes.clear();
 
-    ClusterNodeFixture second = node(2, ROLES);
+    NodeAddressesFixture second = node(2, ROLES);
     node(3, ROLES, second.address());
 
     eventually("the directory is served", () -> reachesDir(second));
@@ -186,7 +185,7 @@ final class ReplicatedDirClusterTest {
   }
 
   /** Retries a change until it is accepted, and waits for the DIR to have the given members. */
-  private void change(ClusterNodeFixture asker, PartitionChange change, NodeId... members) {
+  private void change(NodeAddressesFixture asker, PartitionChange change, NodeId... members) {
     boolean[] noted = {false};
     eventually(
         change + " to have been done",
@@ -199,29 +198,30 @@ final class ReplicatedDirClusterTest {
         });
   }
 
-  private static boolean isAccepted(ClusterNodeFixture asker, PartitionChange change) {
+  private static boolean isAccepted(NodeAddressesFixture asker, PartitionChange change) {
     CompletionStage<Result<Done>> answer =
         asker.entities.ask(
-            (ActorRef<Result<Done>> r) -> new DirectoryCommand.ChangeKeepers(change, r),
+            (ActorRef<Result<Done>> r) -> new DirServiceCommand.ChangeKeepers(change, r),
             Duration.ofSeconds(2));
     return answer.exceptionally(e -> Result.failed(Errno.EIO)).toCompletableFuture().join()
         instanceof Result.Ok;
   }
 
-  private static boolean hasGroup(ClusterNodeFixture n) {
-    return GroupMemberStorage.exists(GroupStore.of(LsmStores.get(n.system).store()), GroupIds.DIR);
+  private static boolean hasGroup(NodeAddressesFixture n) {
+    return GroupMemberStorage.exists(
+        ReplicationGroupStore.of(LsmStores.get(n.system).store()), ReplicationGroupIdFactory.DIR);
   }
 
   @Test
   void replacingLostNodeRestoresFaultTolerance() throws Exception {
-    ClusterNodeFixture user = startCluster();
+    NodeAddressesFixture user = startCluster();
     create(user, "a");
-    ClusterNodeFixture lost = master(user);
+    NodeAddressesFixture lost = master(user);
     lost.crash();
-    ClusterNodeFixture fresh = node(5, ROLES, user.address());
+    NodeAddressesFixture fresh = node(5, ROLES, user.address());
     eventually("it waits", () -> participates(fresh));
     assertThat(hasGroup(fresh)).isFalse();
-    List<ClusterNodeFixture> left = nodes.subList(0, 3).stream().filter(n -> n != lost).toList();
+    List<NodeAddressesFixture> left = nodes.subList(0, 3).stream().filter(n -> n != lost).toList();
 
     change(
         user,
@@ -236,7 +236,7 @@ final class ReplicatedDirClusterTest {
     assertThat(has(user.registry().view(), "a") && has(user.registry().view(), "b")).isTrue();
 
     // The returning node missed the change, and its log still lists it as a member.
-    ClusterNodeFixture back =
+    NodeAddressesFixture back =
         node((int) lost.id.uuid().getLeastSignificantBits(), ROLES, user.address());
     eventually("it has nothing of the directory any more", () -> !hasGroup(back));
     create(user, "d");
@@ -245,11 +245,11 @@ final class ReplicatedDirClusterTest {
 
   @Test
   void membershipChangeSurvivesMasterFailure() throws Exception {
-    ClusterNodeFixture user = startCluster();
-    ClusterNodeFixture serves = master(user);
-    List<ClusterNodeFixture> others =
+    NodeAddressesFixture user = startCluster();
+    NodeAddressesFixture serves = master(user);
+    List<NodeAddressesFixture> others =
         nodes.subList(0, 3).stream().filter(n -> n != serves).toList();
-    ClusterNodeFixture fresh = node(5, ROLES, user.address());
+    NodeAddressesFixture fresh = node(5, ROLES, user.address());
     eventually("it is registered", () -> reachesDir(user) && online(user) == 5);
     PartitionChange change = new PartitionChange.Replace(others.getFirst().id, fresh.id);
     eventually("it is noted", () -> isAccepted(user, change));
@@ -261,23 +261,23 @@ final class ReplicatedDirClusterTest {
 
   @Test
   void singleNodeDirGrowsToThreeMembers() throws Exception {
-    ClusterNodeFixture alone =
-        new ClusterNodeFixture(1, ROLES, dir, 0, CONFIG + "troupe.directory.replicas = 1");
+    NodeAddressesFixture alone =
+        new NodeAddressesFixture(1, ROLES, dir, 0, CONFIG + "troupe.directory.replicas = 1");
     nodes.add(alone);
     create(alone, "a");
     alone.crash();
-    ClusterNodeFixture first = node(1, ROLES);
-    ClusterNodeFixture waiting = node(2, ROLES, first.address());
-    ClusterNodeFixture another = node(3, ROLES, first.address());
-    ClusterNodeFixture user = node(4, Set.of(Role.OSD), first.address());
+    NodeAddressesFixture first = node(1, ROLES);
+    NodeAddressesFixture waiting = node(2, ROLES, first.address());
+    NodeAddressesFixture another = node(3, ROLES, first.address());
+    NodeAddressesFixture user = node(4, Set.of(Role.OSD), first.address());
     eventually("they wait", () -> participates(waiting) && participates(another));
 
     // They are not members yet, so the only DIR member can evict them alone.
     waiting.crash();
     another.crash();
     eventually("they are taken out", () -> !first.sees(2) && !first.sees(3));
-    ClusterNodeFixture second = node(2, ROLES, first.address());
-    ClusterNodeFixture third = node(3, ROLES, first.address());
+    NodeAddressesFixture second = node(2, ROLES, first.address());
+    NodeAddressesFixture third = node(3, ROLES, first.address());
 
     change(user, new PartitionChange.Add(second.id), first.id, second.id);
     change(user, new PartitionChange.Add(third.id), first.id, second.id, third.id);
@@ -289,17 +289,17 @@ final class ReplicatedDirClusterTest {
 
   @Test
   void refusesMismatchedReplicaCount() throws Exception {
-    ClusterNodeFixture first = node(1, ROLES);
+    NodeAddressesFixture first = node(1, ROLES);
     assertThatThrownBy(
             () ->
                 nodes.add(
-                    new ClusterNodeFixture(
+                    new NodeAddressesFixture(
                         2, ROLES, dir, 0, "troupe.directory.replicas = 5", first.address())))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("troupe.directory.replicas is 5 here, but 3 on node");
     assertThatThrownBy(
             () ->
-                new ClusterNodeFixture(
+                new NodeAddressesFixture(
                     2, ROLES, dir, 0, "troupe.directory.replicas = 2", first.address()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("must be 1, 3, 5 or 7, not 2");

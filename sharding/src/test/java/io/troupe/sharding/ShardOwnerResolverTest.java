@@ -2,8 +2,8 @@ package io.troupe.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.id.CellId;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -28,11 +28,11 @@ final class ShardOwnerResolverTest {
   void anEntityBelongsToTheNodeInItsName() {
     for (String id :
         List.of(
-            EntityIds.volume(PARTITION, OWNER),
-            EntityIds.dir(OWNER),
-            EntityIds.replica(OsdId.of(OWNER), OWNER, new FileId(PARTITION.volume(), 7)),
-            EntityIds.lease(OWNER, CellId.ofPartition(PARTITION)))) {
-      var owner = ShardOwnerResolver.ownerOf(EntityIds.shard(id));
+            ShardedEntityIds.volume(PARTITION, OWNER),
+            ShardedEntityIds.dir(OWNER),
+            ShardedEntityIds.replica(OsdId.of(OWNER), OWNER, new FileId(PARTITION.volume(), 7)),
+            ShardedEntityIds.lease(OWNER, LeasedResourceId.ofPartition(PARTITION)))) {
+      var owner = ShardOwnerResolver.ownerOf(ShardedEntityIds.shard(id));
       assertThat(owner.test(roles(OWNER, "mrc"))).isTrue();
       assertThat(owner.test(roles(OTHER, "mrc"))).isFalse();
     }

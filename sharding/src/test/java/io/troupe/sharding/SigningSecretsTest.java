@@ -15,34 +15,34 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which members may fetch the secrets that sign capabilities. */
 final class SigningSecretsTest {
-  private final Deque<ClusterNodeFixture> nodes = new ArrayDeque<>();
+  private final Deque<NodeAddressesFixture> nodes = new ArrayDeque<>();
 
   @AfterEach
   void stopAll() {
-    ClusterNodeFixture.closeAll(nodes);
+    NodeAddressesFixture.closeAll(nodes);
   }
 
   @Test
   void onlyOsdsMayFetchSecrets(@TempDir Path dir) throws Throwable {
-    ClusterNodeFixture head = new ClusterNodeFixture(1, Set.of(Role.DIR), dir, 0, "");
+    NodeAddressesFixture head = new NodeAddressesFixture(1, Set.of(Role.DIR), dir, 0, "");
     nodes.push(head);
-    ClusterNodeFixture osd =
-        new ClusterNodeFixture(2, Set.of(Role.OSD), dir, 0, "", head.address());
+    NodeAddressesFixture osd =
+        new NodeAddressesFixture(2, Set.of(Role.OSD), dir, 0, "", head.address());
     nodes.push(osd);
     CapabilitySigner ofHead = CapabilitySigner.start(head.system, head.id);
     CapabilitySigner ofOsd = CapabilitySigner.start(osd.system, osd.id);
 
     Eventually.holds(
         "the OSD learns that there is no such secret",
-        ClusterNodeFixture.LIMIT,
+        NodeAddressesFixture.LIMIT,
         () -> fails(ofOsd, head, Errno.ENOENT));
     Eventually.holds(
         "the other node is refused",
-        ClusterNodeFixture.LIMIT,
+        NodeAddressesFixture.LIMIT,
         () -> fails(ofHead, osd, Errno.EAGAIN));
   }
 
-  private static boolean fails(CapabilitySigner asker, ClusterNodeFixture owner, Errno errno) {
+  private static boolean fails(CapabilitySigner asker, NodeAddressesFixture owner, Errno errno) {
     return asker.secret(owner.id, 1).toCompletableFuture().join() instanceof Result.Failed<byte[]> f
         && f.errno() == errno;
   }

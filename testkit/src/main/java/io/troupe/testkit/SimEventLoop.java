@@ -50,9 +50,11 @@ public class SimEventLoop extends Clock {
   }
 
   /** Draws no random number for 0, so that an unused fault leaves a seed its run. */
-public boolean chance(int percent) { return percent > 0 && random.nextInt(100) < percent; }
+  public boolean chance(int percent) {
+    return percent > 0 && random.nextInt(100) < percent;
+  }
 
-public <T> T oneOf(List<T> choices) {
+  public <T> T oneOf(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
@@ -154,8 +156,6 @@ public <T> T oneOf(List<T> choices) {
           nanos / 1e9, Stream.of(words).map(String::valueOf).collect(Collectors.joining(" ")));
     }
   }
-
-
 
   @Override
   public Instant instant() {

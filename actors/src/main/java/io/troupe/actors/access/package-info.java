@@ -1,7 +1,8 @@
 /**
- * The permissions of a client key ({@link io.troupe.actors.access.Grant}), and the signed tokens
- * that an MRC issues for OSDs on that basis ({@link io.troupe.actors.access.Capability}). {@code
- * actors.permission} applies grants to changes, and {@code osd.access} checks capabilities.
+ * The permissions of a client key ({@link io.troupe.actors.access.KeyPermissions}), and the signed
+ * tokens that an MRC issues for OSDs on that basis ({@link
+ * io.troupe.actors.access.FileCapabilityToken}). {@code actors.permission} applies grants to
+ * changes, and {@code osd.access} checks capabilities.
  */
 @NullMarked
 package io.troupe.actors.access;

@@ -1,12 +1,12 @@
 package io.troupe.actors.audit;
 
-import io.troupe.actors.access.AccessBits;
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
@@ -66,8 +66,8 @@ public record AuditEntry(
   /** Creates the entry for opening a file or obtaining a capability for it. */
   public static AuditEntry ofUse(Requester by, long inode, int rights) {
     String how =
-        ((rights & AccessBits.READ) == 0 ? "" : "r")
-            + ((rights & AccessBits.WRITE) == 0 ? "" : "w");
+        ((rights & PermissionBits.READ) == 0 ? "" : "r")
+            + ((rights & PermissionBits.WRITE) == 0 ? "" : "w");
     return of(by, Action.OPEN, Target.of(inode), how);
   }
 
@@ -159,8 +159,9 @@ public record AuditEntry(
   public AuditEntry endedWith(Result<?> result) {
     return switch (result) {
       case Result.Failed<?> f -> endedWith(f.errno().code());
-      case Result.Ok<?>(CreatedFile found) when !found.created() -> of(by, Action.OPEN, target, "");
-      case Result.Ok<?>(CreatedFile made) -> withCreatedInode(made.file().attributes().inode());
+      case Result.Ok<?>(CreateFileReply found) when !found.created() ->
+          of(by, Action.OPEN, target, "");
+      case Result.Ok<?>(CreateFileReply made) -> withCreatedInode(made.file().attributes().inode());
       case Result.Ok<?>(Attributes made) -> withCreatedInode(made.inode());
       case Result.Ok<?>(Long inode) -> withCreatedInode(inode);
       case Result.Ok<?> done -> this;

@@ -1,7 +1,8 @@
 /**
  * Messages between MRCs and delegation holders. A delegation guarantees that its holder is notified
- * of a change before the change is acknowledged. {@link io.troupe.actors.delegation.DelegationKeys}
- * identifies what it covers, {@link io.troupe.actors.delegation.Term} is its lease, and a {@link
+ * of a change before the change is acknowledged. {@link
+ * io.troupe.actors.delegation.DelegationCacheKeys} identifies what it covers, {@link
+ * io.troupe.actors.delegation.DelegationLease} is its lease, and a {@link
  * io.troupe.actors.delegation.Recall} revokes it.
  */
 @NullMarked

@@ -7,7 +7,7 @@ import java.util.Objects;
  * The software version that a node runs.
  *
  * @param version the Troupe release, for display
- * @param protocol the newest {@link Protocol} that the node supports
+ * @param protocol the newest {@link ProtocolVersions} that the node supports
  * @param started when the node started; the DIR detects a restart by it
  */
 public record Build(String version, int protocol, Instant started) {
@@ -15,7 +15,7 @@ public record Build(String version, int protocol, Instant started) {
       new Build(
           Objects.requireNonNullElse(
               Build.class.getPackage().getImplementationVersion(), "(not packaged)"),
-          Protocol.NEWEST,
+          ProtocolVersions.NEWEST,
           ProcessHandle.current().info().startInstant().orElseGet(Instant::now));
 
   public static Build ofThisProcess() {

@@ -2,7 +2,7 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 import java.util.List;
 import java.util.Optional;
 
@@ -55,7 +55,7 @@ public record DirectoryNews(
         volumes,
         goneVolumes,
         keepers,
-        Protocol.FIRST,
+        ProtocolVersions.FIRST,
         List.of());
   }
 

@@ -15,7 +15,7 @@ import java.util.function.Function;
  * A snapshot of the DIR's registry: the cluster map.
  *
  * @param keepers the DIR's members; empty if the DIR is not replicated
- * @param protocol the {@link Protocol} that the cluster uses
+ * @param protocol the {@link ProtocolVersions} that the cluster uses
  * @param sets the replica sets
  */
 public record DirectoryView(
@@ -31,7 +31,7 @@ public record DirectoryView(
   public DirectoryView {
     services = List.copyOf(services);
     volumes = List.copyOf(volumes);
-    protocol = Math.max(protocol, Protocol.FIRST);
+    protocol = Math.max(protocol, ProtocolVersions.FIRST);
     sets = List.copyOf(sets);
   }
 
@@ -51,13 +51,13 @@ public record DirectoryView(
       List<ServiceStatus> services,
       List<VolumeRecord> volumes,
       Optional<PartitionRecord> keepers) {
-    this(version, services, volumes, keepers, Protocol.FIRST);
+    this(version, services, volumes, keepers, ProtocolVersions.FIRST);
   }
 
   /** Creates a view of an unreplicated DIR. */
   public DirectoryView(
       ViewVersion version, List<ServiceStatus> services, List<VolumeRecord> volumes) {
-    this(version, services, volumes, Optional.empty(), Protocol.FIRST);
+    this(version, services, volumes, Optional.empty(), ProtocolVersions.FIRST);
   }
 
   public Optional<ServiceStatus> service(NodeId node) {

@@ -1,7 +1,7 @@
 package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 
 /**
  * The replication progress of one member of a partition, a replica set or the DIR.

@@ -4,7 +4,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

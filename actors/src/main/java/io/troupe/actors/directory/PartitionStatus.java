@@ -2,7 +2,7 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 import java.util.List;
 import java.util.Optional;
 

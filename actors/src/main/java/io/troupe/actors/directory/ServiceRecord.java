@@ -1,7 +1,7 @@
 package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 import java.util.List;
 import java.util.Optional;
 
@@ -265,9 +265,9 @@ public record ServiceRecord(
     return freeBytes > capacityBytes / MIN_FREE_DIVISOR;
   }
 
-  /** Returns the newest {@link Protocol} that the node supports. */
+  /** Returns the newest {@link ProtocolVersions} that the node supports. */
   public int protocol() {
-    return build.map(Build::protocol).orElse(Protocol.FIRST);
+    return build.map(Build::protocol).orElse(ProtocolVersions.FIRST);
   }
 
   /** Returns a copy that marks the node as decommissioned. */

@@ -1,6 +1,6 @@
 package io.troupe.actors.directory;
 
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 
 /**
  * A registered node as the DIR sees it.

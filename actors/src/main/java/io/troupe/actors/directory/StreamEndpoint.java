@@ -1,6 +1,6 @@
 package io.troupe.actors.directory;
 
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 
 /**
  * The addresses at which an OSD accepts object streams.

@@ -1,13 +1,14 @@
 package io.troupe.actors.file;
 
-import io.troupe.actors.ask.Refusable;
+import io.troupe.actors.ask.FailableRequest;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.LocationUpdateAck;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -17,7 +18,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 public sealed interface FileCommand {
   /** A command that gets a reply. */
-  sealed interface Asked extends FileCommand, Refusable {}
+  sealed interface Asked extends FileCommand, FailableRequest {}
 
   /**
    * Counts one more open by the session. The Volume entity sends it when its own open table is
@@ -28,7 +29,7 @@ public sealed interface FileCommand {
   record Open(
       ActorRef<SessionEvent> session,
       Optional<OperationId> operation,
-      ActorRef<Result<FileDescription>> replyTo)
+      ActorRef<Result<AttributesAndLayout>> replyTo)
       implements Asked {}
 
   /**
@@ -46,15 +47,15 @@ public sealed interface FileCommand {
    *     reported to the Volume. The session writes nothing beyond it until the reply
    */
   record Truncate(
-      Attempt attempt,
+      RequestAttemptContext attempt,
       long sizeBytes,
       Optional<ActorRef<SessionEvent>> session,
       long writtenBytes,
-      ActorRef<Result<FileDescription>> replyTo)
+      ActorRef<Result<AttributesAndLayout>> replyTo)
       implements Asked {}
 
   /** Describes the file once no truncate is pending. */
-  record FinishCut(ActorRef<Result<FileDescription>> replyTo) implements Asked {}
+  record FinishCut(ActorRef<Result<AttributesAndLayout>> replyTo) implements Asked {}
 
   /**
    * Raises the session's open count to at least the given number. Idempotent; sent by a restarted
@@ -69,7 +70,7 @@ public sealed interface FileCommand {
    * An OSD's report that its part of the file has migrated to another OSD. The reply follows when
    * the file's record is updated; ENOENT if the file is deleted.
    */
-  record Moved(OsdId from, ActorRef<Result<Noted>> replyTo) implements Asked {}
+  record Moved(OsdId from, ActorRef<Result<LocationUpdateAck>> replyTo) implements Asked {}
 
   /**
    * Migrates the data online to the given replica count, and replies with the progress. The caller

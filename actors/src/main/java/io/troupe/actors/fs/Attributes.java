@@ -1,6 +1,6 @@
 package io.troupe.actors.fs;
 
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -1,6 +1,6 @@
 package io.troupe.actors.fs;
 
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 
 /**
  * The user on whose behalf a request is made. New inodes get this owner and group.

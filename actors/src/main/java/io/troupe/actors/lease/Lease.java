@@ -1,6 +1,6 @@
 package io.troupe.actors.lease;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 
 /**
@@ -10,7 +10,7 @@ import io.troupe.actors.id.NodeId;
  * @param until the expiry in microseconds since 1970, in true time; {@link #RELEASED} after a
  *     release
  */
-public record Lease(NodeId holder, Epoch epoch, long until) {
+public record Lease(NodeId holder, MasterEpoch epoch, long until) {
   public static final long RELEASED = 0;
 
   public boolean isSameAs(Lease o) {

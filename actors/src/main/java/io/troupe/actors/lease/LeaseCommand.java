@@ -1,7 +1,7 @@
 package io.troupe.actors.lease;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
 import java.util.Optional;
@@ -16,11 +16,15 @@ public sealed interface LeaseCommand {
    * @param view the cell's membership; a stale view is refused
    * @param duration the lease duration, at most {@code troupe.lease.duration}
    */
-  record Acquire(CellId cell, CellView view, Duration duration, ActorRef<LeaseReply> replyTo)
+  record Acquire(
+      LeasedResourceId cell,
+      LeaseParticipantView view,
+      Duration duration,
+      ActorRef<LeaseReply> replyTo)
       implements LeaseCommand {
     /** Creates a request for a single-member cell. */
-    public Acquire(CellId cell, Duration duration, ActorRef<LeaseReply> replyTo) {
-      this(cell, CellView.ALONE, duration, replyTo);
+    public Acquire(LeasedResourceId cell, Duration duration, ActorRef<LeaseReply> replyTo) {
+      this(cell, LeaseParticipantView.ALONE, duration, replyTo);
     }
   }
 
@@ -30,14 +34,18 @@ public sealed interface LeaseCommand {
    * {@link LeaseReply.Lost} and {@link LeaseReply.Wanted}. It receives {@link LeaseReply.Refused}
    * at most once, if another node currently holds the lease. A later request replaces the watcher.
    */
-  record Hold(CellId cell, CellView view, Duration duration, ActorRef<LeaseReply> watcher)
+  record Hold(
+      LeasedResourceId cell,
+      LeaseParticipantView view,
+      Duration duration,
+      ActorRef<LeaseReply> watcher)
       implements LeaseCommand {}
 
   /**
    * Releases the lease if it still has the given epoch, so that a delayed release cannot end a
    * newer lease. The sender must no longer act under the lease.
    */
-  record Release(CellId cell, Epoch epoch) implements LeaseCommand {}
+  record Release(LeasedResourceId cell, MasterEpoch epoch) implements LeaseCommand {}
 
   /**
    * Asks the holder to release the lease, by sending {@link LeaseReply.Wanted} to its watcher.
@@ -45,14 +53,15 @@ public sealed interface LeaseCommand {
    *
    * @param successor the preferred next holder
    */
-  record HandOver(CellId cell, Optional<NodeId> successor) implements LeaseCommand {}
+  record HandOver(LeasedResourceId cell, Optional<NodeId> successor) implements LeaseCommand {}
 
   /**
    * Durably closes a view and all earlier ones: this participant no longer holds or votes for a
    * lease in them. The reply is {@link LeaseReply.Closed}. The next view may begin once the members
    * that have not replied cannot form a majority, and the latest time in the replies has passed.
    */
-  record Close(CellId cell, long view, ActorRef<LeaseReply> replyTo) implements LeaseCommand {}
+  record Close(LeasedResourceId cell, long view, ActorRef<LeaseReply> replyTo)
+      implements LeaseCommand {}
 
   /** Messages of the entity to itself; they never leave its node. */
   non-sealed interface Local extends LeaseCommand {}

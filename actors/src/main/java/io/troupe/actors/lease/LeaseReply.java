@@ -1,7 +1,7 @@
 package io.troupe.actors.lease;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import java.time.Instant;
 
@@ -13,23 +13,23 @@ public sealed interface LeaseReply {
    * @param epoch increases with each new acquisition; a renewal keeps it
    * @param until the expiry by this node's clock
    */
-  record Granted(CellId cell, Epoch epoch, Instant until) implements LeaseReply {}
+  record Granted(LeasedResourceId cell, MasterEpoch epoch, Instant until) implements LeaseReply {}
 
   /** Retry later: another node holds the lease, or this participant is in its quiet period. */
-  record Refused(CellId cell, String reason, Instant retryAt) implements LeaseReply {}
+  record Refused(LeasedResourceId cell, String reason, Instant retryAt) implements LeaseReply {}
 
   /** The lease has ended. The former holder must no longer act under that epoch. */
-  record Lost(CellId cell, Epoch epoch) implements LeaseReply {}
+  record Lost(LeasedResourceId cell, MasterEpoch epoch) implements LeaseReply {}
 
   /** Asks the holder to finish its work and send {@link LeaseCommand.Release}. */
-  record Wanted(CellId cell, Epoch epoch) implements LeaseReply {}
+  record Wanted(LeasedResourceId cell, MasterEpoch epoch) implements LeaseReply {}
 
   /**
    * The request's view is closed. The participant neither holds the lease nor tries to acquire it.
    *
    * @param newest the newest known view
    */
-  record Outdated(CellId cell, long newest) implements LeaseReply {}
+  record Outdated(LeasedResourceId cell, long newest) implements LeaseReply {}
 
   /**
    * Confirms that a participant has closed the view.
@@ -38,5 +38,6 @@ public sealed interface LeaseReply {
    * @param freeAt when all leases of the view that the participant knows of have expired, by the
    *     requester's clock
    */
-  record Closed(CellId cell, NodeId node, long view, Instant freeAt) implements LeaseReply {}
+  record Closed(LeasedResourceId cell, NodeId node, long view, Instant freeAt)
+      implements LeaseReply {}
 }

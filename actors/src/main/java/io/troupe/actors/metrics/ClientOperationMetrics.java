@@ -23,13 +23,14 @@ public final class ClientOperationMetrics implements Extension {
   private static final String SETTING = "troupe.node.metrics";
   private static final Id ID = new Id();
 
-  private final Map<OperationKind, OperationStats> operations = new EnumMap<>(OperationKind.class);
+  private final Map<FileSystemOperationKind, OperationStats> operations =
+      new EnumMap<>(FileSystemOperationKind.class);
   private final LongAdder readBytes = new LongAdder();
   private final LongAdder writtenBytes = new LongAdder();
   private final Map<PartitionId, Set<ActorRef<SessionEvent>>> sessions = new ConcurrentHashMap<>();
 
   public ClientOperationMetrics() {
-    for (OperationKind kind : OperationKind.values()) {
+    for (FileSystemOperationKind kind : FileSystemOperationKind.values()) {
       operations.put(kind, new OperationStats());
     }
   }
@@ -42,7 +43,7 @@ public final class ClientOperationMetrics implements Extension {
         : Optional.empty();
   }
 
-  public OperationStats stats(OperationKind kind) {
+  public OperationStats stats(FileSystemOperationKind kind) {
     return Objects.requireNonNull(operations.get(kind));
   }
 

@@ -5,8 +5,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.serialization.Added;
-import io.troupe.actors.stream.Tail;
+import io.troupe.actors.schema.Added;
+import io.troupe.actors.stream.AppendOffsetAllocator;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +27,7 @@ public sealed interface ReplicaCommand {
    * @param soon whether it is enough that the data survives a crash of the OSD process, and reaches
    *     stable storage within {@code troupe.mrc.sync-interval}
    */
-  record Sync(boolean soon, ActorRef<Result<Synced>> replyTo) implements ReplicaCommand {}
+  record Sync(boolean soon, ActorRef<Result<DataSyncReply>> replyTo) implements ReplicaCommand {}
 
   /**
    * Server-side copy: the OSD's node copies a range of another file of the volume into this file,
@@ -79,7 +79,7 @@ public sealed interface ReplicaCommand {
   }
 
   /** Counts the stored objects; takes seconds for a million objects. */
-  record Describe(ActorRef<Result<ReplicaDescription>> replyTo) implements ReplicaCommand {}
+  record Describe(ActorRef<Result<ReplicaObjectSummary>> replyTo) implements ReplicaCommand {}
 
   /**
    * Lists the allocated extents of a few hundred objects, starting at the given one. Longer files
@@ -137,7 +137,8 @@ public sealed interface ReplicaCommand {
    * @param to an OSD or set that stores nothing of the file; empty to query only. It does not
    *     change the target of a running migration
    */
-  record Move(Optional<OsdId> to, ActorRef<Result<MoveStatus>> replyTo) implements ReplicaCommand {}
+  record Move(Optional<OsdId> to, ActorRef<Result<FileMigrationProgress>> replyTo)
+      implements ReplicaCommand {}
 
   /**
    * Sent by a migration's source to announce that copies will follow as writes. The target discards
@@ -161,8 +162,8 @@ public sealed interface ReplicaCommand {
   record Keep(
       int number,
       int truncateEpoch,
-      Tail.Places places,
-      List<FormerOsd> former,
+      AppendOffsetAllocator.Places places,
+      List<MigrationSourceOsd> former,
       ActorRef<Result<Done>> replyTo)
       implements ReplicaCommand {}
 
@@ -172,9 +173,9 @@ public sealed interface ReplicaCommand {
 
   /**
    * Asks the current OSD how a previous OSD, which may be gone, would reply to a {@link Sync}. The
-   * reply is {@link Synced#UNKNOWN} if it has no record of that OSD.
+   * reply is {@link DataSyncReply#UNKNOWN} if it has no record of that OSD.
    */
-  record SyncOf(OsdId former, ActorRef<Result<Synced>> replyTo) implements ReplicaCommand {}
+  record SyncOf(OsdId former, ActorRef<Result<DataSyncReply>> replyTo) implements ReplicaCommand {}
 
   /**
    * Asks a follower of a set to verify and repair its copy of some objects. The master sends it to
@@ -187,11 +188,11 @@ public sealed interface ReplicaCommand {
       long fromObject,
       long belowObject,
       long position,
-      ActorRef<Result<CheckedCopy>> replyTo)
+      ActorRef<Result<ReplicaScrubResult>> replyTo)
       implements ReplicaCommand {}
 
   /** Asks for the size and modification time that synced writes have left with this OSD. */
-  record GetSyncedEnd(ActorRef<Result<SyncedEnd>> replyTo) implements ReplicaCommand {}
+  record GetSyncedEnd(ActorRef<Result<SyncedSizeAndMtime>> replyTo) implements ReplicaCommand {}
 
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}

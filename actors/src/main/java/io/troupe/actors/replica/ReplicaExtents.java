@@ -1,6 +1,6 @@
 package io.troupe.actors.replica;
 
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 import java.util.List;
 
 /**

@@ -1,6 +1,6 @@
 package io.troupe.actors.security;
 
-import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.directory.Role;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -22,7 +22,8 @@ import java.util.stream.Collectors;
  * @param grant present for an untrusted client, which may talk only to gates and OSDs. A client
  *     without a grant is trusted like a node
  */
-public record CertificateSubject(String name, Set<Role> roles, String id, Optional<Grant> grant) {
+public record CertificateSubject(
+    String name, Set<Role> roles, String id, Optional<KeyPermissions> grant) {
   private static final String NAME = "[A-Za-z0-9][A-Za-z0-9._-]{0,63}";
   private static final String ROLE = "(?:dir|mrc|osd|gateway)";
   private static final String CLIENT = "client";
@@ -48,7 +49,7 @@ public record CertificateSubject(String name, Set<Role> roles, String id, Option
   }
 
   /** Creates the subject of an untrusted client, with a new id. */
-  public static CertificateSubject newUntrustedClient(String name, Grant grant) {
+  public static CertificateSubject newUntrustedClient(String name, KeyPermissions grant) {
     return new CertificateSubject(
         name, Set.of(), withNewId(name, Set.of()).id(), Optional.of(grant));
   }
@@ -72,7 +73,7 @@ public record CertificateSubject(String name, Set<Role> roles, String id, Option
                   m.group(1),
                   roles(m.group(2)),
                   m.group(4),
-                  Optional.ofNullable(m.group(3)).map(Grant::parse)))
+                  Optional.ofNullable(m.group(3)).map(KeyPermissions::parse)))
           : Optional.empty();
     } catch (IllegalArgumentException e) {
       return Optional.empty();

@@ -1,6 +1,6 @@
 package io.troupe.actors.security;
 
-import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.KeyPermissions;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -148,7 +148,10 @@ public final class PeerTrustManager extends X509ExtendedTrustManager {
       throw refuse(whose + " has restrictions that this release does not support");
     }
     loginCertificate =
-        presented.flatMap(CertificateSubject::grant).filter(Grant::isLogin).map(grant -> chain[0]);
+        presented
+            .flatMap(CertificateSubject::grant)
+            .filter(KeyPermissions::isLogin)
+            .map(grant -> chain[0]);
     peerSubject = presented;
     authenticated = true;
   }

@@ -1,6 +1,6 @@
 package io.troupe.actors.security;
 
-import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.KeyPermissions;
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.util.HashMap;
@@ -138,7 +138,7 @@ public final class TlsContext extends Setup {
   }
 
   /** Returns this process's grant, if it is an untrusted client. */
-  public Optional<Grant> grant() {
+  public Optional<KeyPermissions> grant() {
     return mode.connectsWithTls()
         ? key.flatMap(TlsCredentials::subject).flatMap(CertificateSubject::grant)
         : Optional.empty();

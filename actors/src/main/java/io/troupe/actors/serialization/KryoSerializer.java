@@ -6,6 +6,7 @@ import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
 import com.esotericsoftware.kryo.kryo5.util.Pool;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.schema.KryoSerializable;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -52,10 +53,10 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   private record PooledKryo(Kryo kryo, Output out) {}
 
   public KryoSerializer(ExtendedActorSystem system) {
-    this(new ValueCodec(ActorRefResolver.get(Adapter.toTyped(system))));
+    this(new MessageFieldCodec(ActorRefResolver.get(Adapter.toTyped(system))));
   }
 
-  private KryoSerializer(ValueCodec valueCodec) {
+  private KryoSerializer(MessageFieldCodec valueCodec) {
     this.registrations = load();
     this.workers =
         new Pool<>(true, false, MAX_POOLED) {
@@ -77,7 +78,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
 
   /** Returns a serializer for messages whose only actor reference is the reply address. */
   public static KryoSerializer withoutActorSystem() {
-    return new KryoSerializer(new ValueCodec());
+    return new KryoSerializer(new MessageFieldCodec());
   }
 
   /** Returns the system's serializer for Troupe messages. */
@@ -113,11 +114,11 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     return Map.copyOf(byClass);
   }
 
-  private Kryo newKryo(ValueCodec valueCodec, SerializationFormat format) {
+  private Kryo newKryo(MessageFieldCodec valueCodec, SerializationFormat format) {
     Kryo kryo = new Kryo();
     kryo.setRegistrationRequired(true);
     kryo.setReferences(false);
-    kryo.register(Name.class, new NameCodec(valueCodec), NAME_ID);
+    kryo.register(Name.class, new FileNameCodec(valueCodec), NAME_ID);
     registrations.forEach(
         (type, id) ->
             kryo.register(
@@ -127,7 +128,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
                     () ->
                         type.isEnum()
                             ? new EnumCodec(type)
-                            : new RecordCodec(type, valueCodec, format)),
+                            : new JavaRecordCodec(type, valueCodec, format)),
                 id));
     return kryo;
   }
@@ -166,7 +167,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   public byte[] toBinary(Object request, ActorRef<?> replyTo) {
     PooledKryo w = workers.obtain();
     try {
-      ValueCodec.setReplyTo(w.kryo, replyTo);
+      MessageFieldCodec.setReplyTo(w.kryo, replyTo);
       write(w, request);
       return w.out.toBytes();
     } finally {
@@ -259,8 +260,8 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     }
     PooledKryo w = workers.obtain();
     try {
-      ValueCodec.setReplyTo(w.kryo, replyTo);
-      others.ifPresent(o -> ValueCodec.setProxies(w.kryo, o));
+      MessageFieldCodec.setReplyTo(w.kryo, replyTo);
+      others.ifPresent(o -> MessageFieldCodec.setProxies(w.kryo, o));
       return read(w.kryo, request);
     } finally {
       release(w);

@@ -1,6 +1,5 @@
 package io.troupe.actors.session;
 
-import io.troupe.actors.volume.Incarnation;
 import java.util.List;
 
 /**
@@ -12,7 +11,11 @@ import java.util.List;
  * @param isLate the partition may have treated some of the client's open files as closed
  */
 public record SessionLease(
-    Incarnation incarnation, long epoch, long lockGraceMillis, List<Long> lost, boolean isLate) {
+    PartitionServerIncarnation incarnation,
+    long epoch,
+    long lockGraceMillis,
+    List<Long> lost,
+    boolean isLate) {
   public SessionLease {
     lost = List.copyOf(lost);
   }

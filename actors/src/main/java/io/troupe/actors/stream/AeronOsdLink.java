@@ -37,7 +37,7 @@ final class AeronOsdLink implements OsdLink {
   private final StreamEndpoint osd;
   private final CompletableFuture<OsdStreamRoute> routing;
   private final PollerIdleStrategy poller;
-  private final UnreachableOsds unreachable;
+  private final UnreachableOsdLogger unreachable;
   private final StreamClientProtocol protocol;
   private final FrameAssembler frameAssembler;
   private final StreamSettings settings;
@@ -63,7 +63,7 @@ final class AeronOsdLink implements OsdLink {
   /** The same object as {@link #requests} if the stream is encrypted. */
   private @Nullable TlsTunnel tunnel;
 
-  private WakeupRegistry.@Nullable Waker waker;
+  private PollerWakeupRegistry.@Nullable Waker waker;
   private long tickedNanos = System.nanoTime();
   private long seenAliveNanos = tickedNanos;
 
@@ -79,7 +79,7 @@ final class AeronOsdLink implements OsdLink {
       StreamSettings settings,
       CompletableFuture<OsdStreamRoute> routing,
       PollerIdleStrategy poller,
-      UnreachableOsds unreachable) {
+      UnreachableOsdLogger unreachable) {
     this.unreachable = unreachable;
     this.osd = osd;
     this.routing = routing;
@@ -171,10 +171,10 @@ final class AeronOsdLink implements OsdLink {
     }
     OsdStreamRoute r = routing.join();
     route = r;
-    WakeupRegistry.Waker server = WakeupRegistry.waker(r.listener());
+    PollerWakeupRegistry.Waker server = PollerWakeupRegistry.waker(r.listener());
     waker = server;
     Aeron aeron = r.client().aeron();
-    WakeupRegistry.listen(repliesKey(r), poller::wake);
+    PollerWakeupRegistry.listen(repliesKey(r), poller::wake);
     // An OSD that can be woken also wakes its clients, so publish the signal before the OSD learns
     // of this client. For a remote OSD, this process's driver does the waking.
     serverInOtherProcess = r.sameHost() && server.isInOtherProcess();
@@ -182,25 +182,27 @@ final class AeronOsdLink implements OsdLink {
         server.hasListener()
             && (!serverInOtherProcess
                 || r.wakeupFile()
-                    .filter(a -> WakeupRegistry.publish(repliesKey(r), a))
+                    .filter(a -> PollerWakeupRegistry.publish(repliesKey(r), a))
                     .isPresent());
     subscriptionId = aeron.asyncAddSubscription(r.subscription(replyStream), replyStream);
     // Exclusive, so that another client's unfinished message cannot block it or fill its window.
     publicationId =
         aeron.asyncAddExclusivePublication(
             r.publication(subscriptionId), ObjectStreamServer.REQUEST_STREAM);
-    WakeupRegistry.wake(WakeupRegistry.Key.ofDriver(aeron.context().aeronDirectoryName()));
+    PollerWakeupRegistry.wake(
+        PollerWakeupRegistry.Key.ofDriver(aeron.context().aeronDirectoryName()));
     phase = Phase.REGISTERING;
     return 1;
   }
 
-  private WakeupRegistry.Key repliesKey(OsdStreamRoute r) {
-    return new WakeupRegistry.Key(r.client().aeron().context().aeronDirectoryName(), replyStream);
+  private PollerWakeupRegistry.Key repliesKey(OsdStreamRoute r) {
+    return new PollerWakeupRegistry.Key(
+        r.client().aeron().context().aeronDirectoryName(), replyStream);
   }
 
   private long startHandshake(long now) throws IOException {
     OsdStreamRoute r = route;
-    WakeupRegistry.Waker server = waker;
+    PollerWakeupRegistry.Waker server = waker;
     if (r == null || server == null) {
       return 0;
     }
@@ -245,7 +247,7 @@ final class AeronOsdLink implements OsdLink {
       protocol.onReceived(now);
       if (route != null && !route.sameHost()) {
         // The OSD is waiting for a flow control update.
-        WakeupRegistry.wake(route.listener());
+        PollerWakeupRegistry.wake(route.listener());
       }
     }
     if (through != null && through.isClosed()) {
@@ -344,7 +346,7 @@ final class AeronOsdLink implements OsdLink {
       // The driver is gone, and its resources with it.
     }
     if (r != null) {
-      WakeupRegistry.unregister(repliesKey(r));
+      PollerWakeupRegistry.unregister(repliesKey(r));
     }
     var unused = routing.thenAcceptAsync(OsdStreamRoute::close, blocking);
   }

@@ -42,7 +42,7 @@ final class ConnectedStreamClient {
   private final StreamSettings settings;
   private final StreamSafetyRules rules;
 
-  private final Set<AdmittedRequest> unanswered = ConcurrentHashMap.newKeySet();
+  private final Set<InFlightOsdRequest> unanswered = ConcurrentHashMap.newKeySet();
 
   private final AtomicInteger requests = new AtomicInteger();
   private final AtomicInteger bytes = new AtomicInteger();
@@ -106,17 +106,17 @@ final class ConnectedStreamClient {
   }
 
   /** Registers a request, so that closing the connection drops it. */
-  void track(AdmittedRequest request) {
+  void track(InFlightOsdRequest request) {
     unanswered.add(request);
   }
 
-  void answered(AdmittedRequest request) {
+  void answered(InFlightOsdRequest request) {
     unanswered.remove(request);
   }
 
   /** Fails the waiting requests whose deadline has passed. */
   void dropLate() {
-    unanswered.forEach(AdmittedRequest::dropIfLate);
+    unanswered.forEach(InFlightOsdRequest::dropIfLate);
   }
 
   int requestsInFlight() {

@@ -12,7 +12,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Publishes messages to another host, in fragments of one datagram each. Aeron would fragment by
- * the channel's MTU, which is a whole batch here: see {@link BatchSendEndpoint}. Thread-safe.
+ * the channel's MTU, which is a whole batch here: see {@link BatchingUdpSender}. Thread-safe.
  */
 final class DatagramSender implements FrameSink {
   private final ExclusivePublication publication;

@@ -41,9 +41,9 @@ import org.agrona.MutableDirectBuffer;
  * the writer field, with all bits inverted for an append, and the latest one at 96; see {@link
  * ObjectRequest.Rewrite}. It is sent only to OSDs that reply with sequence numbers.
  *
- * <p>A READ from a client that accepts redirects has the argument of its {@link Referral} in the
- * writer field, and the rest at 96. Older OSDs ignore both and return the data. Newer ones may
- * reply EREMOTE, with a {@link ReadRedirect} as the detail.
+ * <p>A READ from a client that accepts redirects has the argument of its {@link ReadRedirectState}
+ * in the writer field, and the rest at 96. Older OSDs ignore both and return the data. Newer ones
+ * may reply EREMOTE, with a {@link ReadRedirect} as the detail.
  *
  * <p>A WRITE that punches a hole has 1 in the writer field. An OSD that ignores the field writes
  * the zeros in the payload. So does a REWRITE, which has no space for the flag.
@@ -55,9 +55,9 @@ import org.agrona.MutableDirectBuffer;
  * <p>A SHOW is a WRITE whose payload is a capability. Only untrusted clients send it, and they do
  * not exist in clusters with older OSDs.
  *
- * <p>A BATCH and its BATCH_REPLY carry an {@link ObjectBatch}. Their {@code length} is the space
- * that they take in the window, and bounds both payloads. A BATCH that fails as a whole gets a
- * REPLY.
+ * <p>A BATCH and its BATCH_REPLY carry a {@link SmallIoBatchCodec}. Their {@code length} is the
+ * space that they take in the window, and bounds both payloads. A BATCH that fails as a whole gets
+ * a REPLY.
  *
  * <p>HELLO has the reply stream's id in {@code length} and the client id in {@code correlation}.
  * Its payload is the reply channel and, on a second line, the intended OSD; see {@link #greeting}.
@@ -67,8 +67,8 @@ import org.agrona.MutableDirectBuffer;
  *
  * @param stamp in a HELLO, the client's connection number; in a WELCOME or PONG, the OSD's clock;
  *     in a READ or WRITE, the start deadline by that clock; in a REPLY, the replica's incarnation
- * @param end see {@link TransferResult}; in a request, the writer field as described above
- * @param sequence see {@link TransferResult}; in a request, the field at 96 as described above
+ * @param end see {@link ObjectIoResult}; in a request, the writer field as described above
+ * @param sequence see {@link ObjectIoResult}; in a request, the field at 96 as described above
  */
 record FrameHeader(
     Kind kind,
@@ -247,11 +247,13 @@ record FrameHeader(
                 () ->
                     r.kind() == ObjectRequest.Kind.PUNCH
                         ? PUNCH_FLAG
-                        : r.syncs() ? SYNC_FLAG : r.referral().map(Referral::about).orElse(0L)),
+                        : r.syncs()
+                            ? SYNC_FLAG
+                            : r.referral().map(ReadRedirectState::about).orElse(0L)),
         r.rewrite()
             .map(ObjectRequest.Rewrite::applied)
             .or(() -> r.mtime().map(FileTime::toNanos))
-            .orElseGet(() -> r.referral().map(Referral::code).orElse(0L)));
+            .orElseGet(() -> r.referral().map(ReadRedirectState::code).orElse(0L)));
   }
 
   static FrameHeader reply(FrameHeader request, int errno, MemorySegment payload) {
@@ -318,7 +320,7 @@ record FrameHeader(
         kind == Kind.REWRITE
             ? Optional.of(new ObjectRequest.Rewrite(sequence, end < 0 ? ~end : end, end < 0))
             : Optional.empty(),
-        kind == Kind.READ ? Referral.of(sequence, end) : Optional.empty(),
+        kind == Kind.READ ? ReadRedirectState.of(sequence, end) : Optional.empty(),
         syncs(),
         syncs() && sequence != 0 ? Optional.of(FileTime.ofNanos(sequence)) : Optional.empty());
   }

@@ -29,13 +29,13 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
   private final StreamEndpoint osd;
   private final ObjectStreamServer server;
   private final StreamSettings serverSettings;
-  private final RequestWindow window;
+  private final OsdFlowControlWindow window;
 
   /** A random id, from the same space as connection ids. */
   private final long id = ThreadLocalRandom.current().nextLong();
 
   /** Requests that the server has not answered yet. */
-  private final Set<AdmittedRequest> admitted = ConcurrentHashMap.newKeySet();
+  private final Set<InFlightOsdRequest> admitted = ConcurrentHashMap.newKeySet();
 
   /** Why the link has ended; null until then. */
   private volatile @Nullable String endReason;
@@ -46,7 +46,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
     this.osd = osd;
     this.server = server;
     this.serverSettings = server.settings();
-    this.window = new RequestWindow(0, settings, tickedNanos);
+    this.window = new OsdFlowControlWindow(0, settings, tickedNanos);
     window.open(this, serverSettings.windowBytes(), serverSettings.windowRequests(), tickedNanos);
   }
 
@@ -117,8 +117,8 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
       payload.close();
       throw e;
     }
-    AdmittedRequest request =
-        new AdmittedRequest(
+    InFlightOsdRequest request =
+        new InFlightOsdRequest(
             p.request(),
             payload,
             startDeadline,
@@ -131,7 +131,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
   }
 
   /** Completes one pending request. */
-  private final class LocalReplySink implements AdmittedRequest.ReplySink {
+  private final class LocalReplySink implements InFlightOsdRequest.ReplySink {
     private final long correlation;
 
     LocalReplySink(long correlation) {
@@ -142,21 +142,21 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
      * Removes the request from the window before the copy, since a timed-out caller may reuse its
      * memory.
      */
-    private Optional<PendingObjectRequest> take(AdmittedRequest request) {
+    private Optional<PendingObjectRequest> take(InFlightOsdRequest request) {
       admitted.remove(request);
       return window.finish(correlation, System.nanoTime());
     }
 
     @Override
     public void ok(
-        AdmittedRequest request, MemorySegment read, long incarnation, long end, long sequence) {
+        InFlightOsdRequest request, MemorySegment read, long incarnation, long end, long sequence) {
       take(request)
           .ifPresent(
               p -> {
                 boolean isLostWithClient = request.request().set() == 0;
-                Result<TransferResult> result =
+                Result<ObjectIoResult> result =
                     Result.ok(
-                        new TransferResult(
+                        new ObjectIoResult(
                             p.transferred(read.byteSize()),
                             incarnation,
                             end,
@@ -174,7 +174,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
     }
 
     @Override
-    public void failed(AdmittedRequest request, Errno errno, String detail) {
+    public void failed(InFlightOsdRequest request, Errno errno, String detail) {
       take(request).ifPresent(p -> window.complete(p, Result.failed(errno, detail)));
     }
   }
@@ -192,7 +192,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
     }
     if (now - tickedNanos > TICK_NANOS) {
       tickedNanos = now;
-      admitted.forEach(AdmittedRequest::dropIfLate);
+      admitted.forEach(InFlightOsdRequest::dropIfLate);
       for (PendingObjectRequest p : window.expire(now)) {
         p.fail(Errno.ETIMEDOUT, "the OSD at " + osd.udp() + " did not answer in time");
       }

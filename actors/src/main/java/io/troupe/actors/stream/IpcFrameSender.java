@@ -24,7 +24,7 @@ final class IpcFrameSender implements FrameSink {
       ThreadLocal.withInitial(GatherBuffers::new);
 
   private final Publication publication;
-  private final WakeupRegistry.Waker listener;
+  private final PollerWakeupRegistry.Waker listener;
   private final Runnable closed;
 
   /**
@@ -32,7 +32,7 @@ final class IpcFrameSender implements FrameSink {
    *
    * @param closed called when it is closed, once
    */
-  IpcFrameSender(Publication publication, WakeupRegistry.Waker listener, Runnable closed) {
+  IpcFrameSender(Publication publication, PollerWakeupRegistry.Waker listener, Runnable closed) {
     this.publication = publication;
     this.listener = listener;
     this.closed = closed;

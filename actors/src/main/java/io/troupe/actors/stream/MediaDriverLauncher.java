@@ -50,7 +50,7 @@ final class MediaDriverLauncher {
     private final FileChannel lock;
     private final SharedMemorySpaceCheck memory;
     private final DatagramSize datagram;
-    private final WakeupRegistry.Key key;
+    private final PollerWakeupRegistry.Key key;
     private final DriverIdleStrategy idle;
     private final MediaDriverLoop loop;
 
@@ -68,10 +68,10 @@ final class MediaDriverLauncher {
       this.memory = new SharedMemorySpaceCheck(settings.directory(), STREAM_BYTES);
       this.datagram = settings.datagram();
       this.remotePeers = remotePeers;
-      this.key = WakeupRegistry.Key.ofDriver(driver.aeronDirectoryName());
+      this.key = PollerWakeupRegistry.Key.ofDriver(driver.aeronDirectoryName());
       this.idle = idle;
       this.loop = loop;
-      WakeupRegistry.listen(key, loop::wake);
+      PollerWakeupRegistry.listen(key, loop::wake);
     }
 
     String directory() {
@@ -99,7 +99,7 @@ final class MediaDriverLauncher {
 
     @Override
     public void close() {
-      WakeupRegistry.unregister(key);
+      PollerWakeupRegistry.unregister(key);
       CloseHelper.quietCloseAll(loop, driver, idle, lock);
     }
   }
@@ -156,11 +156,11 @@ final class MediaDriverLauncher {
         .sendChannelEndpointSupplier(
             (channel, status, context) ->
                 channel.isResponseControlMode()
-                    ? new ResponseSendEndpoint(channel, status, context, datagram, loop)
-                    : new BatchSendEndpoint(channel, status, context, datagram, loop))
+                    ? new UdpReplySender(channel, status, context, datagram, loop)
+                    : new BatchingUdpSender(channel, status, context, datagram, loop))
         .receiveChannelEndpointSupplier(
             (channel, dispatcher, status, context) ->
-                new BatchReceiveEndpoint(channel, dispatcher, status, context, loop))
+                new BatchingUdpReceiver(channel, dispatcher, status, context, loop))
         // The executor would poll a thousand times a second, more than all other work of an idle
         // node. It is not needed, because numeric addresses require no DNS lookup.
         .asyncExecutorEnabled(false)

@@ -17,9 +17,9 @@ import java.util.Optional;
  * @param rewrite present for the replay of an acknowledged write that may have been lost
  * @param referral present for a read from a set by a client that accepts redirects
  * @param syncs asks the OSD to sync a plain write before it replies; see {@link
- *     TransferResult#isSynced}
+ *     ObjectIoResult#isSynced}
  * @param mtime the file's modification time; the OSD commits it with the end of a write that syncs,
- *     see {@link io.troupe.actors.replica.SyncedEnd}
+ *     see {@link io.troupe.actors.replica.SyncedSizeAndMtime}
  */
 public record ObjectRequest(
     Kind kind,
@@ -32,7 +32,7 @@ public record ObjectRequest(
     Optional<Append> append,
     int set,
     Optional<Rewrite> rewrite,
-    Optional<Referral> referral,
+    Optional<ReadRedirectState> referral,
     boolean syncs,
     Optional<FileTime> mtime) {
   /** A view version of at least this value marks a write as a copy from another OSD. */
@@ -45,19 +45,19 @@ public record ObjectRequest(
     /** Punches a hole: a write of zeros that need not be allocated. */
     PUNCH,
     /**
-     * Presents a {@link io.troupe.actors.access.Capability} for an untrusted client's later
-     * requests.
+     * Presents a {@link io.troupe.actors.access.FileCapabilityToken} for an untrusted client's
+     * later requests.
      */
     SHOW,
-    /** Many small reads and writes, see {@link ObjectBatch}. */
+    /** Many small reads and writes, see {@link SmallIoBatchCodec}. */
     BATCH
   }
 
   /**
    * A part of an append to a file that may have concurrent appenders. The requested range is at the
    * end of the file as the client knows it, and the OSD writes it only if that range is free. The
-   * reply has the assigned {@link ObjectPosition}, see {@link Tail}. The other parts are sent after
-   * the first has been written.
+   * reply has the assigned {@link FilePositionCodec}, see {@link AppendOffsetAllocator}. The other
+   * parts are sent after the first has been written.
    *
    * @param writer identifies the appender, which has one append in flight at a time
    * @param number identifies the append across its parts and retries
@@ -68,7 +68,7 @@ public record ObjectRequest(
   public record Append(long writer, int number, int before, int lengthBytes, int objectSizeBytes) {}
 
   /**
-   * Identifies a replayed write by the {@link TransferResult#sequence sequence numbers} that the
+   * Identifies a replayed write by the {@link ObjectIoResult#sequence sequence numbers} that the
    * OSD assigned. The OSD applies it only to ranges in which it was lost and no newer data exists.
    *
    * @param applied the sequence number of its latest application
@@ -177,7 +177,7 @@ public record ObjectRequest(
         mtime);
   }
 
-  public ObjectRequest with(Optional<Referral> by) {
+  public ObjectRequest with(Optional<ReadRedirectState> by) {
     return new ObjectRequest(
         kind,
         file,

@@ -32,7 +32,7 @@ public interface ObjectResponder {
   /**
    * Replies with success, on an OSD that supports write replay.
    *
-   * @param sequence see {@link TransferResult}
+   * @param sequence see {@link ObjectIoResult}
    */
   default void ok(MemorySegment bytes, long incarnation, long sequence) {
     ok(bytes, incarnation);
@@ -42,7 +42,7 @@ public interface ObjectResponder {
    * Replies to a read of a file that other clients may have truncated.
    *
    * @param truncateEpoch the file's epoch when its data was looked up
-   * @param sequence see {@link TransferResult}
+   * @param sequence see {@link ObjectIoResult}
    */
   default void read(MemorySegment bytes, long incarnation, int truncateEpoch, long sequence) {
     ok(bytes, incarnation);
@@ -51,8 +51,8 @@ public interface ObjectResponder {
   /**
    * Replies to an {@linkplain ObjectRequest.Append append}.
    *
-   * @param end the {@link ObjectPosition} of the file's end; the data was written only if it starts
-   *     there
+   * @param end the {@link FilePositionCodec} of the file's end; the data was written only if it
+   *     starts there
    */
   void appended(long end, long incarnation);
 
@@ -63,7 +63,7 @@ public interface ObjectResponder {
 
   /** Success of a write that {@linkplain ObjectRequest#syncs asked for a sync} and got it. */
   default void synced(long incarnation, long sequence) {
-    appended(TransferResult.SYNCED, incarnation, sequence);
+    appended(ObjectIoResult.SYNCED, incarnation, sequence);
   }
 
   void failed(Errno errno, String detail);

@@ -1,6 +1,6 @@
 package io.troupe.actors.stream;
 
-import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -45,7 +45,7 @@ public final class ObjectStreamClient implements AutoCloseable {
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("stream-connect-", 0).daemon().factory());
   private final OsdLinkPoller poller = new OsdLinkPoller(CLOSED, connecting, this::sweep);
-  private final UnreachableOsds unreachable = new UnreachableOsds();
+  private final UnreachableOsdLogger unreachable = new UnreachableOsdLogger();
   private MediaDriverLauncher.@Nullable EmbeddedDriver ownDriver;
 
   /** Created with the first connection to another process, if possible. */
@@ -86,13 +86,13 @@ public final class ObjectStreamClient implements AutoCloseable {
    * @return failures are values. ETIMEDOUT means no reply, and is safe to retry: an OSD never
    *     starts a request from an earlier connection or after its deadline
    */
-  public CompletionStage<Result<TransferResult>> transfer(
+  public CompletionStage<Result<ObjectIoResult>> transfer(
       StreamEndpoint osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     return request(osd, new PendingObjectRequest(request, memory, timeout));
   }
 
   /** Transfers with the configured request timeout. */
-  public CompletionStage<Result<TransferResult>> transfer(
+  public CompletionStage<Result<ObjectIoResult>> transfer(
       StreamEndpoint osd, ObjectRequest request, MemorySegment memory) {
     return transfer(osd, request, memory, settings.requestTimeout());
   }
@@ -120,7 +120,7 @@ public final class ObjectStreamClient implements AutoCloseable {
         : c;
   }
 
-  private CompletionStage<Result<TransferResult>> request(
+  private CompletionStage<Result<ObjectIoResult>> request(
       StreamEndpoint osd, PendingObjectRequest pending) {
     if (!poller.isRunning()) {
       return CompletableFuture.completedFuture(Result.failed(Errno.EIO, CLOSED));
@@ -171,7 +171,7 @@ public final class ObjectStreamClient implements AutoCloseable {
     if (osd.hostId().equals(hostId)
         && Files.isDirectory(directory)
         && Files.isExecutable(directory) // only the OSD's user and root can enter it
-        && settings.tlsContext().grant().filter(Grant::isLimited).isEmpty()
+        && settings.tlsContext().grant().filter(KeyPermissions::isLimited).isEmpty()
         && (settings.tlsContext().mode() == SecurityMode.NONE
             || MediaDriverDirectories.isOwnedByCurrentUser(directory))) {
       if (!MediaDriverDirectories.isAlive(directory)) {

@@ -50,14 +50,15 @@ public final class ObjectStreamServer implements AutoCloseable {
   private record AeronResources(
       SharedAeronClient client, Subscription ipc, Subscription udp, ExclusivePublication prototype)
       implements AutoCloseable {
-    static AeronResources open(String directory, String address, ResponseChannel responses) {
+    static AeronResources open(
+        String directory, String address, AeronResponseChannelUris responses) {
       SharedAeronClient client = SharedAeronClient.of(directory);
       try {
         Aeron a = client.aeron();
         return new AeronResources(
             client,
-            a.addSubscription(ReplyChannel.IPC, REQUEST_STREAM),
-            a.addSubscription(ReplyChannel.udp(address), REQUEST_STREAM),
+            a.addSubscription(ClientReplyChannel.IPC, REQUEST_STREAM),
+            a.addSubscription(ClientReplyChannel.udp(address), REQUEST_STREAM),
             a.addExclusivePublication(responses.prototype(), REQUEST_STREAM));
       } catch (RuntimeException e) {
         client.close();
@@ -81,9 +82,9 @@ public final class ObjectStreamServer implements AutoCloseable {
   private final StreamSettings settings;
   private final MediaDriverLauncher.EmbeddedDriver driver;
   private final StreamEndpoint endpoint;
-  private final ResponseChannel responses;
+  private final AeronResponseChannelUris responses;
   private final PollerIdleStrategy idle;
-  private final WakeupRegistry.Key wakeup;
+  private final PollerWakeupRegistry.Key wakeup;
   private final StreamServerProtocol protocol;
   private final FrameAssembler fromHost;
   private final FrameAssembler fromNetwork;
@@ -114,7 +115,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     this.settings = settings;
     this.idle = idle;
     this.driver = driver;
-    this.responses = new ResponseChannel(UdpAddresses.otherFreePort(address));
+    this.responses = new AeronResponseChannelUris(UdpAddresses.otherFreePort(address));
     this.aeronResources = AeronResources.open(driver.directory(), address, responses);
     this.endpoint =
         new StreamEndpoint(
@@ -134,7 +135,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     this.fromNetwork = new FrameAssembler(protocol.frameHandler(false));
     this.poller = CallerRunsThread.forPoller(this::poll, "stream-server");
     this.poller.setDaemon(true);
-    this.wakeup = new WakeupRegistry.Key(driver.directory(), REQUEST_STREAM);
+    this.wakeup = new PollerWakeupRegistry.Key(driver.directory(), REQUEST_STREAM);
     if (Futex.isAvailable()) {
       try {
         idle.useSignal(WakeupSignal.FutexSignal.create(wakeup.file()));
@@ -143,7 +144,7 @@ public final class ObjectStreamServer implements AutoCloseable {
         LOG.warn("event=no-alarm reason=\"{}\"", e.toString());
       }
     }
-    WakeupRegistry.listen(wakeup, idle::wake);
+    PollerWakeupRegistry.listen(wakeup, idle::wake);
   }
 
   /**
@@ -265,7 +266,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     aeronResources.ipc.poll(fromHost, FRAGMENTS_PER_POLL);
     if (aeronResources.udp.poll(tlsTunnelAcceptor, FRAGMENTS_PER_POLL) > 0) {
       // The senders are waiting for a flow control update.
-      WakeupRegistry.wake(WakeupRegistry.Key.ofDriver(driver.directory()));
+      PollerWakeupRegistry.wake(PollerWakeupRegistry.Key.ofDriver(driver.directory()));
     }
   }
 
@@ -317,7 +318,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     public String source(ConnectedStreamClient.Origin origin) {
       Image image =
           origin.sameHost() ? null : aeronResources.udp.imageBySessionId(origin.session());
-      return image == null ? ReplyChannel.IPC : image.sourceIdentity();
+      return image == null ? ClientReplyChannel.IPC : image.sourceIdentity();
     }
 
     @Override
@@ -327,13 +328,13 @@ public final class ObjectStreamServer implements AutoCloseable {
         Aeron aeron = aeronResources.client.aeron();
         long registrationId =
             switch (channel) {
-              case ReplyChannel.IPC -> aeron.asyncAddPublication(channel, stream);
-              case ReplyChannel.RESPONSE ->
+              case ClientReplyChannel.IPC -> aeron.asyncAddPublication(channel, stream);
+              case ClientReplyChannel.RESPONSE ->
                   aeron.asyncAddExclusivePublication(
                       responses.replies(imageId(origin), stream), stream);
               default -> aeron.asyncAddExclusivePublication(channel, stream);
             };
-        WakeupRegistry.wake(WakeupRegistry.Key.ofDriver(driver.directory()));
+        PollerWakeupRegistry.wake(PollerWakeupRegistry.Key.ofDriver(driver.directory()));
         return registrationId;
       } catch (AeronException e) {
         throw new IllegalStateException(e.getMessage(), e);
@@ -359,8 +360,8 @@ public final class ObjectStreamServer implements AutoCloseable {
       if (p == null) {
         return Optional.empty();
       }
-      WakeupRegistry.Key listener = new WakeupRegistry.Key(driver.directory(), stream);
-      WakeupRegistry.Waker client = WakeupRegistry.waker(listener);
+      PollerWakeupRegistry.Key listener = new PollerWakeupRegistry.Key(driver.directory(), stream);
+      PollerWakeupRegistry.Waker client = PollerWakeupRegistry.waker(listener);
       int other = client.hasListener() ? 0 : 1;
       int neighbour = client.isInOtherProcess() ? 1 : 0;
       peersWithoutWakeup.addAndGet(other);
@@ -373,7 +374,8 @@ public final class ObjectStreamServer implements AutoCloseable {
                 peersWithoutWakeup.addAndGet(-other);
                 peersWithWakeup.addAndGet(-neighbour);
                 if (client.isInOtherProcess()) {
-                  WakeupRegistry.unregister(listener); // a killed client has not removed its entry
+                  PollerWakeupRegistry.unregister(
+                      listener); // a killed client has not removed its entry
                 }
               }));
     }
@@ -407,7 +409,7 @@ public final class ObjectStreamServer implements AutoCloseable {
       return;
     }
     LOCAL_SERVERS.remove(driver.directory(), this);
-    WakeupRegistry.unregister(wakeup);
+    PollerWakeupRegistry.unregister(wakeup);
     idle.wake();
     try {
       poller.join(STOP_MILLIS);

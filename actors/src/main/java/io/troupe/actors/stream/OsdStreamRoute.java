@@ -17,8 +17,8 @@ record OsdStreamRoute(
     SharedAeronClient client,
     String requests,
     String replies,
-    Optional<ResponseChannel> responses,
-    WakeupRegistry.Key listener,
+    Optional<AeronResponseChannelUris> responses,
+    PollerWakeupRegistry.Key listener,
     Optional<Path> wakeupFile,
     Optional<MediaDriverLauncher.EmbeddedDriver> ownDriver)
     implements AutoCloseable {
@@ -32,10 +32,10 @@ record OsdStreamRoute(
   static OsdStreamRoute overIpc(StreamEndpoint osd, Optional<Path> wakeupFile) {
     return new OsdStreamRoute(
         SharedAeronClient.of(osd.driverDirectory()),
-        ReplyChannel.IPC,
-        ReplyChannel.IPC,
+        ClientReplyChannel.IPC,
+        ClientReplyChannel.IPC,
         Optional.empty(),
-        new WakeupRegistry.Key(osd.driverDirectory(), ObjectStreamServer.REQUEST_STREAM),
+        new PollerWakeupRegistry.Key(osd.driverDirectory(), ObjectStreamServer.REQUEST_STREAM),
         wakeupFile,
         Optional.empty());
   }
@@ -47,19 +47,20 @@ record OsdStreamRoute(
     own.checkSpace(2); // one stream for requests, one for replies
     InetSocketAddress there = UdpAddresses.resolve(osd.udp());
     String here = UdpAddresses.freePortTowards(there);
-    Optional<ResponseChannel> responses =
+    Optional<AeronResponseChannelUris> responses =
         osd.responsePort() == 0
             ? Optional.empty()
             : Optional.of(
-                new ResponseChannel(new InetSocketAddress(there.getAddress(), osd.responsePort())));
+                new AeronResponseChannelUris(
+                    new InetSocketAddress(there.getAddress(), osd.responsePort())));
     SharedAeronClient client = SharedAeronClient.of(own.directory());
     own.remotePeers.incrementAndGet();
     return new OsdStreamRoute(
         client,
-        ReplyChannel.udp(UdpAddresses.text(there)),
-        ReplyChannel.udp(here),
+        ClientReplyChannel.udp(UdpAddresses.text(there)),
+        ClientReplyChannel.udp(here),
         responses,
-        WakeupRegistry.Key.ofDriver(own.directory()),
+        PollerWakeupRegistry.Key.ofDriver(own.directory()),
         Optional.empty(),
         Optional.of(own));
   }
@@ -69,12 +70,14 @@ record OsdStreamRoute(
   }
 
   String publication(long subscriptionId) {
-    return responses.isPresent() ? ResponseChannel.requests(requests, subscriptionId) : requests;
+    return responses.isPresent()
+        ? AeronResponseChannelUris.requests(requests, subscriptionId)
+        : requests;
   }
 
-  /** The {@link ReplyChannel} that the client asks the OSD for. */
+  /** The {@link ClientReplyChannel} that the client asks the OSD for. */
   String replyChannel() {
-    return responses.isPresent() ? ReplyChannel.RESPONSE : replies;
+    return responses.isPresent() ? ClientReplyChannel.RESPONSE : replies;
   }
 
   boolean sameHost() {

@@ -14,7 +14,7 @@ final class PendingObjectRequest {
   private final MemorySegment memory;
 
   private final Duration timeout;
-  private final CompletableFuture<Result<TransferResult>> done = new CompletableFuture<>();
+  private final CompletableFuture<Result<ObjectIoResult>> done = new CompletableFuture<>();
 
   /** Guarded by the window that holds this request. */
   long deadlineNanos;
@@ -39,7 +39,7 @@ final class PendingObjectRequest {
     return switch (request.kind()) {
       case READ -> MemorySegment.NULL;
       case WRITE, PUNCH, SHOW -> memory;
-      case BATCH -> ObjectBatch.payloadOf(memory);
+      case BATCH -> SmallIoBatchCodec.payloadOf(memory);
     };
   }
 
@@ -52,7 +52,7 @@ final class PendingObjectRequest {
     };
   }
 
-  /** The value for {@link TransferResult#bytes}: of a batch, the length of its reply. */
+  /** The value for {@link ObjectIoResult#bytes}: of a batch, the length of its reply. */
   int transferred(long replyBytes) {
     return request.kind() == ObjectRequest.Kind.BATCH ? (int) replyBytes : bytes();
   }
@@ -61,7 +61,7 @@ final class PendingObjectRequest {
     return timeout.toNanos();
   }
 
-  CompletableFuture<Result<TransferResult>> done() {
+  CompletableFuture<Result<ObjectIoResult>> done() {
     return done;
   }
 

@@ -3,9 +3,9 @@ package io.troupe.actors.stream;
 import java.lang.invoke.VarHandle;
 
 /**
- * The idle strategy of a polling thread. Senders wake the thread, see {@link WakeupRegistry}. For
- * senders that cannot, short parks keep the latency low after recent traffic, and long parks then
- * keep an idle node quiet.
+ * The idle strategy of a polling thread. Senders wake the thread, see {@link PollerWakeupRegistry}.
+ * For senders that cannot, short parks keep the latency low after recent traffic, and long parks
+ * then keep an idle node quiet.
  */
 final class PollerIdleStrategy {
   /** How soon the poller must poll again without a wake-up. */

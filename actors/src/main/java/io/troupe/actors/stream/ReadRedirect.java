@@ -26,7 +26,7 @@ import java.util.concurrent.CompletionStage;
  * @param load the master's read load; a member with a higher load should refuse
  * @param reply the result to return with the data
  */
-public record ReadRedirect(NodeId member, long load, TransferResult reply, List<BlockRun> runs) {
+public record ReadRedirect(NodeId member, long load, ObjectIoResult reply, List<BlockRun> runs) {
   /** The block size of segments and checksums. */
   public static final int BLOCK = 4096;
 
@@ -174,7 +174,7 @@ public record ReadRedirect(NodeId member, long load, TransferResult reply, List<
       ByteBuffer in = ByteBuffer.wrap(Base64.getDecoder().decode(detail));
       NodeId member = new NodeId(new UUID(in.getLong(), in.getLong()));
       long load = in.getLong();
-      TransferResult reply = new TransferResult(length, in.getLong(), in.getLong(), in.getLong());
+      ObjectIoResult reply = new ObjectIoResult(length, in.getLong(), in.getLong(), in.getLong());
       List<BlockRun> runs = new ArrayList<>();
       int blocks = 0;
       while (in.hasRemaining()) {

@@ -8,7 +8,7 @@ import org.agrona.collections.Int2ObjectHashMap;
 import org.agrona.collections.IntHashSet;
 
 /**
- * The client address of each reply stream of a {@link ResponseChannel}. Not thread-safe.
+ * The client address of each reply stream of an {@link AeronResponseChannelUris}. Not thread-safe.
  *
  * <p>The first setup request fixes the address; Aeron alone would follow each later one. Data flows
  * only after a status message has echoed the random term id that was sent there, so a forged source

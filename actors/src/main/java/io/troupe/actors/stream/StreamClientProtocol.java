@@ -41,7 +41,7 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
   private final ConnectionIdentity identity;
   private final StreamSettings settings;
   private final LongSupplier clock;
-  private final RequestWindow window;
+  private final OsdFlowControlWindow window;
   private final long begunNanos;
 
   /** Why the connection has ended; null until then. */
@@ -63,7 +63,7 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
     this.identity = identity;
     this.settings = settings;
     this.clock = clock;
-    this.window = new RequestWindow(identity.connection(), settings, now);
+    this.window = new OsdFlowControlWindow(identity.connection(), settings, now);
     this.begunNanos = now;
     this.lastReceivedNanos = now;
     this.lastPingNanos = now;
@@ -71,8 +71,8 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
 
   // ---- any thread
 
-  RequestWindow.SubmitResult submit(PendingObjectRequest pending, long now) {
-    RequestWindow.SubmitResult s = window.submit(pending, now);
+  OsdFlowControlWindow.SubmitResult submit(PendingObjectRequest pending, long now) {
+    OsdFlowControlWindow.SubmitResult s = window.submit(pending, now);
     switch (s) {
       case UNDER_WAY, QUEUED, RETIRED -> {}
       case REFUSED ->
@@ -100,7 +100,7 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
     return phase == Phase.OPEN;
   }
 
-  RequestWindow window() {
+  OsdFlowControlWindow window() {
     return window;
   }
 
@@ -291,7 +291,7 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
             .done()
             .complete(
                 Result.ok(
-                    new TransferResult(
+                    new ObjectIoResult(
                         pending.transferred(frame.payloadLength()),
                         frame.stamp(),
                         frame.end(),

@@ -266,7 +266,7 @@ final class StreamServerProtocol {
     }
     String channel = lines.getFirst();
     try {
-      ReplyChannel.check(channel, replyStreams.source(origin));
+      ClientReplyChannel.check(channel, replyStreams.source(origin));
       long registrationId = replyStreams.begin(origin, channel, hello.length());
       long deadline = clock.getAsLong() + settings.connectTimeout().toNanos();
       pendingConnections.put(
@@ -402,8 +402,8 @@ final class StreamServerProtocol {
       reply(connectedStreamClient, busy(frame), MemorySegment.NULL);
       return Optional.empty();
     }
-    AdmittedRequest request =
-        new AdmittedRequest(
+    InFlightOsdRequest request =
+        new InFlightOsdRequest(
             frame.toRequest(),
             payload.get(),
             frame.stamp(),
@@ -430,7 +430,7 @@ final class StreamServerProtocol {
   }
 
   /** Passes a request to the handler, on the calling thread. */
-  void dispatch(AdmittedRequest request) {
+  void dispatch(InFlightOsdRequest request) {
     if (request.dropIfLate()) {
       return;
     }
@@ -476,10 +476,10 @@ final class StreamServerProtocol {
 
   /** Receives a request's payload. Dropping the connection cancels it. */
   private final class RequestReceiver implements FrameAssembler.PayloadReceiver {
-    private final AdmittedRequest request;
+    private final InFlightOsdRequest request;
     private final FrameHeader.Kind kind;
 
-    RequestReceiver(AdmittedRequest request, FrameHeader.Kind kind) {
+    RequestReceiver(InFlightOsdRequest request, FrameHeader.Kind kind) {
       this.request = request;
       this.kind = kind;
     }
@@ -507,7 +507,7 @@ final class StreamServerProtocol {
     }
   }
 
-  private final class StreamReplySink implements AdmittedRequest.ReplySink {
+  private final class StreamReplySink implements InFlightOsdRequest.ReplySink {
     private final ConnectedStreamClient connectedStreamClient;
     private final FrameHeader frame;
 
@@ -529,7 +529,11 @@ final class StreamServerProtocol {
 
     @Override
     public void ok(
-        AdmittedRequest request, MemorySegment bytes, long incarnation, long end, long sequence) {
+        InFlightOsdRequest request,
+        MemorySegment bytes,
+        long incarnation,
+        long end,
+        long sequence) {
       connectedStreamClient.answered(request);
       reply(
           connectedStreamClient,
@@ -538,7 +542,7 @@ final class StreamServerProtocol {
     }
 
     @Override
-    public void failed(AdmittedRequest request, Errno errno, String detail) {
+    public void failed(InFlightOsdRequest request, Errno errno, String detail) {
       connectedStreamClient.answered(request);
       MemorySegment text = FrameHeader.text(detail);
       reply(connectedStreamClient, FrameHeader.failure(frame, errno, text), text);

@@ -110,7 +110,7 @@ final class TlsTunnelAcceptor implements FragmentHandler {
         throw new IllegalArgumentException("stream " + asked.stream());
       }
       ConnectedStreamClient.Origin origin = new ConnectedStreamClient.Origin(false, session);
-      ReplyChannel.check(asked.channel(), publications.source(origin));
+      ClientReplyChannel.check(asked.channel(), publications.source(origin));
       long registrationId = publications.begin(origin, asked.channel(), asked.stream());
       TunnelEntry k =
           new TunnelEntry(
@@ -217,7 +217,7 @@ final class TlsTunnelAcceptor implements FragmentHandler {
         if (tunnel != null) {
           return Optional.of(tunnel);
         }
-        return channel.equals(ReplyChannel.IPC)
+        return channel.equals(ClientReplyChannel.IPC)
             ? publications.pollIpc(registrationId, stream)
             : publications.pollUdp(registrationId).map(FrameSink.class::cast);
       }

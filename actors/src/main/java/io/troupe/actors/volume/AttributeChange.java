@@ -1,7 +1,7 @@
 package io.troupe.actors.volume;
 
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -14,7 +14,7 @@ import java.util.OptionalInt;
  * @param clearSetGid clears a file's setgid unconditionally, because the caller is not in its group
  * @param newFileReplicas for a directory, the replica count of files created in it from now on,
  *     which new subdirectories inherit: 1 to 7, or 0 for no change. Supported from {@link
- *     io.troupe.actors.directory.Protocol#DIRECTORY_REPLICAS} on
+ *     io.troupe.actors.directory.ProtocolVersions#DIRECTORY_REPLICAS} on
  */
 public record AttributeChange(
     OptionalInt mode,

@@ -7,8 +7,8 @@ public enum RenameMode {
   EXCHANGE,
   /**
    * Like {@link #REPLACE}, but leaves a character device 0:0 under the old name, which overlayfs
-   * treats as a deleted entry. Supported from {@link io.troupe.actors.directory.Protocol#WHITEOUTS}
-   * on; EXDEV across partitions.
+   * treats as a deleted entry. Supported from {@link
+   * io.troupe.actors.directory.ProtocolVersions#WHITEOUTS} on; EXDEV across partitions.
    */
   WHITEOUT,
   /** Like {@link #NO_REPLACE}, but leaves a whiteout. */

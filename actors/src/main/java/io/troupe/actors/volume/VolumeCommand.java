@@ -1,44 +1,43 @@
 package io.troupe.actors.volume;
 
-import io.troupe.actors.access.Protection;
-import io.troupe.actors.access.Restriction;
-import io.troupe.actors.across.Climbed;
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.across.Vote;
-import io.troupe.actors.ask.Refusable;
+import io.troupe.actors.access.InodePermissions;
+import io.troupe.actors.access.WriteBackAuthorizationContext;
+import io.troupe.actors.ask.FailableRequest;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.audit.AuditPage;
-import io.troupe.actors.delegation.Claimed;
-import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.delegation.DelegationLease;
+import io.troupe.actors.delegation.ExclusiveDelegationGrant;
 import io.troupe.actors.delegation.Recall;
-import io.troupe.actors.delegation.Reserved;
-import io.troupe.actors.delegation.Taken;
-import io.troupe.actors.delegation.Term;
+import io.troupe.actors.delegation.ReservedInodeRange;
+import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.file.Noted;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.notice.Notices;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.Lent;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.quota.QuotaGrantReply;
+import io.troupe.actors.quota.QuotaReclaimReply;
 import io.troupe.actors.quota.QuotaScope;
-import io.troupe.actors.quota.Returned;
-import io.troupe.actors.quota.Voucher;
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.quota.WriteQuotaVoucher;
+import io.troupe.actors.schema.Added;
 import io.troupe.actors.session.NodeProcess;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
+import io.troupe.actors.transaction.AncestorWalkResult;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.PrepareVote;
+import io.troupe.actors.transaction.TransactionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +53,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 public sealed interface VolumeCommand {
 
   /** A command that gets a reply. */
-  sealed interface Asked extends VolumeCommand, Refusable {}
+  sealed interface Asked extends VolumeCommand, FailableRequest {}
 
   // ---- volume lifecycle
 
@@ -77,7 +76,7 @@ public sealed interface VolumeCommand {
   record GetAttributes(long inode, ActorRef<Result<Attributes>> replyTo) implements Read {}
 
   /** Gets the attributes, and the xloc set of a regular file. */
-  record Describe(long inode, ActorRef<Result<FileDescription>> replyTo) implements Read {}
+  record Describe(long inode, ActorRef<Result<AttributesAndLayout>> replyTo) implements Read {}
 
   /**
    * Reads a page of a directory.
@@ -115,14 +114,14 @@ public sealed interface VolumeCommand {
    *
    * @param name an entry of the inode to look up, or {@link Name#NONE}
    */
-  record GetProtection(long inode, Name name, ActorRef<Result<Protection>> replyTo)
+  record GetProtection(long inode, Name name, ActorRef<Result<InodePermissions>> replyTo)
       implements Read {}
 
   /**
    * For a gate: the unused part of a restricted key's reservation, from this inode number on.
    * ENOENT if the number is used, or was not reserved for that grant.
    */
-  record GetReservation(long inode, String grant, ActorRef<Result<Reserved>> replyTo)
+  record GetReservation(long inode, String grant, ActorRef<Result<ReservedInodeRange>> replyTo)
       implements Read {}
 
   /** Gets this partition's share of the given accounts. */
@@ -167,7 +166,7 @@ public sealed interface VolumeCommand {
       long lastInode,
       long directory,
       long cookie,
-      ActorRef<Result<LinkPage>> replyTo)
+      ActorRef<Result<DentryScanPage>> replyTo)
       implements Asked {}
 
   /**
@@ -176,7 +175,7 @@ public sealed interface VolumeCommand {
    *
    * @param counts at most {@link #MAX_ENCLOSED}
    */
-  record CountLinks(long tree, List<LinkCount> counts, ActorRef<Result<Done>> replyTo)
+  record CountLinks(long tree, List<SubtreeHardLinkCount> counts, ActorRef<Result<Done>> replyTo)
       implements Asked {
     public CountLinks {
       counts = List.copyOf(counts);
@@ -206,11 +205,14 @@ public sealed interface VolumeCommand {
       Writer writer,
       long reachBytes,
       long spareBytes,
-      ActorRef<Result<Voucher>> replyTo,
+      ActorRef<Result<WriteQuotaVoucher>> replyTo,
       @Added boolean preallocates)
       implements Asked {
     public Vouch(
-        Writer writer, long reachBytes, long spareBytes, ActorRef<Result<Voucher>> replyTo) {
+        Writer writer,
+        long reachBytes,
+        long spareBytes,
+        ActorRef<Result<WriteQuotaVoucher>> replyTo) {
       this(writer, reachBytes, spareBytes, replyTo, false);
     }
   }
@@ -251,22 +253,22 @@ public sealed interface VolumeCommand {
    *
    * @param needed the total that the sender needs, including its usage; 0 in a component that
    *     suffices
-   * @param returned see {@link Returned#total}
+   * @param returned see {@link QuotaReclaimReply#total}
    */
   record Borrow(
       Account account,
       int partition,
       Amount needed,
       Amount returned,
-      ActorRef<Result<Lent>> replyTo)
+      ActorRef<Result<QuotaGrantReply>> replyTo)
       implements Asked {}
 
   /**
    * The first partition's request to return all unused quota.
    *
-   * @param lent see {@link Lent#total}
+   * @param lent see {@link QuotaGrantReply#total}
    */
-  record Collect(Account account, Amount lent, ActorRef<Result<Returned>> replyTo)
+  record Collect(Account account, Amount lent, ActorRef<Result<QuotaReclaimReply>> replyTo)
       implements Asked {}
 
   /** Records an event that changes nothing in the audit log, if the volume has one. */
@@ -333,7 +335,7 @@ public sealed interface VolumeCommand {
       List<Long> heard,
       List<Long> done,
       boolean handsOver,
-      ActorRef<Result<Term>> replyTo,
+      ActorRef<Result<DelegationLease>> replyTo,
       @Added long releasedClaims)
       implements Asked {
     public RenewTerm {
@@ -350,7 +352,7 @@ public sealed interface VolumeCommand {
         List<Long> acknowledged,
         List<Long> done,
         boolean isFlushing,
-        ActorRef<Result<Term>> replyTo) {
+        ActorRef<Result<DelegationLease>> replyTo) {
       this(holder, number, session, maxDelegations, acknowledged, done, isFlushing, replyTo, 0);
     }
   }
@@ -377,7 +379,10 @@ public sealed interface VolumeCommand {
    * @param number increases with each such request of the holder; 0 from older clients
    */
   record Claim(
-      long holder, List<Long> inodes, ActorRef<Result<Claimed>> replyTo, @Added long number)
+      long holder,
+      List<Long> inodes,
+      ActorRef<Result<ExclusiveDelegationGrant>> replyTo,
+      @Added long number)
       implements Asked {
     public Claim {
       inodes = List.copyOf(inodes);
@@ -394,12 +399,12 @@ public sealed interface VolumeCommand {
    * @param grant set by a gate for a restricted key, which may use only numbers reserved with it
    */
   record Reserve(
-      ActorRef<Result<Reserved>> replyTo,
+      ActorRef<Result<ReservedInodeRange>> replyTo,
       @Added boolean usesAllowances,
       @Added long previous,
       @Added String grant)
       implements Asked {
-    public Reserve(ActorRef<Result<Reserved>> replyTo) {
+    public Reserve(ActorRef<Result<ReservedInodeRange>> replyTo) {
       this(replyTo, false, 0, "");
     }
   }
@@ -415,11 +420,11 @@ public sealed interface VolumeCommand {
   record HandOver(
       long holder,
       long first,
-      List<Deferred> changes,
+      List<BufferedMetadataChange> changes,
       List<Long> opens,
       ActorRef<SessionEvent> session,
-      ActorRef<Result<Taken>> replyTo,
-      @Added Optional<Restriction> restriction)
+      ActorRef<Result<WriteBackBatchAck>> replyTo,
+      @Added Optional<WriteBackAuthorizationContext> restriction)
       implements Repeatable {
     public HandOver {
       changes = List.copyOf(changes);
@@ -429,10 +434,10 @@ public sealed interface VolumeCommand {
     public HandOver(
         long holder,
         long first,
-        List<Deferred> changes,
+        List<BufferedMetadataChange> changes,
         List<Long> opens,
         ActorRef<SessionEvent> session,
-        ActorRef<Result<Taken>> replyTo) {
+        ActorRef<Result<WriteBackBatchAck>> replyTo) {
       this(holder, first, changes, opens, session, replyTo, Optional.empty());
     }
   }
@@ -458,7 +463,7 @@ public sealed interface VolumeCommand {
    * is pending, the client must complete it before it writes, or reads beyond the new size.
    */
   record OpenFile(
-      long inode, ActorRef<SessionEvent> session, ActorRef<Result<FileDescription>> replyTo)
+      long inode, ActorRef<SessionEvent> session, ActorRef<Result<AttributesAndLayout>> replyTo)
       implements Repeatable {}
 
   /**
@@ -472,7 +477,7 @@ public sealed interface VolumeCommand {
   record OpenFiles(
       List<Long> inodes,
       ActorRef<SessionEvent> session,
-      ActorRef<Result<List<FileDescription>>> replyTo)
+      ActorRef<Result<List<AttributesAndLayout>>> replyTo)
       implements Repeatable {
     /** About a millisecond of MRC time. */
     public static final int MAX = 64;
@@ -490,7 +495,7 @@ public sealed interface VolumeCommand {
    * @param number starts at 1; the numbers in flight differ by less than 64
    */
   record CloseFiles(
-      Incarnation incarnation,
+      PartitionServerIncarnation incarnation,
       long number,
       List<Long> inodes,
       ActorRef<SessionEvent> session,
@@ -505,7 +510,7 @@ public sealed interface VolumeCommand {
    * Gets the Volume's incarnation and time. Open files are tracked in memory, so a session that
    * sees a new incarnation reports its opens again with {@link Reopen}.
    */
-  record GetIncarnation(ActorRef<Result<Incarnation>> replyTo) implements Asked {}
+  record GetIncarnation(ActorRef<Result<PartitionServerIncarnation>> replyTo) implements Asked {}
 
   /**
    * Reports a batch of the session's open files. Each count is raised to at least the reported
@@ -516,18 +521,18 @@ public sealed interface VolumeCommand {
    * @param epoch as in {@link ClaimLocks}
    */
   record Reopen(
-      Incarnation incarnation,
+      PartitionServerIncarnation incarnation,
       long round,
       ActorRef<SessionEvent> session,
-      List<OpenCount> files,
+      List<SessionOpenCount> files,
       ActorRef<Result<Done>> replyTo,
       @Added long epoch)
       implements Asked {
     public Reopen(
-        Incarnation incarnation,
+        PartitionServerIncarnation incarnation,
         long round,
         ActorRef<SessionEvent> session,
-        List<OpenCount> files,
+        List<SessionOpenCount> files,
         ActorRef<Result<Done>> replyTo) {
       this(incarnation, round, session, files, replyTo, 0);
     }
@@ -571,7 +576,7 @@ public sealed interface VolumeCommand {
    * ENOLCK if another session manages them, or if the File entity tracks the opens. EAGAIN during
    * the grace period in which other sessions may still report their state.
    *
-   * @param shares see {@link OpenCount}
+   * @param shares see {@link SessionOpenCount}
    * @param number as in {@link TellLocks}; earlier reports become void
    * @param epoch {@link SessionLease#epoch}, or 0 without a durable session; EAGAIN if outdated
    */
@@ -606,22 +611,22 @@ public sealed interface VolumeCommand {
    */
   record TellLocks(
       long inode,
-      Incarnation incarnation,
+      PartitionServerIncarnation incarnation,
       ActorRef<SessionEvent> session,
       long number,
       List<Lock> held,
-      List<LockWish> wishes,
-      ActorRef<Result<LocksTold>> replyTo,
+      List<FileLockRequest> wishes,
+      ActorRef<Result<FileLockReply>> replyTo,
       @Added long epoch)
       implements Asked {
     public TellLocks(
         long inode,
-        Incarnation incarnation,
+        PartitionServerIncarnation incarnation,
         ActorRef<SessionEvent> session,
         long number,
         List<Lock> held,
-        List<LockWish> requests,
-        ActorRef<Result<LocksTold>> replyTo) {
+        List<FileLockRequest> requests,
+        ActorRef<Result<FileLockReply>> replyTo) {
       this(inode, incarnation, session, number, held, requests, replyTo, 0);
     }
 
@@ -656,7 +661,7 @@ public sealed interface VolumeCommand {
    * may have expired or addressed another incarnation. Any other reply is final, and later attempts
    * have no effect.
    */
-  record Once(Attempt attempt, Repeatable command) implements Asked {
+  record Once(RequestAttemptContext attempt, Repeatable command) implements Asked {
     @Override
     public ActorRef<? extends Result<?>> replyTo() {
       return command.replyTo();
@@ -687,7 +692,7 @@ public sealed interface VolumeCommand {
       Caller caller,
       boolean exclusive,
       Optional<ActorRef<SessionEvent>> opener,
-      ActorRef<Result<CreatedFile>> replyTo)
+      ActorRef<Result<CreateFileReply>> replyTo)
       implements Change {}
 
   /** Makes a file, FIFO, socket or device node, by the type bits of {@code mode}. */
@@ -827,7 +832,7 @@ public sealed interface VolumeCommand {
       long sizeBytes,
       Optional<ActorRef<SessionEvent>> session,
       long writtenBytes,
-      ActorRef<Result<FileDescription>> replyTo,
+      ActorRef<Result<AttributesAndLayout>> replyTo,
       @Added boolean repeats)
       implements Repeatable {
     public BeginTruncate(
@@ -835,7 +840,7 @@ public sealed interface VolumeCommand {
         long sizeBytes,
         Optional<ActorRef<SessionEvent>> session,
         long writtenBytes,
-        ActorRef<Result<FileDescription>> replyTo) {
+        ActorRef<Result<AttributesAndLayout>> replyTo) {
       this(inode, sizeBytes, session, writtenBytes, replyTo, false);
     }
   }
@@ -852,25 +857,27 @@ public sealed interface VolumeCommand {
    * @param view the xloc set's version from before the OSD was asked, so that a delayed request has
    *     no effect after the data has moved back
    */
-  record Relocate(long inode, int view, OsdId from, OsdId to, ActorRef<Result<Noted>> replyTo)
+  record Relocate(
+      long inode, int view, OsdId from, OsdId to, ActorRef<Result<LocationUpdateAck>> replyTo)
       implements Asked {}
 
   /**
    * Scans for a few milliseconds for files that are placed on an OSD, with or without data.
    *
-   * @param afterInode {@link FilesFound#lastLooked}; 0 to start
+   * @param afterInode {@link FileScanPage#lastLooked}; 0 to start
    */
-  record FindFiles(OsdId osd, long afterInode, ActorRef<Result<FilesFound>> replyTo)
+  record FindFiles(OsdId osd, long afterInode, ActorRef<Result<FileScanPage>> replyTo)
       implements Asked {}
 
   /**
    * Scans this partition for a few milliseconds for a name of an inode. For a directory of this
    * partition, the first reply names its parent.
    *
-   * @param directory {@link NameFound#directory}; 0 to start
-   * @param cookie {@link NameFound#cookie}
+   * @param directory {@link ReverseLookupResult#directory}; 0 to start
+   * @param cookie {@link ReverseLookupResult#cookie}
    */
-  record FindName(long inode, long directory, long cookie, ActorRef<Result<NameFound>> replyTo)
+  record FindName(
+      long inode, long directory, long cookie, ActorRef<Result<ReverseLookupResult>> replyTo)
       implements Asked {}
 
   /**
@@ -889,7 +896,10 @@ public sealed interface VolumeCommand {
    * transaction is moving a directory on the path. EAGAIN if one of them no longer exists.
    */
   record Climb(
-      TransactionId transaction, long directory, long lookedFor, ActorRef<Result<Climbed>> replyTo)
+      TransactionId transaction,
+      long directory,
+      long lookedFor,
+      ActorRef<Result<AncestorWalkResult>> replyTo)
       implements Across {}
 
   /**
@@ -898,11 +908,14 @@ public sealed interface VolumeCommand {
    */
   record Prepare(
       TransactionId transaction,
-      List<Share> shares,
-      ActorRef<Result<Vote>> replyTo,
+      List<ParticipantOperation> shares,
+      ActorRef<Result<PrepareVote>> replyTo,
       @Added long holder)
       implements Across {
-    public Prepare(TransactionId transaction, List<Share> shares, ActorRef<Result<Vote>> replyTo) {
+    public Prepare(
+        TransactionId transaction,
+        List<ParticipantOperation> shares,
+        ActorRef<Result<PrepareVote>> replyTo) {
       this(transaction, shares, replyTo, 0);
     }
 
@@ -915,7 +928,7 @@ public sealed interface VolumeCommand {
    * Commits or aborts a transaction. Idempotent.
    *
    * @param ticket the ticket of the participant's vote, for a commit
-   * @param holder see {@link Attempt#holder}
+   * @param holder see {@link RequestAttemptContext#holder}
    */
   record Conclude(
       TransactionId transaction,

@@ -1,7 +1,7 @@
 package io.troupe.actors.volume;
 
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

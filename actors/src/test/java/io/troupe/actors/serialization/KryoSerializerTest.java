@@ -3,17 +3,17 @@ package io.troupe.actors.serialization;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.id.Epoch;
-import io.troupe.actors.lease.LeaseBatch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseMessage;
+import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.session.SessionEvent;
@@ -67,9 +67,9 @@ final class KryoSerializerTest {
             ReplicaCommand.class,
             LeaseCommand.class,
             LeaseReply.class,
-            LeaseBatch.class,
+            LeaseMessageBatch.class,
             LeaseMessage.class,
-            DirectoryCommand.class,
+            DirServiceCommand.class,
             SessionEvent.class)) {
       collect(protocol, found);
     }
@@ -131,10 +131,10 @@ final class KryoSerializerTest {
   void writesIntoABuffer() {
     ByteBuffer buffer = ByteBuffer.allocateDirect(1000);
 
-    serializer.toBinary(Result.ok(new Epoch(7)), buffer);
+    serializer.toBinary(Result.ok(new MasterEpoch(7)), buffer);
     buffer.flip();
 
-    assertThat(serializer.fromBinary(buffer, "")).isEqualTo(Result.ok(new Epoch(7)));
+    assertThat(serializer.fromBinary(buffer, "")).isEqualTo(Result.ok(new MasterEpoch(7)));
   }
 
   @Test

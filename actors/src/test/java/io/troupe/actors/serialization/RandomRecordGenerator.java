@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -95,8 +96,8 @@ final class RandomRecordGenerator {
       StripingPolicy s = (StripingPolicy) of(StripingPolicy.class);
       return new ReplicaLocation(
           s, Stream.generate(() -> (OsdId) of(OsdId.class)).limit(s.width()).toList());
-    } else if (c == io.troupe.actors.fs.XLocSet.class) {
-      return new io.troupe.actors.fs.XLocSet(
+    } else if (c == ReplicaLocationList.class) {
+      return new ReplicaLocationList(
           random.nextInt(), List.of((ReplicaLocation) of(ReplicaLocation.class)));
     } else if (c.isEnum()) {
       Object[] constants = c.getEnumConstants();

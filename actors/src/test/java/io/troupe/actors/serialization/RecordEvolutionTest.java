@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
+import io.troupe.actors.schema.Added;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +28,7 @@ class RecordEvolutionTest {
   private static final int WHOLE = 201;
 
   private static ActorSystem system;
-  private static ValueCodec valueCodec;
+  private static MessageFieldCodec valueCodec;
 
   record Part(int a) {}
 
@@ -51,7 +52,7 @@ class RecordEvolutionTest {
   @BeforeAll
   static void start() {
     system = ActorSystem.create("growing");
-    valueCodec = new ValueCodec(ActorRefResolver.get(Adapter.toTyped(system)));
+    valueCodec = new MessageFieldCodec(ActorRefResolver.get(Adapter.toTyped(system)));
   }
 
   @AfterAll
@@ -62,8 +63,8 @@ class RecordEvolutionTest {
   private static Kryo kryo(Class<?> part, Class<?> whole, SerializationFormat format) {
     Kryo kryo = new Kryo();
     kryo.setReferences(false);
-    kryo.register(part, new RecordCodec(part, valueCodec, format), PART);
-    kryo.register(whole, new RecordCodec(whole, valueCodec, format), WHOLE);
+    kryo.register(part, new JavaRecordCodec(part, valueCodec, format), PART);
+    kryo.register(whole, new JavaRecordCodec(whole, valueCodec, format), WHOLE);
     return kryo;
   }
 
@@ -170,9 +171,11 @@ class RecordEvolutionTest {
     record Between(@Added int a, int b) {}
     record Needed(int a, @Added Part b) {}
 
-    assertThatThrownBy(() -> new RecordCodec(Between.class, valueCodec, SerializationFormat.NEWEST))
+    assertThatThrownBy(
+            () -> new JavaRecordCodec(Between.class, valueCodec, SerializationFormat.NEWEST))
         .hasMessageContaining("b follows an @Added component");
-    assertThatThrownBy(() -> new RecordCodec(Needed.class, valueCodec, SerializationFormat.NEWEST))
+    assertThatThrownBy(
+            () -> new JavaRecordCodec(Needed.class, valueCodec, SerializationFormat.NEWEST))
         .hasMessageContaining("use an Optional");
   }
 }

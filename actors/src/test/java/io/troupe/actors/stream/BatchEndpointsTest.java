@@ -47,7 +47,7 @@ final class BatchEndpointsTest {
               IntStream.range(0, 17).map(i -> MIB - i))
           .toArray();
 
-  private final String channel = ReplyChannel.udp(UdpAddresses.freePort("127.0.0.1"));
+  private final String channel = ClientReplyChannel.udp(UdpAddresses.freePort("127.0.0.1"));
   private final List<AutoCloseable> open = new ArrayList<>();
   private final AtomicInteger longestDatagram = new AtomicInteger();
   @TempDir private Path directory;
@@ -144,7 +144,7 @@ final class BatchEndpointsTest {
       if (next < sent.size() && sender.test(sent.get(next))) {
         next++;
       } else if (in.poll(assembler, 1000) > 0) {
-        WakeupRegistry.wake(WakeupRegistry.Key.ofDriver(receiverDirectory));
+        PollerWakeupRegistry.wake(PollerWakeupRegistry.Key.ofDriver(receiverDirectory));
       } else if (Thread.interrupted()) {
         throw new InterruptedException();
       } else {

@@ -71,11 +71,11 @@ final class InProcessOsdLinkTest {
     server.close();
   }
 
-  private CompletionStage<Result<TransferResult>> write(MemorySegment bytes) {
+  private CompletionStage<Result<ObjectIoResult>> write(MemorySegment bytes) {
     return write(bytes, LONG_TIMEOUT);
   }
 
-  private CompletionStage<Result<TransferResult>> write(MemorySegment bytes, Duration timeout) {
+  private CompletionStage<Result<ObjectIoResult>> write(MemorySegment bytes, Duration timeout) {
     return client.transfer(
         server.endpoint(),
         new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, (int) bytes.byteSize(), 0, 1),
@@ -83,11 +83,11 @@ final class InProcessOsdLinkTest {
         timeout);
   }
 
-  private CompletionStage<Result<TransferResult>> read(MemorySegment to) {
+  private CompletionStage<Result<ObjectIoResult>> read(MemorySegment to) {
     return read(to, LONG_TIMEOUT);
   }
 
-  private CompletionStage<Result<TransferResult>> read(MemorySegment to, Duration timeout) {
+  private CompletionStage<Result<ObjectIoResult>> read(MemorySegment to, Duration timeout) {
     return client.transfer(
         server.endpoint(),
         new ObjectRequest(ObjectRequest.Kind.READ, FILE, 1, 0, (int) to.byteSize(), 0, 1),
@@ -103,25 +103,25 @@ final class InProcessOsdLinkTest {
     return MemorySegment.ofArray(all);
   }
 
-  private static Result<TransferResult> get(CompletionStage<Result<TransferResult>> s)
+  private static Result<ObjectIoResult> get(CompletionStage<Result<ObjectIoResult>> s)
       throws Exception {
     return s.toCompletableFuture().get(20, TimeUnit.SECONDS);
   }
 
-  private static void assertFailed(Result<TransferResult> r, Errno errno) {
+  private static void assertFailed(Result<ObjectIoResult> r, Errno errno) {
     assertThat(r)
         .isInstanceOfSatisfying(Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(errno));
   }
 
   @Test
   void handlerRunsOnCallingThread() throws Exception {
-    CompletionStage<Result<TransferResult>> written = write(bytes(1, 2, 3));
+    CompletionStage<Result<ObjectIoResult>> written = write(bytes(1, 2, 3));
 
     ReceivedRequest t = received.remove();
     assertThat(t.thread()).isSameAs(Thread.currentThread());
     assertThat(t.bytes()).containsExactly(1, 2, 3);
     t.ok();
-    assertThat(get(written)).isEqualTo(Result.ok(new TransferResult(3, INCARNATION)));
+    assertThat(get(written)).isEqualTo(Result.ok(new ObjectIoResult(3, INCARNATION)));
   }
 
   @Test
@@ -129,7 +129,7 @@ final class InProcessOsdLinkTest {
     StreamSettings elsewhere = StreamSettingsFixture.of("directory = \"" + other + "\"");
     try (ObjectStreamClient neighbour = ObjectStreamClient.startWithInProcessLinks(elsewhere)) {
       ObjectRequest one = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, 1, 0, 1);
-      CompletionStage<Result<TransferResult>> written =
+      CompletionStage<Result<ObjectIoResult>> written =
           neighbour.transfer(server.endpoint(), one, bytes(1));
 
       ReceivedRequest t = Objects.requireNonNull(received.poll(60, TimeUnit.SECONDS));
@@ -139,11 +139,11 @@ final class InProcessOsdLinkTest {
     }
   }
 
-  /** See {@link TransferResult}. */
+  /** See {@link ObjectIoResult}. */
   private long sequenceOfWriteTo(int set) throws Exception {
     MemorySegment bytes = bytes(1);
     ObjectRequest one = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, 1, 0, 1);
-    CompletionStage<Result<TransferResult>> written =
+    CompletionStage<Result<ObjectIoResult>> written =
         client.transfer(server.endpoint(), one.of(set), bytes, LONG_TIMEOUT);
     received.remove().responder().ok(MemorySegment.NULL, INCARNATION, 9);
     return get(written).orThrow().sequence();
@@ -158,17 +158,17 @@ final class InProcessOsdLinkTest {
   @Test
   void readsIntoTheMemoryOfTheRequest() throws Exception {
     MemorySegment to = bytes(0, 0);
-    CompletionStage<Result<TransferResult>> got = read(to);
+    CompletionStage<Result<ObjectIoResult>> got = read(to);
 
     received.remove().ok((byte) 8, (byte) 9);
 
-    assertThat(get(got)).isEqualTo(Result.ok(new TransferResult(2, INCARNATION)));
+    assertThat(get(got)).isEqualTo(Result.ok(new ObjectIoResult(2, INCARNATION)));
     assertThat(to.toArray(ValueLayout.JAVA_BYTE)).containsExactly(8, 9);
   }
 
   @Test
   void replyOfWrongLengthFails() throws Exception {
-    CompletionStage<Result<TransferResult>> got = read(bytes(0, 0));
+    CompletionStage<Result<ObjectIoResult>> got = read(bytes(0, 0));
 
     received.remove().ok((byte) 8);
 
@@ -187,7 +187,7 @@ final class InProcessOsdLinkTest {
             });
 
     for (int i = 0; i < 3 * WINDOW_REQUESTS; i++) {
-      assertThat(get(write(bytes(i)))).isEqualTo(Result.ok(new TransferResult(1, INCARNATION)));
+      assertThat(get(write(bytes(i)))).isEqualTo(Result.ok(new ObjectIoResult(1, INCARNATION)));
     }
   }
 
@@ -211,7 +211,7 @@ final class InProcessOsdLinkTest {
     for (int i = 0; i < WINDOW_REQUESTS; i++) {
       var unused = write(bytes(i));
     }
-    CompletionStage<Result<TransferResult>> queued = write(bytes(9));
+    CompletionStage<Result<ObjectIoResult>> queued = write(bytes(9));
     CompletionStage<Boolean> couldAsk =
         queued.thenApply(
             told -> {
@@ -244,7 +244,7 @@ final class InProcessOsdLinkTest {
 
   @Test
   void limitsInFlightRequestsToWindow() throws Exception {
-    List<CompletionStage<Result<TransferResult>>> all = new ArrayList<>();
+    List<CompletionStage<Result<ObjectIoResult>>> all = new ArrayList<>();
     for (int i = 0; i < WINDOW_REQUESTS + 2; i++) {
       all.add(write(bytes(i)));
     }
@@ -274,8 +274,8 @@ final class InProcessOsdLinkTest {
   void lateReplyDoesNotTouchCallerMemory() throws Exception {
     MemorySegment to = bytes(0, 0);
     MemorySegment from = bytes(1, 1);
-    CompletionStage<Result<TransferResult>> got = read(to, SETTINGS.requestTimeout());
-    CompletionStage<Result<TransferResult>> written = write(from, SETTINGS.requestTimeout());
+    CompletionStage<Result<ObjectIoResult>> got = read(to, SETTINGS.requestTimeout());
+    CompletionStage<Result<ObjectIoResult>> written = write(from, SETTINGS.requestTimeout());
     assertThat(received).allMatch(t -> t.responder().begin());
 
     assertFailed(get(got), Errno.ETIMEDOUT);
@@ -289,12 +289,12 @@ final class InProcessOsdLinkTest {
 
   /** Fills the window with requests that the server has started and that then time out. */
   private void fillUnanswered() throws Exception {
-    List<CompletionStage<Result<TransferResult>>> all = new ArrayList<>();
+    List<CompletionStage<Result<ObjectIoResult>>> all = new ArrayList<>();
     for (int i = 0; i < WINDOW_REQUESTS; i++) {
       all.add(write(bytes(i), SETTINGS.requestTimeout()));
     }
     assertThat(received).allMatch(t -> t.responder().begin());
-    for (CompletionStage<Result<TransferResult>> s : all) {
+    for (CompletionStage<Result<ObjectIoResult>> s : all) {
       assertFailed(get(s), Errno.ETIMEDOUT);
     }
   }
@@ -302,7 +302,7 @@ final class InProcessOsdLinkTest {
   @Test
   void timedOutRequestsOccupyWindowUntilReply() throws Exception {
     fillUnanswered();
-    CompletionStage<Result<TransferResult>> more = write(bytes(9));
+    CompletionStage<Result<ObjectIoResult>> more = write(bytes(9));
     assertThat(received).hasSize(WINDOW_REQUESTS);
 
     received.remove().ok();
@@ -314,7 +314,7 @@ final class InProcessOsdLinkTest {
 
   @Test
   void expiredRequestNeverStarts() throws Exception {
-    CompletionStage<Result<TransferResult>> written = write(bytes(1), SETTINGS.requestTimeout());
+    CompletionStage<Result<ObjectIoResult>> written = write(bytes(1), SETTINGS.requestTimeout());
 
     assertFailed(get(written), Errno.ETIMEDOUT);
 
@@ -337,7 +337,7 @@ final class InProcessOsdLinkTest {
             return false;
           }
           t.ok();
-          return get(answered) instanceof Result.Ok<TransferResult>;
+          return get(answered) instanceof Result.Ok<ObjectIoResult>;
         });
   }
 

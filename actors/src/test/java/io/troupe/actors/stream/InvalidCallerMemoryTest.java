@@ -51,7 +51,7 @@ final class InvalidCallerMemoryTest {
     disk.shutdownNow();
   }
 
-  private CompletionStage<Result<TransferResult>> send(
+  private CompletionStage<Result<ObjectIoResult>> send(
       ObjectStreamClient client, ObjectRequest.Kind kind, MemorySegment memory) {
     return client.transfer(
         server.endpoint(),
@@ -66,7 +66,7 @@ final class InvalidCallerMemoryTest {
         transport == Transport.STREAM
             ? ObjectStreamClient.start(SETTINGS)
             : ObjectStreamClient.startWithInProcessLinks(SETTINGS)) {
-      List<CompletionStage<Result<TransferResult>>> all = new ArrayList<>();
+      List<CompletionStage<Result<ObjectIoResult>>> all = new ArrayList<>();
       Arena shared = Arena.ofShared();
       try (Arena confined = Arena.ofConfined()) {
         // Exceed the window, so that most requests are sent by other threads or after the arena is
@@ -87,10 +87,10 @@ final class InvalidCallerMemoryTest {
             return true;
           });
       int failed = 0;
-      for (CompletionStage<Result<TransferResult>> s : all) {
+      for (CompletionStage<Result<ObjectIoResult>> s : all) {
         failed +=
             s.toCompletableFuture().get(20, TimeUnit.SECONDS)
-                    instanceof Result.Failed<TransferResult>
+                    instanceof Result.Failed<ObjectIoResult>
                 ? 1
                 : 0;
       }

@@ -28,7 +28,7 @@ final class KilledServerTest {
   private static final Duration BOUND =
       StreamServerProcess.SETTINGS.silenceTimeout().plusSeconds(5);
 
-  private static CompletableFuture<Result<TransferResult>> write(
+  private static CompletableFuture<Result<ObjectIoResult>> write(
       ObjectStreamClient client, StreamEndpoint osd, long object) {
     MemorySegment data = MemorySegment.ofArray(new byte[10_000]);
     ObjectRequest request =
@@ -44,8 +44,8 @@ final class KilledServerTest {
         StreamServerProcess other = StreamServerProcess.start()) {
       StreamEndpoint osd = server.endpoint(sameHost);
       assertThat(write(client, osd, 1).get(5, TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new TransferResult(10_000, 0x1234_5678_9abc_def0L)));
-      List<CompletableFuture<Result<TransferResult>>> underWay = new ArrayList<>();
+          .isEqualTo(Result.ok(new ObjectIoResult(10_000, 0x1234_5678_9abc_def0L)));
+      List<CompletableFuture<Result<ObjectIoResult>>> underWay = new ArrayList<>();
       // More than the window, so that some are queued.
       for (int i = 0; i < 100; i++) {
         underWay.add(write(client, osd, StreamServerProcess.SILENT_OBJECT));
@@ -53,7 +53,7 @@ final class KilledServerTest {
 
       server.kill();
       long killed = System.nanoTime();
-      for (CompletableFuture<Result<TransferResult>> f : underWay) {
+      for (CompletableFuture<Result<ObjectIoResult>> f : underWay) {
         assertThat(f.get(10, TimeUnit.SECONDS))
             .isInstanceOfSatisfying(
                 Result.Failed.class, r -> assertThat(r.errno()).isEqualTo(Errno.ETIMEDOUT));
@@ -63,7 +63,7 @@ final class KilledServerTest {
       // A connection to the dead server's leftovers fails within the connect timeout.
       assertThat(write(client, osd, 1).get(7, TimeUnit.SECONDS)).isInstanceOf(Result.Failed.class);
       assertThat(write(client, other.endpoint(sameHost), 1).get(5, TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new TransferResult(10_000, 0x1234_5678_9abc_def0L)));
+          .isEqualTo(Result.ok(new ObjectIoResult(10_000, 0x1234_5678_9abc_def0L)));
     }
   }
 
@@ -73,7 +73,7 @@ final class KilledServerTest {
         StreamServerProcess server = StreamServerProcess.start()) {
       server.kill();
 
-      Result<TransferResult> r = write(client, server.endpoint(true), 1).get(5, TimeUnit.SECONDS);
+      Result<ObjectIoResult> r = write(client, server.endpoint(true), 1).get(5, TimeUnit.SECONDS);
 
       assertThat(r)
           .isInstanceOfSatisfying(

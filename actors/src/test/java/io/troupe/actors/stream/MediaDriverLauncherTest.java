@@ -60,7 +60,7 @@ final class MediaDriverLauncherTest {
 
   @Test
   void closingSubscriptionFreesPort() {
-    String channel = ReplyChannel.udp(UdpAddresses.freePort("127.0.0.1"));
+    String channel = ClientReplyChannel.udp(UdpAddresses.freePort("127.0.0.1"));
     try (MediaDriverLauncher.EmbeddedDriver driver =
             MediaDriverLauncher.launch(StreamSettingsFixture.of(""));
         SharedAeronClient client = SharedAeronClient.of(driver.directory())) {

@@ -54,7 +54,9 @@ final class MisbehavingStreamClientTest {
       aeron.aeron().addExclusivePublication("aeron:ipc", ObjectStreamServer.REQUEST_STREAM);
   private final IpcFrameSender sender =
       new IpcFrameSender(
-          publication, WakeupRegistry.waker(WakeupRegistry.Key.ofDriver("none")), () -> {});
+          publication,
+          PollerWakeupRegistry.waker(PollerWakeupRegistry.Key.ofDriver("none")),
+          () -> {});
   private final Subscription replies = aeron.aeron().addSubscription("aeron:ipc", REPLIES);
   private final List<FrameHeader> received = new ArrayList<>();
   private final FrameAssembler frameAssembler =
@@ -132,7 +134,7 @@ final class MisbehavingStreamClientTest {
 
   private void assertServesOthers() throws Exception {
     try (ObjectStreamClient sound = ObjectStreamClient.start(SETTINGS)) {
-      Result<TransferResult> r =
+      Result<ObjectIoResult> r =
           sound
               .transfer(
                   server.endpoint(),
@@ -140,7 +142,7 @@ final class MisbehavingStreamClientTest {
                   MemorySegment.ofArray(new byte[100]))
               .toCompletableFuture()
               .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
-      assertThat(r).isEqualTo(Result.ok(new TransferResult(100, 0x1234_5678_9abc_def0L)));
+      assertThat(r).isEqualTo(Result.ok(new ObjectIoResult(100, 0x1234_5678_9abc_def0L)));
     }
   }
 
@@ -272,7 +274,7 @@ final class MisbehavingStreamClientTest {
                   .transfer(osd, request, memory)
                   .toCompletableFuture()
                   .get(LIMIT.toSeconds(), TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new TransferResult(100, 0x1234_5678_9abc_def0L)));
+          .isEqualTo(Result.ok(new ObjectIoResult(100, 0x1234_5678_9abc_def0L)));
       assertThat(
               third
                   .transfer(osd, request, memory)
@@ -286,7 +288,7 @@ final class MisbehavingStreamClientTest {
       until(
           () ->
               third.transfer(osd, request, memory).toCompletableFuture().join()
-                  instanceof Result.Ok<TransferResult>);
+                  instanceof Result.Ok<ObjectIoResult>);
     }
   }
 
@@ -294,7 +296,7 @@ final class MisbehavingStreamClientTest {
   @Test
   void removesWakeupFileOfKilledClient() throws Exception {
     Path alarm =
-        new WakeupRegistry.Key(server.endpoint().driverDirectory(), REPLIES)
+        new PollerWakeupRegistry.Key(server.endpoint().driverDirectory(), REPLIES)
             .file(); // as if created by another process
     WakeupSignal.FutexSignal made = WakeupSignal.FutexSignal.create(alarm);
     connect();

@@ -28,7 +28,6 @@ final class ObjectStreamSimulator {
   /** How long a driver keeps retransmitting after a stream is closed. */
   private static final long LINGER = 5 * SECOND;
 
-
   /** One request at the disk. */
   private record DiskTask(
       ObjectRequest request, MemorySegment payload, ObjectResponder responder) {}
@@ -70,8 +69,8 @@ final class ObjectStreamSimulator {
       long diskNanos,
       ExecutionListener listener) {
     this.random = new Random(seed);
- this.events = new SimEventLoop(random);
- events.advance(Duration.ofSeconds(1_000));
+    this.events = new SimEventLoop(random);
+    events.advance(Duration.ofSeconds(1_000));
     this.settings = settings;
     this.diskNanos = diskNanos;
     this.listener = listener;
@@ -108,7 +107,9 @@ final class ObjectStreamSimulator {
         });
   }
 
-void run(long nanos) { events.runFor(Duration.ofNanos(nanos)); }
+  void run(long nanos) {
+    events.runFor(Duration.ofNanos(nanos));
+  }
 
   // ---- channels
 
@@ -176,11 +177,14 @@ void run(long nanos) { events.runFor(Duration.ofNanos(nanos)); }
         bytesInFlight += f.bytes().length;
         flip(f.bytes());
         last = arrival(last);
-        after(last - now(),
-                () -> {
-                  bytesInFlight -= f.bytes().length;
-                  if (!closed || now() - closedAt < LINGER) {
-                    f.deliver(to); } });
+        after(
+            last - now(),
+            () -> {
+              bytesInFlight -= f.bytes().length;
+              if (!closed || now() - closedAt < LINGER) {
+                f.deliver(to);
+              }
+            });
       }
       return SendResult.DONE;
     }
@@ -204,7 +208,7 @@ void run(long nanos) { events.runFor(Duration.ofNanos(nanos)); }
 
     @Override
     public String source(ConnectedStreamClient.Origin origin) {
-      return ReplyChannel.IPC;
+      return ClientReplyChannel.IPC;
     }
 
     @Override

@@ -91,8 +91,8 @@ final class ObjectStreamTest {
     return s;
   }
 
-  private static Result<TransferResult> get(
-      java.util.concurrent.CompletionStage<Result<TransferResult>> s) throws Exception {
+  private static Result<ObjectIoResult> get(
+      java.util.concurrent.CompletionStage<Result<ObjectIoResult>> s) throws Exception {
     return s.toCompletableFuture().get(20, TimeUnit.SECONDS);
   }
 
@@ -107,14 +107,14 @@ final class ObjectStreamTest {
                 get(
                     client.transfer(
                         osd, request(ObjectRequest.Kind.WRITE, length, 0, length), data)))
-            .isEqualTo(Result.ok(new TransferResult(length, 0x1234_5678_9abc_def0L)));
+            .isEqualTo(Result.ok(new ObjectIoResult(length, 0x1234_5678_9abc_def0L)));
 
         MemorySegment back = arena.allocate(length);
         assertThat(
                 get(
                     client.transfer(
                         osd, request(ObjectRequest.Kind.READ, length, 0, length), back)))
-            .isEqualTo(Result.ok(new TransferResult(length, 0x1234_5678_9abc_def0L)));
+            .isEqualTo(Result.ok(new ObjectIoResult(length, 0x1234_5678_9abc_def0L)));
 
         assertThat(data.mismatch(back)).isEqualTo(-1);
       }
@@ -162,7 +162,7 @@ final class ObjectStreamTest {
 
   @RepeatedTest(5)
   void completesMoreRequestsThanFitInWindow() throws Exception {
-    Queue<Result<TransferResult>> failed = new ConcurrentLinkedQueue<>();
+    Queue<Result<ObjectIoResult>> failed = new ConcurrentLinkedQueue<>();
     List<CompletableFuture<Void>> all = new ArrayList<>();
     try (Arena arena = Arena.ofShared()) {
       MemorySegment data = pattern(arena, 200_000, 3);
@@ -182,15 +182,15 @@ final class ObjectStreamTest {
     assertThat(failed).isEmpty();
   }
 
-  private static void addFailure(Queue<Result<TransferResult>> failed, Result<TransferResult> r) {
-    if (r instanceof Result.Failed<TransferResult>) {
+  private static void addFailure(Queue<Result<ObjectIoResult>> failed, Result<ObjectIoResult> r) {
+    if (r instanceof Result.Failed<ObjectIoResult>) {
       failed.add(r);
     }
   }
 
   @Test
   void returnsErrorsAsResults() throws Exception {
-    Result<TransferResult> r =
+    Result<ObjectIoResult> r =
         get(
             client.transfer(
                 endpoint(true),
@@ -202,7 +202,7 @@ final class ObjectStreamTest {
 
   @Test
   void anUnansweredRequestFailsInTime() throws Exception {
-    Result<TransferResult> r =
+    Result<ObjectIoResult> r =
         get(
             client.transfer(
                 endpoint(true),
@@ -222,14 +222,14 @@ final class ObjectStreamTest {
     StreamEndpoint old = endpoint(true);
 
     server.close();
-    Result<TransferResult> lost =
+    Result<ObjectIoResult> lost =
         get(client.transfer(old, request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
     server = start();
-    Result<TransferResult> again =
+    Result<ObjectIoResult> again =
         get(client.transfer(endpoint(true), request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
 
     assertThat(lost).isInstanceOf(Result.Failed.class);
-    assertThat(again).isEqualTo(Result.ok(new TransferResult(3, 0x1234_5678_9abc_def0L)));
+    assertThat(again).isEqualTo(Result.ok(new ObjectIoResult(3, 0x1234_5678_9abc_def0L)));
   }
 
   @ParameterizedTest
@@ -245,7 +245,7 @@ final class ObjectStreamTest {
     Eventually.holds(
         "a write after the streams were opened anew",
         Duration.ofSeconds(20),
-        () -> get(client.transfer(osd, write, m)) instanceof Result.Ok<TransferResult>);
+        () -> get(client.transfer(osd, write, m)) instanceof Result.Ok<ObjectIoResult>);
   }
 
   @Test
@@ -270,7 +270,7 @@ final class ObjectStreamTest {
     ObjectRequest write = request(ObjectRequest.Kind.WRITE, 1, 0, 3);
     long begin = System.nanoTime();
 
-    Result<TransferResult> r = get(client.transfer(nobody, write, m, Duration.ofSeconds(15)));
+    Result<ObjectIoResult> r = get(client.transfer(nobody, write, m, Duration.ofSeconds(15)));
     Duration took = Duration.ofNanos(System.nanoTime() - begin);
 
     assertThat(r)

@@ -39,7 +39,7 @@ final class ReadRedirectTest {
       runs.add(new ReadRedirect.BlockRun(5, firsts[i], checksums));
       left -= n;
     }
-    return new ReadRedirect(MEMBER, 9, new TransferResult(length, 3, 4, 1), runs);
+    return new ReadRedirect(MEMBER, 9, new ObjectIoResult(length, 3, 4, 1), runs);
   }
 
   private static ReadRedirect.SegmentReader source(byte[] segment) {
@@ -142,12 +142,12 @@ final class ReadRedirectTest {
   void redirectHintRoundTripsInReadFrame() {
     ObjectRequest plain =
         new ObjectRequest(ObjectRequest.Kind.READ, ReadRedirect.segment(1, 5), 1, 2, 3, 4, 5).of(6);
-    for (Referral.Step step : Referral.Step.values()) {
-      ObjectRequest r = plain.with(Optional.of(new Referral(step, -77, Long.MIN_VALUE)));
+    for (ReadRedirectState.Step step : ReadRedirectState.Step.values()) {
+      ObjectRequest r = plain.with(Optional.of(new ReadRedirectState(step, -77, Long.MIN_VALUE)));
       assertThat(FrameHeader.request(1, 2, r, 3, MemorySegment.NULL).toRequest()).isEqualTo(r);
     }
     assertThat(FrameHeader.request(1, 2, plain, 3, MemorySegment.NULL).toRequest())
         .isEqualTo(plain);
-    assertThat(Referral.of(200, 1)).as("a step of a later version").isEmpty();
+    assertThat(ReadRedirectState.of(200, 1)).as("a step of a later version").isEmpty();
   }
 }

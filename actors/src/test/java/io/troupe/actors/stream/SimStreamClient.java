@@ -43,7 +43,8 @@ final class SimStreamClient {
             });
     streamClientProtocol = c;
     out = sim.connect(stream, in);
-    c.begin(out, FrameHeader.greeting(ReplyChannel.IPC, ObjectStreamSimulator.OSD), sim.now());
+    c.begin(
+        out, FrameHeader.greeting(ClientReplyChannel.IPC, ObjectStreamSimulator.OSD), sim.now());
   }
 
   /** Returns the number of connections opened so far. */
@@ -81,7 +82,7 @@ final class SimStreamClient {
         p.done()
             .thenAccept(
                 r -> {
-                  if (!(r instanceof Result.Failed<TransferResult>(Errno errno, String detail))) {
+                  if (!(r instanceof Result.Failed<ObjectIoResult>(Errno errno, String detail))) {
                     outcome.accept(true);
                   } else if (errno != Errno.EBUSY && errno != Errno.ETIMEDOUT) {
                     throw new AssertionError("a program would be told " + errno + ": " + detail);
@@ -95,7 +96,7 @@ final class SimStreamClient {
                   }
                 });
     var submitResult = streamClientProtocol.submit(p, sim.now());
-    if (submitResult == RequestWindow.SubmitResult.RETIRED) {
+    if (submitResult == OsdFlowControlWindow.SubmitResult.RETIRED) {
       p.fail(Errno.ETIMEDOUT, "retired");
     }
   }

@@ -91,7 +91,8 @@ class WakeupSignalTest {
     WakeupSignal.FutexSignal made = WakeupSignal.FutexSignal.create(alarm);
     Path driver = Files.createDirectory(directory.resolve("driver"));
     assertThat(made.state()).isEqualTo(AWAKE);
-    assertThat(WakeupRegistry.publish(new WakeupRegistry.Key(driver.toString(), 1), alarm))
+    assertThat(
+            PollerWakeupRegistry.publish(new PollerWakeupRegistry.Key(driver.toString(), 1), alarm))
         .isTrue();
     try {
       Files.setOwner(
@@ -101,9 +102,12 @@ class WakeupSignalTest {
       assumeTrue(false, "only root gives files away");
     }
 
-    assertThat(WakeupRegistry.publish(new WakeupRegistry.Key(driver.toString(), 2), alarm))
+    assertThat(
+            PollerWakeupRegistry.publish(new PollerWakeupRegistry.Key(driver.toString(), 2), alarm))
         .isFalse();
-    assertThat(WakeupRegistry.waker(new WakeupRegistry.Key(driver.toString(), 2)).hasListener())
+    assertThat(
+            PollerWakeupRegistry.waker(new PollerWakeupRegistry.Key(driver.toString(), 2))
+                .hasListener())
         .isFalse();
   }
 
@@ -121,11 +125,12 @@ class WakeupSignalTest {
       assumeTrue(false, "only root gives files away");
     }
 
-    assertThat(WakeupRegistry.publish(new WakeupRegistry.Key(driver.toString(), 1), alarm))
+    assertThat(
+            PollerWakeupRegistry.publish(new PollerWakeupRegistry.Key(driver.toString(), 1), alarm))
         .isTrue();
     assertThat(Files.getOwner(alarm)).isEqualTo(nobody);
     made.setState(ASLEEP);
-    WakeupRegistry.waker(new WakeupRegistry.Key(driver.toString(), 1)).wakeListener();
+    PollerWakeupRegistry.waker(new PollerWakeupRegistry.Key(driver.toString(), 1)).wakeListener();
     assertThat(made.state()).isEqualTo(AWAKE);
   }
 

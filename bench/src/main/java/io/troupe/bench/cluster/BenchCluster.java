@@ -1,6 +1,6 @@
 package io.troupe.bench.cluster;
 
-import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.actors.time.Deadline;
 import io.troupe.bench.report.VerificationException;
 import io.troupe.node.keys.CertificateAuthority;
@@ -129,7 +129,7 @@ public final class BenchCluster implements AutoCloseable {
   private static void bootstrapAuthority(BenchNodeProcess first)
       throws IOException, InterruptedException {
     Path data = Files.createDirectories(first.data());
-    new KeyFile(data.resolve("authority.pem"))
+    new TlsKeyFile(data.resolve("authority.pem"))
         .write(CertificateAuthority.generate(Instant.now()).tlsCredentials());
     first.launch();
     first.await(Pattern.compile("event=office-open"));

@@ -95,7 +95,7 @@ final class RandomOverwriteWorkload extends VerifyingWorkload {
         () -> {
           for (int part : parts) {
             attempted[part] = next++ * STEP + part;
-            NumberPatternWriter.write(
+            VerifiableDataWriter.write(
                 file(), (long) part * PART_BYTES, PART_BYTES, attempted[part]);
           }
           file().force(false);

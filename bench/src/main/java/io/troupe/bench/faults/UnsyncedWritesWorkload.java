@@ -114,7 +114,7 @@ final class UnsyncedWritesWorkload extends VerifyingWorkload {
           if (!file.channel.isOpen()) {
             file.channel = open(root.resolve(file.name));
           }
-          NumberPatternWriter.write(file.channel, offset, file.partBytes, write.number);
+          VerifiableDataWriter.write(file.channel, offset, file.partBytes, write.number);
           if (syncs) {
             file.channel.force(false);
           }

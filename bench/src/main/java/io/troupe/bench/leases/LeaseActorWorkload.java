@@ -1,17 +1,17 @@
 package io.troupe.bench.leases;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.LeaseBatch;
+import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.bench.report.Measurement;
 import io.troupe.bench.report.MeasurementUnit;
 import io.troupe.bench.report.VerificationException;
 import io.troupe.lease.LeaseNodeActor;
-import io.troupe.lease.LeasePeers;
+import io.troupe.lease.LeasePeerTransport;
 import io.troupe.lease.LeaseSettings;
 import java.time.Clock;
 import java.time.Duration;
@@ -106,7 +106,7 @@ final class LeaseActorWorkload implements AutoCloseable {
             Props.empty());
   }
 
-  private final class InProcessPeers implements LeasePeers {
+  private final class InProcessPeers implements LeasePeerTransport {
     private final NodeId self;
 
     InProcessPeers(NodeId self) {
@@ -114,13 +114,13 @@ final class LeaseActorWorkload implements AutoCloseable {
     }
 
     @Override
-    public void send(NodeId to, LeaseBatch batch) {
+    public void send(NodeId to, LeaseMessageBatch batch) {
       node(to).tell(batch);
     }
 
     @Override
-    public void wake(CellId cell) {
-      node(self).tell(new LeaseNodeActor.Open(cell, 0, Epoch.NONE));
+    public void wake(LeasedResourceId cell) {
+      node(self).tell(new LeaseNodeActor.Open(cell, 0, MasterEpoch.NONE));
     }
   }
 
@@ -136,9 +136,9 @@ final class LeaseActorWorkload implements AutoCloseable {
     }
   }
 
-  private void open(CellId cell) {
+  private void open(LeasedResourceId cell) {
     clock.late = Duration.ZERO;
-    node(leaseBenchConfig.first()).tell(new LeaseNodeActor.Open(cell, 0, Epoch.NONE));
+    node(leaseBenchConfig.first()).tell(new LeaseNodeActor.Open(cell, 0, MasterEpoch.NONE));
   }
 
   List<Measurement> negotiate(Duration limit) throws Exception {
@@ -147,7 +147,7 @@ final class LeaseActorWorkload implements AutoCloseable {
     int count = 0;
     while (System.nanoTime() - begun < limit.toNanos()) {
       acquire(1);
-      CellId cell = LeaseBenchConfig.cell(count++ % (2 * LeaseBenchConfig.IN_FLIGHT));
+      LeasedResourceId cell = LeaseBenchConfig.cell(count++ % (2 * LeaseBenchConfig.IN_FLIGHT));
       open(cell);
       node(leaseBenchConfig.first())
           .tell(new LeaseNodeActor.Acquire(cell, leaseBenchConfig.view(), lease(), owner));
@@ -172,7 +172,7 @@ final class LeaseActorWorkload implements AutoCloseable {
     if (!renewing) {
       renewing = true;
       for (int i = 0; i < leaseBenchConfig.cells(); i++) {
-        CellId cell = LeaseBenchConfig.cell(i);
+        LeasedResourceId cell = LeaseBenchConfig.cell(i);
         open(cell);
         node(leaseBenchConfig.first())
             .tell(new LeaseNodeActor.Hold(cell, leaseBenchConfig.view(), lease(), owner));

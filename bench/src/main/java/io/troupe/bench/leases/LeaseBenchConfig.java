@@ -1,15 +1,16 @@
 package io.troupe.bench.leases;
 
-import io.troupe.actors.id.CellId;
+import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
+import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.lease.flease.LeaseResourceLimits;
 import io.troupe.lease.flease.LeaseTiming;
 import java.util.List;
 import java.util.UUID;
 
 /** The settings of a three-node lease benchmark, in which the first node acquires all leases. */
-record LeaseBenchConfig(LeaseTiming timing, LeaseResourceLimits limits, int cells, CellView view) {
+record LeaseBenchConfig(
+    LeaseTiming timing, LeaseResourceLimits limits, int cells, LeaseParticipantView view) {
   /** The number of concurrent acquisitions. */
   static final int IN_FLIGHT = 1000;
 
@@ -22,7 +23,7 @@ record LeaseBenchConfig(LeaseTiming timing, LeaseResourceLimits limits, int cell
         new LeaseResourceLimits(
             Math.max(cells, 2 * IN_FLIGHT), Math.max(cells, 2 * IN_FLIGHT), 50_000, 500),
         cells,
-        new CellView(
+        new LeaseParticipantView(
             1,
             List.of(
                 new NodeId(new UUID(0, 1)),
@@ -34,8 +35,8 @@ record LeaseBenchConfig(LeaseTiming timing, LeaseResourceLimits limits, int cell
     return view.members().getFirst();
   }
 
-  static CellId cell(int i) {
-    return new CellId("file/" + i);
+  static LeasedResourceId cell(int i) {
+    return new LeasedResourceId("file/" + i);
   }
 
   /** A cell is renewed when 9/16 of its time have passed, on average. */

@@ -1,6 +1,6 @@
 package io.troupe.bench.leases;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.bench.report.Measurement;
@@ -23,13 +23,13 @@ import java.util.Optional;
 final class LeaseStateMachineWorkload {
   private final LeaseBenchConfig leaseBenchConfig;
   private final Map<NodeId, LeaseStateMachine> nodes = new HashMap<>();
-  private final Epoch[] granted;
+  private final MasterEpoch[] granted;
   private int count;
   private long now = 1_000_000_000_000L;
 
   private LeaseStateMachineWorkload(LeaseBenchConfig leaseBenchConfig) {
     this.leaseBenchConfig = leaseBenchConfig;
-    this.granted = new Epoch[Math.max(leaseBenchConfig.cells(), LeaseBenchConfig.IN_FLIGHT)];
+    this.granted = new MasterEpoch[Math.max(leaseBenchConfig.cells(), LeaseBenchConfig.IN_FLIGHT)];
     for (NodeId n : leaseBenchConfig.view().members()) {
       nodes.put(
           n,
@@ -56,7 +56,7 @@ final class LeaseStateMachineWorkload {
         count++;
         node(n).confirm(e.cell(), now);
       }
-      case LeaseEvent.Unopened e -> node(n).open(e.cell(), 0, Epoch.NONE, now);
+      case LeaseEvent.Unopened e -> node(n).open(e.cell(), 0, MasterEpoch.NONE, now);
       case LeaseEvent.Lost e -> VerificationException.throwUnless(false, "lost " + e.cell());
       case LeaseEvent.Outdated e ->
           VerificationException.throwUnless(false, "unexpected closed view: " + e.cell());
@@ -79,7 +79,7 @@ final class LeaseStateMachineWorkload {
 
   private void acquire(int cell, boolean keep) {
     LeaseStateMachine first = node(leaseBenchConfig.first());
-    first.open(LeaseBenchConfig.cell(cell), 0, Epoch.NONE, now);
+    first.open(LeaseBenchConfig.cell(cell), 0, MasterEpoch.NONE, now);
     first.acquire(
         LeaseBenchConfig.cell(cell),
         leaseBenchConfig.view(),

@@ -4,11 +4,10 @@ import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.actors.time.Deadline;
-import io.troupe.lsm.entry.Kind;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -25,7 +24,7 @@ final class ObjectStreamBenchClient implements BenchTransport, AutoCloseable {
   private static final long CONNECT_SECONDS = 60;
 
   private record InFlightRequest(
-      Kind kind, MemorySegment payload, long number, Future<Result<TransferResult>> done) {}
+      Kind kind, MemorySegment payload, long number, Future<Result<ObjectIoResult>> done) {}
 
   private final StreamEndpoint endpoint;
   private final ObjectStreamClient client;
@@ -61,7 +60,7 @@ final class ObjectStreamBenchClient implements BenchTransport, AutoCloseable {
     ObjectRequest.Kind what =
         kind == Kind.WRITE ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.READ;
     ObjectRequest request = new ObjectRequest(what, FILE, number, 0, bytes, 0, 0);
-    Future<Result<TransferResult>> done =
+    Future<Result<ObjectIoResult>> done =
         switch (kind) {
           case WRITE -> {
             PayloadStamper.stamp(payload, number);

@@ -2,7 +2,7 @@ package io.troupe.bench.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.bench.Main;
+import io.troupe.bench.BenchMain;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
@@ -26,7 +26,7 @@ final class FaultInjectionBenchTest {
   @Test
   void nothingIsLostOrDoneTwice() throws Exception {
     int exit =
-        Main.run(
+        BenchMain.run(
             "faults",
             "--rounds=1",
             "--open-files=20",

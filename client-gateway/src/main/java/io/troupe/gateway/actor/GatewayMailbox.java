@@ -1,7 +1,7 @@
 package io.troupe.gateway.actor;
 
 import io.troupe.actors.carry.CallerRunsThread;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -61,9 +61,9 @@ public interface GatewayMailbox extends Executor {
 
   /**
    * Returns the idempotency record of the call that the actor is starting. The actor must not use
-   * {@link Memo#ofCall}, because its thread may be within another call.
+   * {@link IdempotencyRecord#ofCall}, because its thread may be within another call.
    */
-  default Memo memo() {
-    return Memo.ofCall();
+  default IdempotencyRecord memo() {
+    return IdempotencyRecord.ofCall();
   }
 }

@@ -1,7 +1,7 @@
 package io.troupe.gateway.actor;
 
 import io.troupe.actors.carry.CallerRunsThread;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +41,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   /** A call of the FUSE bridge, the Java client or NIO. */
   private static final class Call<T> implements Command {
     final Supplier<CompletionStage<T>> operation;
-    final Memo memo = Memo.ofCall();
+    final IdempotencyRecord memo = IdempotencyRecord.ofCall();
     final CompletableFuture<T> result = new CompletableFuture<>();
 
     /** The calling thread, until it has returned the result. */
@@ -76,7 +76,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   /** Not volatile: a thread only checks whether it has set the field itself. */
   private @Nullable Thread processingThread;
 
-  private Memo memo = Memo.NONE;
+  private IdempotencyRecord memo = IdempotencyRecord.NONE;
 
   private VolumeGatewayActor() {}
 
@@ -136,13 +136,13 @@ public final class VolumeGatewayActor implements GatewayMailbox {
         event.action().run();
       }
     } finally {
-      memo = Memo.NONE;
+      memo = IdempotencyRecord.NONE;
       processingThread = null;
     }
   }
 
   @Override
-  public Memo memo() {
+  public IdempotencyRecord memo() {
     return memo;
   }
 
@@ -260,8 +260,8 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   private static void answer(Runnable continuation) {
     GatewayTurn.outside(
         () -> {
-          if (Memo.OF_CALL.isBound()) {
-            ScopedValue.where(Memo.OF_CALL, Memo.NONE).run(continuation);
+          if (IdempotencyRecord.OF_CALL.isBound()) {
+            ScopedValue.where(IdempotencyRecord.OF_CALL, IdempotencyRecord.NONE).run(continuation);
           } else {
             continuation.run();
           }

@@ -1,7 +1,7 @@
 package io.troupe.gateway.backlog;
 
-import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.id.BootId;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
@@ -37,9 +37,9 @@ public final class BacklogFile {
 
   /** Serializes changes. */
   public interface Codec {
-    byte[] encode(Deferred change);
+    byte[] encode(BufferedMetadataChange change);
 
-    Deferred decode(byte[] bytes);
+    BufferedMetadataChange decode(byte[] bytes);
   }
 
   /**
@@ -47,7 +47,7 @@ public final class BacklogFile {
    *
    * @param end the position of the next record
    */
-  record LoggedChange(long number, Deferred change, long end) {}
+  record LoggedChange(long number, BufferedMetadataChange change, long end) {}
 
   private final MemorySegment memory;
   private final MemorySegment ring;
@@ -97,7 +97,7 @@ public final class BacklogFile {
    *
    * @param before runs before the record is written, if it fits
    */
-  Optional<LoggedChange> add(long number, Deferred change, Runnable before) {
+  Optional<LoggedChange> add(long number, BufferedMetadataChange change, Runnable before) {
     byte[] encoded = codec.encode(change);
     byte[] bytes =
         ByteBuffer.allocate(RECORD_HEADER + encoded.length)

@@ -1,10 +1,10 @@
 package io.troupe.gateway.backlog;
 
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.map;
-import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.ok;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -13,8 +13,8 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.delegation.Holder;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.delegation.DelegationClient;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
@@ -26,7 +26,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Serves metadata reads from the delegation cache, or else from the MRC after the buffered changes
  * that they depend on.
  */
-public record CachingMetadataReader(VolumeId volume, Mrc mrc, Holder holder) {
+public record CachingMetadataReader(
+    VolumeId volume, MetadataRpcClient mrc, DelegationClient holder) {
   /** The kernel asks for about 25 entries at a time; the rest is kept for its next requests. */
   private static final int READ_AHEAD_ENTRIES = 128;
 
@@ -57,7 +58,7 @@ public record CachingMetadataReader(VolumeId volume, Mrc mrc, Holder holder) {
     if (held.isPresent()) {
       return ok(held.get());
     }
-    return mrc.about(DelegationKeys.ofName(parent, name))
+    return mrc.about(DelegationCacheKeys.ofName(parent, name))
         .read(
             partition(parent),
             r -> new VolumeCommand.Lookup(parent, name, r),

@@ -1,11 +1,10 @@
 package io.troupe.gateway.backlog;
 
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.ok;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.then;
 
-import io.troupe.actors.access.AsyncResults;
-import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.ask.AsyncResults;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -17,12 +16,13 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributeUpdateRules;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.delegation.Foreseen;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.delegation.PredictedMetadataChange;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -38,14 +38,15 @@ import org.apache.pekko.actor.typed.ActorRef;
  *
  * @param backlogs empty if all changes go to the MRC
  */
-public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWriteBack> backlogs) {
+public record MetadataChangeRouter(
+    VolumeId volume, MetadataRpcClient mrc, Optional<MetadataWriteBack> backlogs) {
   /** The outcome of an attempt to buffer a create. */
   public sealed interface CreateOutcome {
     /**
      * The create is buffered. The backlog reports the file's one open to the MRC; see {@link
      * MetadataWriteBack#closeLocally}.
      */
-    record Buffered(FileDescription file) implements CreateOutcome {}
+    record Buffered(AttributesAndLayout file) implements CreateOutcome {}
 
     /** A previous process has created the file for the same request. */
     record AlreadyApplied(long inode) implements CreateOutcome {}
@@ -66,15 +67,15 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
   private <T> CompletionStage<Result<T>> change(
       long inode,
       MetadataWriteBack.Kind kind,
-      Memo memo,
+      IdempotencyRecord memo,
       MetadataWriteBack.LocalOperation operation,
-      Function<Foreseen, T> deferred,
+      Function<PredictedMetadataChange, T> deferred,
       LongFunction<CompletionStage<Result<T>>> alreadyApplied,
       Supplier<CompletionStage<Result<T>>> atMrc) {
     if (backlogs.isPresent()
         && kind != MetadataWriteBack.Kind.REPORT
         && backlogs.get().refused().isLost(inode)) {
-      return CompletableFuture.completedFuture(RefusedChangeTracker.error(inode));
+      return CompletableFuture.completedFuture(WriteBackErrorTracker.error(inode));
     }
     if (backlogs.isEmpty() || memo.before().filter(note -> !note.isDeferred()).isPresent()) {
       return atMrc.get();
@@ -86,26 +87,26 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
           .thenCompose(
               change -> change.isPresent() ? ok(deferred.apply(change.get())) : atMrc.get());
     }
-    Memo.Note note = memo.before().get();
+    IdempotencyRecord.Note note = memo.before().get();
     return then(
         backlogs.get().isApplied(partition(inode), note),
         isApplied -> isApplied ? alreadyApplied.apply(note.b()) : atMrc.get());
   }
 
   private CompletionStage<Result<Attributes>> addName(
-      Mrc by,
+      MetadataRpcClient by,
       long parent,
       Name name,
       MetadataWriteBack.LocalOperation operation,
       Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
-    Memo memo = mrc.mailbox().memo();
+    IdempotencyRecord memo = mrc.mailbox().memo();
     var unused = forgetRefusal(parent, name);
     return change(
         parent,
         MetadataWriteBack.Kind.PLAIN,
         memo,
         operation,
-        Foreseen::attributes,
+        PredictedMetadataChange::attributes,
         inode -> mrc.ask(partition(inode), r -> new VolumeCommand.GetAttributes(inode, r)),
         () -> by.once(partition(parent), memo, command));
   }
@@ -118,12 +119,12 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
   private CompletionStage<Result<Done>> removeName(
       long parent,
       Name name,
-      Memo memo,
+      IdempotencyRecord memo,
       MetadataWriteBack.LocalOperation operation,
       Runnable beforeMrc,
       Function<ActorRef<Result<Done>>, VolumeCommand.Repeatable> command) {
     if (forgetRefusal(parent, name)) {
-      return CompletableFuture.completedFuture(RefusedChangeTracker.error(parent));
+      return CompletableFuture.completedFuture(WriteBackErrorTracker.error(parent));
     }
     AsyncResults.Step<Done, Done> atMrc =
         checked -> {
@@ -149,7 +150,7 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
 
   /** Creates a regular file and leaves it open. */
   public CompletionStage<Result<CreateOutcome>> create(
-      long parent, Name name, int mode, Caller caller, Memo memo) {
+      long parent, Name name, int mode, Caller caller, IdempotencyRecord memo) {
     var unused = forgetRefusal(parent, name);
     return this.<CreateOutcome>change(
         parent,
@@ -160,9 +161,9 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
                 parent, name, modeOf(FileType.REGULAR, mode), 0, caller, Optional.empty(), places),
         change ->
             new CreateOutcome.Buffered(
-                new FileDescription(
+                new AttributesAndLayout(
                     change.attributes(),
-                    ((Deferred.Make) change.change()).xlocs(),
+                    ((BufferedMetadataChange.Make) change.change()).xlocs(),
                     Optional.empty())),
         inode -> ok(new CreateOutcome.AlreadyApplied(inode)),
         () -> ok(new CreateOutcome.NotBuffered()));
@@ -272,7 +273,7 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
       long newParent,
       Name newName,
       RenameMode mode,
-      Memo memo,
+      IdempotencyRecord memo,
       Runnable beforeMrc) {
     var unused = forgetRefusal(newParent, newName);
     return removeName(
@@ -290,21 +291,28 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
   private CompletionStage<Result<Attributes>> changeInode(
       long inode,
       MetadataWriteBack.Kind kind,
-      Memo memo,
+      IdempotencyRecord memo,
       MetadataWriteBack.LocalOperation operation,
       Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
     Supplier<CompletionStage<Result<Attributes>>> atMrc =
         () -> mrc.about(inode).once(partition(inode), memo, command);
-    return change(inode, kind, memo, operation, Foreseen::attributes, same -> atMrc.get(), atMrc);
+    return change(
+        inode,
+        kind,
+        memo,
+        operation,
+        PredictedMetadataChange::attributes,
+        same -> atMrc.get(),
+        atMrc);
   }
 
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
-    return setAttributes(inode, change, Memo.NONE);
+    return setAttributes(inode, change, IdempotencyRecord.NONE);
   }
 
   /** Changes attributes on behalf of the request's user. */
   public CompletionStage<Result<Attributes>> setAttributes(
-      long inode, AttributeChange change, Memo memo) {
+      long inode, AttributeChange change, IdempotencyRecord memo) {
     return changeInode(
         inode,
         MetadataWriteBack.Kind.PLAIN,
@@ -319,7 +327,7 @@ public record MetadataChangeRouter(VolumeId volume, Mrc mrc, Optional<MetadataWr
     return changeInode(
         inode,
         MetadataWriteBack.Kind.REPORT,
-        Memo.NONE,
+        IdempotencyRecord.NONE,
         (f, places) -> f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges),
         r -> new VolumeCommand.ReportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, r));
   }

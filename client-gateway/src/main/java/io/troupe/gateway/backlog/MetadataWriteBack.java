@@ -1,16 +1,16 @@
 package io.troupe.gateway.backlog;
 
-import static io.troupe.actors.access.AsyncResults.both;
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.map;
-import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.both;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.ok;
 
-import io.troupe.actors.access.AsyncResults;
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.delegation.Claimed;
-import io.troupe.actors.delegation.DelegationKeys;
-import io.troupe.actors.delegation.Taken;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.delegation.DelegationCacheKeys;
+import io.troupe.actors.delegation.ExclusiveDelegationGrant;
+import io.troupe.actors.delegation.WriteBackBatchAck;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -20,14 +20,14 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
-import io.troupe.gateway.delegation.Forecast;
-import io.troupe.gateway.delegation.Foreseen;
-import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.delegation.DelegationClient;
+import io.troupe.gateway.delegation.MetadataChangePredictor;
+import io.troupe.gateway.delegation.PredictedMetadataChange;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.ports.MrcSyncedClock;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.MrcSyncedClock;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -67,12 +67,12 @@ public final class MetadataWriteBack {
    */
   public record WriteBackContext(
       VolumeId volume,
-      ClusterPort cluster,
-      Mrc mrc,
-      Holder holder,
+      ClusterRpcClient cluster,
+      MetadataRpcClient mrc,
+      DelegationClient holder,
       Timer timer,
       MrcSyncedClock clock,
-      Supplier<BacklogOpenTracker> opens) {
+      Supplier<WriteBackOpenTracker> opens) {
     boolean hasQuotas() {
       return cluster.has(volume, VolumeFeature.QUOTAS);
     }
@@ -80,7 +80,8 @@ public final class MetadataWriteBack {
 
   /** Computes the result of a change from the cache. */
   interface LocalOperation {
-    Optional<Foreseen> apply(Forecast forecast, Supplier<Optional<Forecast.Place>> places);
+    Optional<PredictedMetadataChange> apply(
+        MetadataChangePredictor forecast, Supplier<Optional<MetadataChangePredictor.Place>> places);
   }
 
   /** How the backlog treats a change. */
@@ -93,21 +94,21 @@ public final class MetadataWriteBack {
   }
 
   private record PartitionState(
-      BacklogFlusher flusher, ReservedInodePool numbers, QuotaAllowancePool allowances) {}
+      MetadataWriteBackFlusher flusher, ReservedInodePool numbers, QuotaAllowancePool allowances) {}
 
   private record ChangeRequest(
       PartitionId partition,
       PartitionState partitionState,
       Kind kind,
-      Memo memo,
+      IdempotencyRecord memo,
       LocalOperation operation) {}
 
-  private record Configuration(BacklogShelf store, ChangeBurstDetector pace) {}
+  private record Configuration(BacklogShelf store, MetadataBurstDetector pace) {}
 
   private final WriteBackContext context;
   private final Map<Integer, Optional<PartitionState>> partitions = new HashMap<>();
 
-  private final RefusedChangeTracker refused = new RefusedChangeTracker();
+  private final WriteBackErrorTracker refused = new WriteBackErrorTracker();
   private volatile Optional<Configuration> configuration = Optional.empty();
 
   public MetadataWriteBack(WriteBackContext context) {
@@ -121,20 +122,21 @@ public final class MetadataWriteBack {
    *     previous one
    */
   public void enable(BacklogShelf store, int burstThreshold) {
-    configuration = Optional.of(new Configuration(store, new ChangeBurstDetector(burstThreshold)));
+    configuration =
+        Optional.of(new Configuration(store, new MetadataBurstDetector(burstThreshold)));
   }
 
-  private Stream<BacklogFlusher> flushers() {
+  private Stream<MetadataWriteBackFlusher> flushers() {
     return partitions.values().stream().flatMap(Optional::stream).map(PartitionState::flusher);
   }
 
-  private Optional<BacklogFlusher> flusher(int partition) {
+  private Optional<MetadataWriteBackFlusher> flusher(int partition) {
     return partitions.getOrDefault(partition, Optional.empty()).map(PartitionState::flusher);
   }
 
   /** Tries to buffer a change; completes with empty if the caller must send it to the MRC. */
-  CompletionStage<Optional<Foreseen>> defer(
-      PartitionId partition, Kind kind, Memo memo, LocalOperation operation) {
+  CompletionStage<Optional<PredictedMetadataChange>> defer(
+      PartitionId partition, Kind kind, IdempotencyRecord memo, LocalOperation operation) {
     return configuration
         .filter(d -> d.pace().isBurst(context.timer().nanos(), kind != Kind.REPORT))
         .filter(d -> context.holder().areTaken() && context.mrc().syncsLater() && mayDefer())
@@ -153,16 +155,17 @@ public final class MetadataWriteBack {
 
   /** MRCs of release 0.2 neither authorize, charge nor audit buffered changes. */
   private boolean mayDefer() {
-    return context.cluster().grant().map(Grant::writes).orElse(true)
-        && (context.cluster().view().protocol() >= Protocol.BULK_TRANSFERS
+    return context.cluster().grant().map(KeyPermissions::writes).orElse(true)
+        && (context.cluster().view().protocol() >= ProtocolVersions.BULK_TRANSFERS
             || !(context.mrc().isWatched(context.volume()) || context.hasQuotas()));
   }
 
   /**
-   * MRCs of release 0.2 do not know {@link io.troupe.actors.delegation.Deferred.RemoveDirectory}.
+   * MRCs of release 0.2 do not know {@link
+   * io.troupe.actors.volume.BufferedMetadataChange.RemoveDirectory}.
    */
   boolean defersRemoveDirectory() {
-    return context.cluster().view().protocol() >= Protocol.BULK_TRANSFERS;
+    return context.cluster().view().protocol() >= ProtocolVersions.BULK_TRANSFERS;
   }
 
   /**
@@ -187,12 +190,12 @@ public final class MetadataWriteBack {
     return defer(
             PartitionId.ofInode(context.volume(), writer.inode()),
             Kind.REPORT,
-            Memo.NONE,
+            IdempotencyRecord.NONE,
             operation)
         .thenApply(Optional::isPresent);
   }
 
-  private static CompletionStage<Optional<Foreseen>> none() {
+  private static CompletionStage<Optional<PredictedMetadataChange>> none() {
     return CompletableFuture.completedFuture(Optional.empty());
   }
 
@@ -208,21 +211,22 @@ public final class MetadataWriteBack {
                     new QuotaAllowancePool(context, partition, flusher)));
   }
 
-  private CompletionStage<Optional<Foreseen>> attempt(ChangeRequest request, int tries) {
-    BacklogFlusher flusher = request.partitionState().flusher();
+  private CompletionStage<Optional<PredictedMetadataChange>> attempt(
+      ChangeRequest request, int tries) {
+    MetadataWriteBackFlusher flusher = request.partitionState().flusher();
     Optional<CompletionStage<?>> capacity = tries > 1 ? flusher.awaitCapacity() : Optional.empty();
     if (capacity.isPresent()) {
       return capacity.get().thenCompose(waited -> attempt(request, tries - 1));
     }
     AtomicBoolean lacksNumbers = new AtomicBoolean();
-    Supplier<Optional<Forecast.Place>> places =
+    Supplier<Optional<MetadataChangePredictor.Place>> places =
         () -> {
-          Optional<Forecast.Place> place = request.partitionState().numbers().take();
+          Optional<MetadataChangePredictor.Place> place = request.partitionState().numbers().take();
           lacksNumbers.set(place.isEmpty());
           return place;
         };
-    List<Foreseen.Cost> uncovered = new ArrayList<>(1);
-    Holder.Deferral outcome =
+    List<PredictedMetadataChange.Cost> uncovered = new ArrayList<>(1);
+    DelegationClient.Deferral outcome =
         context
             .holder()
             .defer(
@@ -231,7 +235,7 @@ public final class MetadataWriteBack {
                 request.memo().uid(),
                 forecast -> request.operation().apply(forecast, places),
                 change -> add(request, change, uncovered::add));
-    if (outcome instanceof Holder.Deferral.Made(Foreseen change)) {
+    if (outcome instanceof DelegationClient.Deferral.Made(PredictedMetadataChange change)) {
       request.partitionState().numbers().prefetch();
       flusher.sendOrSchedule();
       return CompletableFuture.completedFuture(Optional.of(change));
@@ -243,10 +247,11 @@ public final class MetadataWriteBack {
           .requestMore(uncovered.getFirst())
           .thenCompose(isGranted -> isGranted ? attempt(request, tries - 1) : none());
     }
-    if (tries == 1 || !(lacksNumbers.get() || outcome instanceof Holder.Deferral.Unclaimed)) {
+    if (tries == 1
+        || !(lacksNumbers.get() || outcome instanceof DelegationClient.Deferral.Unclaimed)) {
       return none();
     }
-    return (outcome instanceof Holder.Deferral.Unclaimed wanted
+    return (outcome instanceof DelegationClient.Deferral.Unclaimed wanted
             ? claim(request.partition(), wanted)
             : request.partitionState().numbers().requestMore())
         .thenCompose(
@@ -263,14 +268,17 @@ public final class MetadataWriteBack {
    *
    * @param uncovered receives the cost if no allowance covers it
    */
-  private boolean add(ChangeRequest request, Foreseen change, Consumer<Foreseen.Cost> uncovered) {
+  private boolean add(
+      ChangeRequest request,
+      PredictedMetadataChange change,
+      Consumer<PredictedMetadataChange.Cost> uncovered) {
     BooleanSupplier add =
         () ->
             request
                 .partitionState()
                 .flusher()
                 .add(change, request.kind() == Kind.OPENING, request.memo());
-    Optional<Foreseen.Cost> cost =
+    Optional<PredictedMetadataChange.Cost> cost =
         change.cost().filter(c -> !c.amount().isNone() && context.hasQuotas());
     if (cost.isEmpty()) {
       return add.getAsBoolean();
@@ -282,23 +290,26 @@ public final class MetadataWriteBack {
     return false;
   }
 
-  private CompletionStage<Boolean> claim(PartitionId partition, Holder.Deferral.Unclaimed wanted) {
+  private CompletionStage<Boolean> claim(
+      PartitionId partition, DelegationClient.Deferral.Unclaimed wanted) {
     Instant asked = context.clock().localInstant();
     return context
         .holder()
         .claim(partition, wanted)
         .thenApply(
             result -> {
-              if (result instanceof Result.Ok<Claimed>(Claimed claimed)) {
+              if (result
+                  instanceof
+                  Result.Ok<ExclusiveDelegationGrant>(ExclusiveDelegationGrant claimed)) {
                 context.clock().onReply(asked, claimed.at());
               }
-              return result instanceof Result.Ok<Claimed>;
+              return result instanceof Result.Ok<ExclusiveDelegationGrant>;
             });
   }
 
   /** Whether the MRC has applied the change whose id a previous process saved. */
-  CompletionStage<Result<Boolean>> isApplied(PartitionId partition, Memo.Note note) {
-    CompletionStage<Result<Taken>> answer =
+  CompletionStage<Result<Boolean>> isApplied(PartitionId partition, IdempotencyRecord.Note note) {
+    CompletionStage<Result<WriteBackBatchAck>> answer =
         context
             .mrc()
             .once(
@@ -315,14 +326,16 @@ public final class MetadataWriteBack {
         answer, t -> t.upTo() >= note.d() && (t.refusedFrom() == 0 || t.refusedFrom() > note.d()));
   }
 
-  /** See {@link io.troupe.gateway.delegation.Writes#handOver}. */
+  /** See {@link io.troupe.gateway.delegation.ClientDirtyState#handOver}. */
   public CompletionStage<Result<Done>> flush(int partition) {
-    return flusher(partition).map(BacklogFlusher::flush).orElseGet(AsyncResults::done);
+    return flusher(partition).map(MetadataWriteBackFlusher::flush).orElseGet(AsyncResults::done);
   }
 
-  /** See {@link BacklogFlusher#flushAndSync}. */
+  /** See {@link MetadataWriteBackFlusher#flushAndSync}. */
   public CompletionStage<Result<Boolean>> flushAndSync(int partition) {
-    return flusher(partition).map(BacklogFlusher::flushAndSync).orElseGet(() -> ok(false));
+    return flusher(partition)
+        .map(MetadataWriteBackFlusher::flushAndSync)
+        .orElseGet(() -> ok(false));
   }
 
   /**
@@ -341,7 +354,7 @@ public final class MetadataWriteBack {
     return defer(
             partition,
             Kind.REPORT,
-            Memo.NONE,
+            IdempotencyRecord.NONE,
             (f, places) -> f.reportSize(inode, truncateEpoch, sizeBytes, mtime, clearPrivileges))
         .thenCompose(
             report ->
@@ -386,7 +399,7 @@ public final class MetadataWriteBack {
     return flusher(PartitionId.numberOf(inode)).filter(c -> c.isUnsent(inode)).isPresent();
   }
 
-  public RefusedChangeTracker refused() {
+  public WriteBackErrorTracker refused() {
     return refused;
   }
 
@@ -396,15 +409,15 @@ public final class MetadataWriteBack {
    */
   CompletionStage<Result<Done>> checkRemoval(long directory, Name name) {
     CompletionStage<Result<Done>> flushed =
-        context.holder().isDeferred(DelegationKeys.ofName(directory, name))
+        context.holder().isDeferred(DelegationCacheKeys.ofName(directory, name))
             ? flush(PartitionId.numberOf(directory))
             : done();
     return flushed.thenApply(
-        r -> refused.forgetName(directory, name) ? RefusedChangeTracker.error(directory) : r);
+        r -> refused.forgetName(directory, name) ? WriteBackErrorTracker.error(directory) : r);
   }
 
-  private BacklogFlusher flusher(BacklogShelf.Entry entry) {
-    return new BacklogFlusher(context, entry, refused);
+  private MetadataWriteBackFlusher flusher(BacklogShelf.Entry entry) {
+    return new MetadataWriteBackFlusher(context, entry, refused);
   }
 
   /**
@@ -423,7 +436,7 @@ public final class MetadataWriteBack {
   }
 
   private CompletionStage<Result<Done>> recover(BacklogShelf.Entry entry) {
-    BacklogFlusher flusher = flusher(entry);
+    MetadataWriteBackFlusher flusher = flusher(entry);
     Set<Long> open = flusher.uncountedOpens();
     return flusher
         .flush()
@@ -445,7 +458,7 @@ public final class MetadataWriteBack {
   /**
    * Runs in the background, so that an unavailable partition with an empty backlog delays no mount.
    */
-  private void releaseClaims(BacklogShelf.Entry entry, BacklogFlusher flusher) {
+  private void releaseClaims(BacklogShelf.Entry entry, MetadataWriteBackFlusher flusher) {
     long holder = entry.file().holder();
     CompletionStage<Result<Done>> released =
         context
@@ -459,6 +472,6 @@ public final class MetadataWriteBack {
   /** Disables write-back. Unflushed changes are left for the next mount. */
   public void close() {
     configuration = Optional.empty();
-    flushers().forEach(BacklogFlusher::close);
+    flushers().forEach(MetadataWriteBackFlusher::close);
   }
 }

@@ -6,7 +6,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.delegation.Foreseen;
+import io.troupe.gateway.delegation.PredictedMetadataChange;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +29,7 @@ final class QuotaAllowancePool {
   private static final long VALID_NANOS = VolumeCommand.ALLOWANCE_VALIDITY.toNanos();
 
   private record Key(QuotaScope scope, Amount wanted) {
-    static Key of(Foreseen.Cost cost) {
+    static Key of(PredictedMetadataChange.Cost cost) {
       return new Key(cost.scope(), WANTED.within(cost.amount()));
     }
   }
@@ -49,12 +49,14 @@ final class QuotaAllowancePool {
 
   private final MetadataWriteBack.WriteBackContext context;
   private final PartitionId partition;
-  private final BacklogFlusher flusher;
+  private final MetadataWriteBackFlusher flusher;
   private final Map<Key, Allowance> latest = new HashMap<>();
   private long lastNumber;
 
   QuotaAllowancePool(
-      MetadataWriteBack.WriteBackContext context, PartitionId partition, BacklogFlusher flusher) {
+      MetadataWriteBack.WriteBackContext context,
+      PartitionId partition,
+      MetadataWriteBackFlusher flusher) {
     this.context = context;
     this.partition = partition;
     this.flusher = flusher;
@@ -70,7 +72,7 @@ final class QuotaAllowancePool {
   }
 
   /** Whether an allowance covers the cost now. */
-  boolean covers(Foreseen.Cost cost) {
+  boolean covers(PredictedMetadataChange.Cost cost) {
     return valid(Key.of(cost)).filter(a -> covers(a.left, cost.amount())).isPresent();
   }
 
@@ -78,7 +80,7 @@ final class QuotaAllowancePool {
    * Draws the cost of a change, and adds the change to the backlog in the same step: an allowance
    * is returned only after all changes that used it were flushed.
    */
-  boolean draw(Foreseen.Cost cost, BooleanSupplier add) {
+  boolean draw(PredictedMetadataChange.Cost cost, BooleanSupplier add) {
     Optional<Allowance> found = valid(Key.of(cost)).filter(a -> covers(a.left, cost.amount()));
     if (found.isEmpty() || !add.getAsBoolean()) {
       return false;
@@ -91,7 +93,7 @@ final class QuotaAllowancePool {
    * Requests an allowance, unless a request is in flight or was refused in the last second.
    * Completes with whether the change should be retried.
    */
-  CompletionStage<Boolean> requestMore(Foreseen.Cost cost) {
+  CompletionStage<Boolean> requestMore(PredictedMetadataChange.Cost cost) {
     Key key = Key.of(cost);
     if (!cost.hasKnownScope() || !covers(key.wanted(), cost.amount())) {
       return CompletableFuture.completedFuture(false);

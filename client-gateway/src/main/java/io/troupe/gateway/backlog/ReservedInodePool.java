@@ -1,11 +1,11 @@
 package io.troupe.gateway.backlog;
 
-import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.delegation.ReservedInodeRange;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.delegation.Forecast;
+import io.troupe.gateway.delegation.MetadataChangePredictor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -22,7 +22,7 @@ final class ReservedInodePool {
   private static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** Consecutive numbers, and when they were asked for. */
-  private record Run(long first, List<XLocSet> placements, long sinceNanos) {
+  private record Run(long first, List<ReplicaLocationList> placements, long sinceNanos) {
     long last() {
       return placements.isEmpty() ? 0 : first + placements.size() - 1;
     }
@@ -41,7 +41,7 @@ final class ReservedInodePool {
     this.partition = partition;
   }
 
-  Optional<Forecast.Place> take() {
+  Optional<MetadataChangePredictor.Place> take() {
     if (!hasFresh() && next.isPresent()) {
       current = next.get();
       next = Optional.empty();
@@ -53,7 +53,8 @@ final class ReservedInodePool {
     }
     taken++;
     return Optional.of(
-        new Forecast.Place(current.first() + taken - 1, current.placements().get(taken - 1)));
+        new MetadataChangePredictor.Place(
+            current.first() + taken - 1, current.placements().get(taken - 1)));
   }
 
   private boolean hasFresh() {
@@ -83,7 +84,7 @@ final class ReservedInodePool {
     long previous = next.orElse(current).last();
     long nanos = context.timer().nanos();
     Instant when = context.clock().localInstant();
-    CompletionStage<Result<Reserved>> answer =
+    CompletionStage<Result<ReservedInodeRange>> answer =
         context
             .cluster()
             .askVolume(
@@ -91,11 +92,11 @@ final class ReservedInodePool {
     var unused =
         answer.whenComplete(
             (result, failure) -> {
-              if (result instanceof Result.Ok<Reserved>(Reserved given)) {
+              if (result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange given)) {
                 context.clock().onReply(when, given.at());
                 next = Optional.of(new Run(given.first(), given.places(), nanos));
               }
-              answered.complete(result instanceof Result.Ok<Reserved>);
+              answered.complete(result instanceof Result.Ok<ReservedInodeRange>);
             });
     return answered;
   }

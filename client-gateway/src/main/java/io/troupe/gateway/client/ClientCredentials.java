@@ -1,12 +1,12 @@
 package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
-import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.sharding.security.CertificateAuthorityClient;
 import io.troupe.sharding.security.CertificateRenewer;
 import io.troupe.sharding.security.LocalNodeKeyLocator;
@@ -52,7 +52,7 @@ final class ClientCredentials implements AutoCloseable {
             "security={} event=open-to-all hint=\"this client accepts connections without a key\"",
             tlsContext);
       }
-      return new ClientCredentials(config, KeyFile.of(given).isPresent(), tlsContext);
+      return new ClientCredentials(config, TlsKeyFile.of(given).isPresent(), tlsContext);
     } catch (IOException e) {
       throw new FsException(Errno.EACCES, String.valueOf(e.getMessage()));
     }
@@ -62,8 +62,8 @@ final class ClientCredentials implements AutoCloseable {
    * Whether a local node that was starting concurrently has since provided a different key file.
    */
   boolean isOutdated(Config given, List<String> nodes) {
-    return KeyFile.of(LocalNodeKeyLocator.withLocalKey(given, nodes))
-        .filter(now -> !KeyFile.of(config).equals(Optional.of(now)))
+    return TlsKeyFile.of(LocalNodeKeyLocator.withLocalKey(given, nodes))
+        .filter(now -> !TlsKeyFile.of(config).equals(Optional.of(now)))
         .isPresent();
   }
 
@@ -79,7 +79,7 @@ final class ClientCredentials implements AutoCloseable {
   /** Starts automatic renewal. A local node renews its own key, and login keys are not renewed. */
   void startRenewal(Supplier<DirectoryView> view) {
     renewal =
-        KeyFile.of(config)
+        TlsKeyFile.of(config)
             .filter(file -> tlsContext.key().isPresent())
             .map(
                 file ->
@@ -89,7 +89,10 @@ final class ClientCredentials implements AutoCloseable {
                         certificateSubject ->
                             isConfigured
                                     && certificateSubject.isClient()
-                                    && certificateSubject.grant().filter(Grant::isLogin).isEmpty()
+                                    && certificateSubject
+                                        .grant()
+                                        .filter(KeyPermissions::isLogin)
+                                        .isEmpty()
                                 ? CertificateAuthorityClient.renew(view.get(), tlsContext)
                                 : Optional.empty()));
   }

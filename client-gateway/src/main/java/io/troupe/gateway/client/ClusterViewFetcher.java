@@ -4,7 +4,7 @@ import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
@@ -21,7 +21,7 @@ final class ClusterViewFetcher {
   /** Fails with an {@link FsException}, which is EIO if the DIR does not answer. */
   static CompletionStage<DirectoryView> fetch(
       Supplier<CompletionStage<DirectoryView>> attempt, Timer timer) {
-    return new Retry(timer, TIMEOUT)
+    return new RetryExecutor(timer, TIMEOUT)
         .whileUnanswered(
             () -> attempt.get().thenApply(Result::ok).exceptionally(ClusterViewFetcher::failed))
         .thenApply(Result::orThrow);

@@ -2,7 +2,7 @@ package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -46,7 +46,7 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
     boolean canReplicate =
         hasThreeHosts(view)
             && count(view, Role.OSD) >= FAULT_TOLERANT_COUNT
-            && view.protocol() >= Protocol.SETS;
+            && view.protocol() >= ProtocolVersions.SETS;
     return Math.max(1, data.orElse(canReplicate ? FAULT_TOLERANT_COUNT : 1));
   }
 

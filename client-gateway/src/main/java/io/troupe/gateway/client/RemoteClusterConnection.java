@@ -7,15 +7,15 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.GatewaySettings;
-import io.troupe.gateway.ports.ClientConnectionContext;
-import io.troupe.gateway.ports.ClientRequestRouter;
-import io.troupe.gateway.ports.HedgedRequest;
-import io.troupe.gateway.ports.RemoteRpcClient;
-import io.troupe.gateway.ports.SeedAddresses;
-import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.LatestDirView;
-import io.troupe.sharding.downing.TcpLivenessProbe;
+import io.troupe.gateway.rpc.ClientConnectionContext;
+import io.troupe.gateway.rpc.ClientRequestRouter;
+import io.troupe.gateway.rpc.HedgedRequest;
+import io.troupe.gateway.rpc.RemoteRpcClient;
+import io.troupe.gateway.rpc.SeedAddresses;
+import io.troupe.sharding.LatestClusterView;
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.link.NodeHandshakeInfo;
+import io.troupe.sharding.link.TcpLivenessProbe;
 import io.troupe.sharding.security.ArteryTlsProvider;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -60,7 +60,7 @@ final class RemoteClusterConnection implements AutoCloseable {
             ? new ClientConnectionContext.WithActorSystem(system.get(), key.config())
             : new ClientConnectionContext.Standalone(
                 key.security(), KryoSerializer.withoutActorSystem(), key.config());
-    LatestDirView view = new LatestDirView();
+    LatestClusterView view = new LatestClusterView();
     this.links = new ClientRequestRouter(context, view::get, seeds);
     this.port =
         new RemoteRpcClient(
@@ -82,7 +82,9 @@ final class RemoteClusterConnection implements AutoCloseable {
         ConfigFactory.parseMap(Map.of("pekko.actor.provider", "local", EXTENSIONS, extensions))
             .withFallback(key.config());
     return ActorSystem.create(
-        SpawnProtocol.create(), ClusterNode.SYSTEM, ArteryTlsProvider.setup(local, key.security()));
+        SpawnProtocol.create(),
+        NodeAddresses.SYSTEM,
+        ArteryTlsProvider.setup(local, key.security()));
   }
 
   /**
@@ -96,7 +98,7 @@ final class RemoteClusterConnection implements AutoCloseable {
       String addresses, Config config, GatewaySettings settings, boolean hasSessions) {
     SeedAddresses seeds = new SeedAddresses(addresses);
     List<String> nodes = seeds.candidates(DirectoryView.EMPTY);
-    if (nodes.stream().allMatch(node -> ClusterNode.socket(node).isUnresolved())) {
+    if (nodes.stream().allMatch(node -> NodeAddresses.socket(node).isUnresolved())) {
       throw new FsException(
           Errno.EIO, "no node answers at " + seeds.describe() + ": the name has no address");
     }
@@ -179,7 +181,7 @@ final class RemoteClusterConnection implements AutoCloseable {
 
   /** Whether a process accepts connections at {@code host:port}; blocks for up to a second. */
   private static boolean listens(String node) {
-    InetSocketAddress socket = ClusterNode.socket(node);
+    InetSocketAddress socket = NodeAddresses.socket(node);
     return !socket.isUnresolved()
         && TcpLivenessProbe.probe(socket).toCompletableFuture().join()
             == TcpLivenessProbe.Outcome.OPENED;
@@ -218,7 +220,7 @@ final class RemoteClusterConnection implements AutoCloseable {
     String none = "no node answers at " + seeds.describe();
     Optional<String> listening = firstListening(seeds.candidates(DirectoryView.EMPTY));
     String address = listening.orElseGet(seeds::last);
-    InetSocketAddress socket = ClusterNode.socket(address);
+    InetSocketAddress socket = NodeAddresses.socket(address);
     if (socket.isUnresolved()) {
       return new Diagnosis(none + ": the name has no address", false);
     }

@@ -1,9 +1,9 @@
 package io.troupe.gateway.client;
 
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.gateway.io.BackgroundTaskGuard;
-import io.troupe.gateway.ports.ClientRequestRouter;
-import io.troupe.gateway.relay.SessionNews;
+import io.troupe.gateway.io.BackgroundExceptionHandler;
+import io.troupe.gateway.relay.SessionEventEnvelope;
+import io.troupe.gateway.rpc.ClientRequestRouter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +44,7 @@ final class SessionHeartbeatSender {
             HEARTBEAT_INTERVAL,
             HEARTBEAT_INTERVAL,
             () ->
-                BackgroundTaskGuard.run(
+                BackgroundExceptionHandler.run(
                     "stay",
                     () -> {
                       var unused = sendHeartbeat(List.of());
@@ -52,7 +52,7 @@ final class SessionHeartbeatSender {
             system.executionContext());
   }
 
-  private void onEvent(SessionNews news) {
+  private void onEvent(SessionEventEnvelope news) {
     ActorRef<SessionEvent> session = sessions.get(news.session());
     if (session != null) {
       session.tell(news.event());

@@ -3,12 +3,12 @@ package io.troupe.gateway.client;
 import static io.troupe.gateway.client.TroupeClient.unwrap;
 
 import com.typesafe.config.Config;
-import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -17,17 +17,17 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.fs.VolumeFeatureSwitch;
-import io.troupe.gateway.io.AwakeClock;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.SuspendExcludingClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -43,12 +43,13 @@ public final class TroupeAdmin implements AutoCloseable {
   /** How long an MRC may take to describe a root directory. */
   private static final Duration DESCRIBE_ROOT_TIMEOUT = Duration.ofSeconds(5);
 
-  private final ClusterPort cluster;
+  private final ClusterRpcClient cluster;
   private final Config config;
-  private final AwakeClock clock;
+  private final SuspendExcludingClock clock;
   private final Runnable disconnect;
 
-  TroupeAdmin(ClusterPort cluster, Config config, AwakeClock clock, Runnable disconnect) {
+  TroupeAdmin(
+      ClusterRpcClient cluster, Config config, SuspendExcludingClock clock, Runnable disconnect) {
     this.cluster = cluster;
     this.config = config;
     this.clock = clock;
@@ -91,7 +92,7 @@ public final class TroupeAdmin implements AutoCloseable {
           VolumePolicy decided = policy.withReplicas(defaults.dataReplicas(policy, view));
           int metadata = metadataReplicas.orElseGet(() -> defaults.metadataReplicas(policy, view));
           return cluster.askDirectory(
-              r -> new DirectoryCommand.CreateVolume(name, decided, metadata, partitions, r, id));
+              r -> new DirServiceCommand.CreateVolume(name, decided, metadata, partitions, r, id));
         };
     return unwrap(new RetryingVolumeCreator(cluster::refresh, request, clock::nanos).run());
   }
@@ -102,8 +103,8 @@ public final class TroupeAdmin implements AutoCloseable {
    * answers within a few seconds.
    */
   public CompletionStage<Integer> rootReplicas(VolumeRecord volume) {
-    CompletionStage<Result<FileDescription>> root =
-        new Retry(Timer.ofCommonPool(clock), DESCRIBE_ROOT_TIMEOUT)
+    CompletionStage<Result<AttributesAndLayout>> root =
+        new RetryExecutor(Timer.ofCommonPool(clock), DESCRIBE_ROOT_TIMEOUT)
             .whileUnanswered(
                 () ->
                     cluster.askVolume(
@@ -119,13 +120,13 @@ public final class TroupeAdmin implements AutoCloseable {
         freshView()
             .thenCompose(
                 view ->
-                    view.protocol() < Protocol.DURABILITY // an older DIR would not reply
+                    view.protocol() < ProtocolVersions.DURABILITY // an older DIR would not reply
                         ? CompletableFuture.completedFuture(
                             Result.failed(
                                 Errno.EAGAIN,
                                 "some of the registered nodes run an earlier version of Troupe"))
                         : cluster.askDirectory(
-                            r -> new DirectoryCommand.ChangeDurability(volume, durability, r)));
+                            r -> new DirServiceCommand.ChangeDurability(volume, durability, r)));
     return unwrap(changed);
   }
 
@@ -140,7 +141,7 @@ public final class TroupeAdmin implements AutoCloseable {
   /** See {@link TroupeClient#removeVolume(String)}. */
   public CompletionStage<Done> removeVolume(String name) {
     CompletionStage<Result<Done>> s =
-        cluster.askDirectory(r -> new DirectoryCommand.RemoveVolume(name, r));
+        cluster.askDirectory(r -> new DirServiceCommand.RemoveVolume(name, r));
     return unwrap(s);
   }
 
@@ -149,42 +150,42 @@ public final class TroupeAdmin implements AutoCloseable {
       String volume, int partition, PartitionChange change) {
     CompletionStage<Result<Done>> s =
         cluster.askDirectory(
-            r -> new DirectoryCommand.ChangePartition(volume, partition, change, r));
+            r -> new DirServiceCommand.ChangePartition(volume, partition, change, r));
     return unwrap(s);
   }
 
   /** See {@link TroupeClient#partitions()}. */
   public CompletionStage<List<PartitionStatus>> partitions() {
     CompletionStage<Result<List<PartitionStatus>>> s =
-        cluster.askDirectory(DirectoryCommand.GetPartitions::new);
+        cluster.askDirectory(DirServiceCommand.GetPartitions::new);
     return unwrap(s);
   }
 
   /** See {@link TroupeClient#changeKeepers(PartitionChange)}. */
   public CompletionStage<Done> changeKeepers(PartitionChange change) {
     CompletionStage<Result<Done>> s =
-        cluster.askDirectory(r -> new DirectoryCommand.ChangeKeepers(change, r));
+        cluster.askDirectory(r -> new DirServiceCommand.ChangeKeepers(change, r));
     return unwrap(s);
   }
 
   /** See {@link TroupeClient#giveUpNode(NodeId)}. */
   public CompletionStage<Done> giveUpNode(NodeId node) {
     CompletionStage<Result<Done>> s =
-        cluster.askDirectory(r -> new DirectoryCommand.GiveUpNode(node, r));
+        cluster.askDirectory(r -> new DirServiceCommand.GiveUpNode(node, r));
     return unwrap(s);
   }
 
   /** See {@link TroupeClient#drainOsd(NodeId, boolean)}. */
   public CompletionStage<Done> drainOsd(NodeId node, boolean drains) {
     CompletionStage<Result<Done>> s =
-        cluster.askDirectory(r -> new DirectoryCommand.DrainOsd(node, drains, r));
+        cluster.askDirectory(r -> new DirServiceCommand.DrainOsd(node, drains, r));
     return unwrap(s);
   }
 
   /** See {@link TroupeClient#keepers()}. */
   public CompletionStage<KeepersStatus> keepers() {
     CompletionStage<Result<KeepersStatus>> s =
-        cluster.askDirectory(DirectoryCommand.GetKeepers::new);
+        cluster.askDirectory(DirServiceCommand.GetKeepers::new);
     return unwrap(s);
   }
 

@@ -2,12 +2,12 @@ package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -22,35 +22,35 @@ import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.StreamSettings;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.actor.VolumeGatewayActor;
-import io.troupe.gateway.backlog.BacklogDirectory;
 import io.troupe.gateway.backlog.BacklogShelf;
-import io.troupe.gateway.content.WriteMemoryBudget;
+import io.troupe.gateway.backlog.WriteBackQueueDirectory;
+import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.gateway.io.AwakeClock;
-import io.troupe.gateway.io.BackgroundTaskGuard;
-import io.troupe.gateway.io.BatchingIo;
-import io.troupe.gateway.io.CapabilityPresentingIo;
+import io.troupe.gateway.io.BackgroundExceptionHandler;
+import io.troupe.gateway.io.BatchingObjectIo;
+import io.troupe.gateway.io.CapabilityAttachingObjectIo;
 import io.troupe.gateway.io.FileDataLocator;
 import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.ObjectStreamIo;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.journal.JournalDirectory;
 import io.troupe.gateway.journal.JournalStore;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.InNodeRpcClient;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.session.SessionEventActor;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.gateway.journal.WriteJournalDirectory;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.InNodeRpcClient;
+import io.troupe.gateway.rpc.SessionEventActor;
+import io.troupe.gateway.rpc.SuspendExcludingClock;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -100,14 +100,14 @@ public final class TroupeClient implements AutoCloseable {
   private final ActorSystem<?> system;
   private final Optional<RemoteClusterConnection> remote;
   private final Optional<SessionHeartbeatSender> sessions;
-  private final AwakeClock clock;
-  private final ClusterPort cluster;
+  private final SuspendExcludingClock clock;
+  private final ClusterRpcClient cluster;
   private final TroupeAdmin admin;
   private final Duration reportInterval;
   private final ObjectStreamClient streams;
-  private final Mrc mrc;
-  private final Mrc relaxedMrc;
-  private final Retry retry;
+  private final MetadataRpcClient mrc;
+  private final MetadataRpcClient relaxedMrc;
+  private final RetryExecutor retry;
   private final StripedIo io;
   private final WriteMemoryBudget unsynced;
   private final HeldCapabilities capabilities;
@@ -121,7 +121,7 @@ public final class TroupeClient implements AutoCloseable {
   private TroupeClient(
       ActorSystem<?> system,
       Optional<RemoteClusterConnection> remote,
-      ClusterPort cluster,
+      ClusterRpcClient cluster,
       GatewaySettings settings) {
     Config config = system.settings().config();
     MetadataDurability durability = MetadataDurability.of(config.getConfig("troupe.mrc"));
@@ -131,26 +131,29 @@ public final class TroupeClient implements AutoCloseable {
     this.cluster = cluster;
     this.reportInterval = settings.reportInterval();
     this.streams = ObjectStreamClient.startWithInProcessLinks(StreamSettings.of(system));
-    this.clock = remote.map(o -> o.links().clock()).orElseGet(AwakeClock::start);
+    this.clock = remote.map(o -> o.links().clock()).orElseGet(SuspendExcludingClock::start);
     this.admin = new TroupeAdmin(cluster, config, clock, () -> {});
     Timer timer = Timer.of(system, clock);
-    Retry metadataRetry =
-        new Retry(timer, settings.metadataTimeout(), settings.metadataTimeout(), settings.isHard());
-    this.mrc = new Mrc(cluster, metadataRetry, durability);
-    this.relaxedMrc = Mrc.relaxed(cluster, metadataRetry, durability, settings.staleness());
+    RetryExecutor metadataRetry =
+        new RetryExecutor(
+            timer, settings.metadataTimeout(), settings.metadataTimeout(), settings.isHard());
+    this.mrc = new MetadataRpcClient(cluster, metadataRetry, durability);
+    this.relaxedMrc =
+        MetadataRpcClient.relaxed(cluster, metadataRetry, durability, settings.staleness());
     this.retry =
-        new Retry(timer, settings.contentTimeout(), settings.diskTimeout(), settings.isHard());
+        new RetryExecutor(
+            timer, settings.contentTimeout(), settings.diskTimeout(), settings.isHard());
     ObjectIo streamed =
-        new BatchingIo(
+        new BatchingObjectIo(
             new ObjectStreamIo(cluster, streams),
-            () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS,
+            () -> cluster.view().protocol() >= ProtocolVersions.BULK_TRANSFERS,
             timer);
     this.capabilities = new HeldCapabilities(cluster, timer);
     this.io =
         new StripedIo(
             new ThrottledObjectIo(
                 cluster.isLimited()
-                    ? new CapabilityPresentingIo(streamed, cluster, capabilities, timer)
+                    ? new CapabilityAttachingObjectIo(streamed, cluster, capabilities, timer)
                     : streamed,
                 retry,
                 fileLocator(cluster)));
@@ -171,13 +174,13 @@ public final class TroupeClient implements AutoCloseable {
     }
   }
 
-  private static FileDataLocator fileLocator(ClusterPort cluster) {
+  private static FileDataLocator fileLocator(ClusterRpcClient cluster) {
     return file -> {
-      CompletionStage<Result<FileDescription>> asked =
+      CompletionStage<Result<AttributesAndLayout>> asked =
           cluster.askVolume(file.partition(), r -> new VolumeCommand.Describe(file.inode(), r));
       return asked.thenApply(
           result ->
-              result instanceof Result.Ok<FileDescription>(FileDescription d)
+              result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
                       && d.xlocs().isPresent()
                   ? Result.ok(d.xlocs().get())
                   : Result.failed(Errno.EAGAIN, "the MRC did not return the file's locations"));
@@ -189,7 +192,7 @@ public final class TroupeClient implements AutoCloseable {
         .scheduleAtFixedRate(
             reportInterval,
             reportInterval,
-            () -> BackgroundTaskGuard.run("report", this::report),
+            () -> BackgroundExceptionHandler.run("report", this::report),
             by.executionContext());
   }
 
@@ -212,7 +215,7 @@ public final class TroupeClient implements AutoCloseable {
         Optional.empty(),
         new InNodeRpcClient(
             entities,
-            DirViewCache.get(node),
+            ClusterViewCache.get(node),
             settings.metadataAttempt(),
             settings.requestTimeout(),
             settings.volumeTimeout()),
@@ -524,7 +527,7 @@ public final class TroupeClient implements AutoCloseable {
         + name
         + cluster
             .grant()
-            .flatMap(Grant::place)
+            .flatMap(KeyPermissions::place)
             .map(p -> " for this key, which is for " + p.label())
             .orElse("");
   }
@@ -534,9 +537,9 @@ public final class TroupeClient implements AutoCloseable {
    * VolumeFileSystem#keepBacklogsIn}.
    */
   public BacklogShelf shelf(VolumeId volume, Path directory) {
-    return new BacklogDirectory(
+    return new WriteBackQueueDirectory(
         directory,
-        BacklogDirectory.idFor(volume, cluster.grant()),
+        WriteBackQueueDirectory.idFor(volume, cluster.grant()),
         remote.map(o -> o.links().serializer()).orElseGet(() -> KryoSerializer.of(system)));
   }
 
@@ -545,7 +548,8 @@ public final class TroupeClient implements AutoCloseable {
    * VolumeFileSystem#keepWritesIn}.
    */
   public JournalStore journals(VolumeId volume, Path directory) {
-    return new JournalDirectory(directory, BacklogDirectory.idFor(volume, cluster.grant()));
+    return new WriteJournalDirectory(
+        directory, WriteBackQueueDirectory.idFor(volume, cluster.grant()));
   }
 
   private synchronized VolumeFileSystem fileSystem(VolumeRecord v, Consistency consistency) {
@@ -555,7 +559,7 @@ public final class TroupeClient implements AutoCloseable {
             event -> {
               var unused = made.thenAccept(fs -> fs.heard(event));
             });
-    Mrc asked = consistency == Consistency.RELAXED ? relaxedMrc : mrc;
+    MetadataRpcClient asked = consistency == Consistency.RELAXED ? relaxedMrc : mrc;
     VolumeGatewayActor gateway = VolumeGatewayActor.spawn(system);
     VolumeFileSystem fs =
         new VolumeFileSystem(
@@ -569,7 +573,7 @@ public final class TroupeClient implements AutoCloseable {
             unsynced);
     fs.keepCapabilitiesIn(capabilities);
     if (remote.isEmpty()) {
-      fs.hostedBy(new NodeProcess(DirViewCache.get(system).self(), system.startTime()));
+      fs.hostedBy(new NodeProcess(ClusterViewCache.get(system).self(), system.startTime()));
     }
     if (consistency == Consistency.STRICT) {
       fs.offerDelegations();

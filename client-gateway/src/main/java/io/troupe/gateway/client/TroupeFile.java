@@ -7,7 +7,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
-import io.troupe.gateway.io.AwakeClock;
+import io.troupe.gateway.rpc.SuspendExcludingClock;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
@@ -74,7 +74,7 @@ public final class TroupeFile implements AutoCloseable {
 
   /** Reads into the segment from its start. */
   public CompletionStage<Integer> read(MemorySegment destination, long offset) {
-    return CallerBufferAdapter.readInto(destination, memory -> fs.read(handle, offset, memory))
+    return ApplicationBufferAdapter.readInto(destination, memory -> fs.read(handle, offset, memory))
         .thenApplyAsync(this::value);
   }
 
@@ -93,7 +93,7 @@ public final class TroupeFile implements AutoCloseable {
 
   /** Writes the whole segment. Durable after a flush. */
   public CompletionStage<Integer> write(MemorySegment source, long offset) {
-    return fs.write(handle, offset, CallerBufferAdapter.toWriteFrom(source), false)
+    return fs.write(handle, offset, ApplicationBufferAdapter.toWriteFrom(source), false)
         .thenApplyAsync(this::value);
   }
 
@@ -114,7 +114,7 @@ public final class TroupeFile implements AutoCloseable {
 
   /** Appends the whole segment, like {@link #append(ByteBuffer)}. */
   public CompletionStage<Long> append(MemorySegment source) {
-    return fs.append(handle, CallerBufferAdapter.toWriteFrom(source), false)
+    return fs.append(handle, ApplicationBufferAdapter.toWriteFrom(source), false)
         .thenApplyAsync(this::value);
   }
 
@@ -172,7 +172,7 @@ public final class TroupeFile implements AutoCloseable {
   @Override
   public void close() {
     try {
-      value(AwakeClock.await(fs.release(handle).toCompletableFuture(), CLOSE_SECONDS));
+      value(SuspendExcludingClock.await(fs.release(handle).toCompletableFuture(), CLOSE_SECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new FsException(Errno.EINTR, path + ": interrupted while closing");

@@ -1,6 +1,6 @@
 package io.troupe.gateway.client;
 
-import io.troupe.actors.access.AccessBits;
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -20,7 +20,7 @@ import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.fs.VolumeQuotas;
 import io.troupe.gateway.fs.VolumeStatistics;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.watch.DirectoryTreeWatcher;
 import java.util.ArrayList;
 import java.util.List;
@@ -174,7 +174,7 @@ public final class TroupeVolume implements AutoCloseable {
   }
 
   private <T> T asCaller(Supplier<T> call) {
-    return Memo.NONE.by(caller.uid()).during(call);
+    return IdempotencyRecord.NONE.by(caller.uid()).during(call);
   }
 
   public CompletionStage<Attributes> stat(String path) {
@@ -357,7 +357,7 @@ public final class TroupeVolume implements AutoCloseable {
     return onInode(
             path,
             inode ->
-                fs.mayOpen(inode, caller.uid(), AccessBits.READ)
+                fs.mayOpen(inode, caller.uid(), PermissionBits.READ)
                     .thenCompose(
                         may ->
                             may instanceof Result.Failed<Done> f

@@ -1,6 +1,6 @@
 package io.troupe.gateway.delegation;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import java.util.Set;
 
 /**
@@ -26,33 +26,33 @@ final class CacheInvalidationStamps {
   }
 
   void recalled(long subject) {
-    recalled[DelegationKeys.slot(subject, BITS)] = next();
+    recalled[DelegationCacheKeys.slot(subject, BITS)] = next();
   }
 
   void beginChange(long subject) {
-    changing[DelegationKeys.slot(subject, BITS)]++;
+    changing[DelegationCacheKeys.slot(subject, BITS)]++;
   }
 
   /** Ends a change; {@link #changed} follows. */
   void endChange(long subject) {
-    changing[DelegationKeys.slot(subject, BITS)]--;
+    changing[DelegationCacheKeys.slot(subject, BITS)]--;
   }
 
   void changed(long subject) {
-    changed[DelegationKeys.slot(subject, BITS)] = next();
+    changed[DelegationCacheKeys.slot(subject, BITS)] = next();
   }
 
   boolean isChanging(long subject) {
-    return changing[DelegationKeys.slot(subject, BITS)] > 0;
+    return changing[DelegationCacheKeys.slot(subject, BITS)] > 0;
   }
 
   boolean isRecalledSince(long subject, long stamp) {
-    return recalled[DelegationKeys.slot(subject, BITS)] > stamp
+    return recalled[DelegationCacheKeys.slot(subject, BITS)] > stamp
         && rules.contains(DelegationClientSafetyRule.MIND_RECALLS_UNDER_WAY);
   }
 
   boolean isUnchangedSince(long subject, long stamp) {
-    boolean isOwn = isChanging(subject) || changed[DelegationKeys.slot(subject, BITS)] > stamp;
+    boolean isOwn = isChanging(subject) || changed[DelegationCacheKeys.slot(subject, BITS)] > stamp;
     return !isRecalledSince(subject, stamp)
         && !(isOwn && rules.contains(DelegationClientSafetyRule.MIND_OWN_CHANGES));
   }

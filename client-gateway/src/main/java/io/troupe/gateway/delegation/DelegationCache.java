@@ -1,7 +1,6 @@
 package io.troupe.gateway.delegation;
 
-import io.troupe.actors.delegation.Deferred;
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -10,8 +9,9 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.DirectoryPage;
-import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ final class DelegationCache {
   private final Map<Integer, Long> leaseStartStamps = new HashMap<>();
 
   /** The changes in flight that remove names. */
-  private final Set<OwnChange> removals = new LinkedHashSet<>();
+  private final Set<InFlightMetadataChange> removals = new LinkedHashSet<>();
 
   /** The number of buffered changes for each cache key. */
   private final Map<Long, Integer> deferred = new HashMap<>();
@@ -48,7 +48,9 @@ final class DelegationCache {
   private final Set<DelegationClientSafetyRule> rules;
   private int blindChanges;
 
-  /** Attributes cached before this stamp are invalid; see {@link OwnChange#isBlind}. */
+  /**
+   * Attributes cached before this stamp are invalid; see {@link InFlightMetadataChange#isBlind}.
+   */
   private long blindStamp;
 
   DelegationCache(Set<DelegationClientSafetyRule> rules) {
@@ -90,14 +92,14 @@ final class DelegationCache {
 
   /** The name may refer to another inode by the time that it is removed. */
   private void markBlindIfAffected(long subject) {
-    for (OwnChange change : removals) {
+    for (InFlightMetadataChange change : removals) {
       if (change.names.stream().anyMatch(p -> p.subject() == subject)) {
         markBlind(change);
       }
     }
   }
 
-  private void markBlind(OwnChange change) {
+  private void markBlind(InFlightMetadataChange change) {
     if (!change.isBlind) {
       change.isBlind = true;
       blindChanges++;
@@ -114,14 +116,14 @@ final class DelegationCache {
 
   /** Resolves a name by its own delegation; returns 0 if it does not exist, or {@link #UNKNOWN}. */
   long entry(long directory, Name name) {
-    return stamps.isChanging(DelegationKeys.ofName(directory, name))
+    return stamps.isChanging(DelegationCacheKeys.ofName(directory, name))
         ? UNKNOWN
         : table.entry(directory, name).map(DelegationCacheTable.Entry::inode).orElse(UNKNOWN);
   }
 
   /** Like {@link #entry}, but also uses a completely cached directory to detect missing names. */
   long target(long directory, Name name) {
-    if (!name.isValidEntry() || stamps.isChanging(DelegationKeys.ofName(directory, name))) {
+    if (!name.isValidEntry() || stamps.isChanging(DelegationCacheKeys.ofName(directory, name))) {
       return UNKNOWN;
     }
     long inode = entry(directory, name);
@@ -180,13 +182,14 @@ final class DelegationCache {
    * Records an open; returns empty unless the file is in a cached listing and has no buffered
    * changes.
    */
-  Optional<ListedOpen> recordOpen(long file) {
+  Optional<ListedFileOpenEvent> recordOpen(long file) {
     return table
         .inode(file)
         .flatMap(
             i ->
                 listing(i.listedIn)
-                    .map(l -> new ListedOpen(i.listedIn, i.cookie, l.recordOpen(i.cookie))))
+                    .map(
+                        l -> new ListedFileOpenEvent(i.listedIn, i.cookie, l.recordOpen(i.cookie))))
         .filter(open -> open.openedInPass() > 0 && isCleanCachedFile(file));
   }
 
@@ -204,18 +207,19 @@ final class DelegationCache {
    * Returns the entries that the current pass over a directory has not opened, in the listing's
    * order.
    */
-  Unopened unopened(long directory, long afterCookie) {
+  PrefetchCandidates unopened(long directory, long afterCookie) {
     Set<Long> files = new LinkedHashSet<>();
     List<Long> directories = new ArrayList<>();
     for (Name name : listing(directory).map(l -> l.unopened(afterCookie)).orElse(List.of())) {
       long inode = entry(directory, name);
       if (isCleanCachedFile(inode)) {
         files.add(inode);
-      } else if (directories.size() < Unopened.MAX_DIRECTORIES && listing(inode).isPresent()) {
+      } else if (directories.size() < PrefetchCandidates.MAX_DIRECTORIES
+          && listing(inode).isPresent()) {
         directories.add(inode);
       }
     }
-    return new Unopened(List.copyOf(files), directories);
+    return new PrefetchCandidates(List.copyOf(files), directories);
   }
 
   boolean lacksXattr(long inode, Name xattr, boolean isInherited) {
@@ -290,7 +294,7 @@ final class DelegationCache {
   }
 
   /** Applies a buffered change to the cache; {@link #onFlushed} follows. */
-  void applyLocally(Foreseen change) {
+  void applyLocally(PredictedMetadataChange change) {
     long stamp = stamps.next();
     change.subjects().forEach(subject -> deferred.merge(subject, 1, Integer::sum));
     change.entries.forEach(e -> table.insertOwnChange(e.directory(), e.name(), e.inode()));
@@ -300,7 +304,7 @@ final class DelegationCache {
         table.insert(a.inode()).attributes = null; // only the MRC knows whether it still exists
       }
     }
-    if (change.change() instanceof Deferred.Make made) {
+    if (change.change() instanceof BufferedMetadataChange.Make made) {
       DelegationCacheTable.Inode inode = initNewInode(change.attributes(), made.parent(), stamp);
       inode.isClaimed = true;
       if (made.xlocs().isPresent()) {
@@ -369,7 +373,7 @@ final class DelegationCache {
           cacheIfCurrent(partition, stamp, c.parent(), c.name(), a.inode());
         }
       }
-      case FileDescription d -> {
+      case AttributesAndLayout d -> {
         cacheIfCurrent(partition, stamp, d.attributes());
         table
             .inode(d.attributes().inode())
@@ -445,7 +449,7 @@ final class DelegationCache {
   private void cacheIfCurrent(int partition, long stamp, long directory, Name name, long inode) {
     if (name.isValidEntry()
         && isDelegated(partition, directory, stamp)
-        && isCurrent(DelegationKeys.ofName(directory, name), stamp)) {
+        && isCurrent(DelegationCacheKeys.ofName(directory, name), stamp)) {
       table.insert(directory, name, inode);
     }
   }
@@ -459,8 +463,9 @@ final class DelegationCache {
   // ---- own changes
 
   /** Registers a change before its first attempt; {@link #endChange} follows. */
-  OwnChange beginChange(int partition, VolumeCommand.Change command) {
-    OwnChange change = new OwnChange(Optional.of(command), partition, stamps.next());
+  InFlightMetadataChange beginChange(int partition, VolumeCommand.Change command) {
+    InFlightMetadataChange change =
+        new InFlightMetadataChange(Optional.of(command), partition, stamps.next());
     switch (command) {
       case VolumeCommand.CreateFile c -> addName(change, c.parent(), c.name());
       case VolumeCommand.MakeNode c -> addName(change, c.parent(), c.name());
@@ -486,15 +491,16 @@ final class DelegationCache {
   }
 
   /** Like {@link #beginChange}, for a truncate. */
-  OwnChange beginTruncate(long inode) {
-    OwnChange change = new OwnChange(Optional.empty(), PartitionId.numberOf(inode), stamps.next());
+  InFlightMetadataChange beginTruncate(long inode) {
+    InFlightMetadataChange change =
+        new InFlightMetadataChange(Optional.empty(), PartitionId.numberOf(inode), stamps.next());
     addInode(change, inode);
     return register(change);
   }
 
-  private void addName(OwnChange change, long directory, Name name) {
+  private void addName(InFlightMetadataChange change, long directory, Name name) {
     long target = target(directory, name);
-    change.names.add(new OwnChange.EntryName(directory, name));
+    change.names.add(new InFlightMetadataChange.EntryName(directory, name));
     change.targets.add(target);
     addInode(change, directory);
     if (change.removesNames() && target != UNKNOWN && target != 0) {
@@ -502,11 +508,11 @@ final class DelegationCache {
     }
   }
 
-  private void addInode(OwnChange change, long inode) {
+  private void addInode(InFlightMetadataChange change, long inode) {
     change.inodes.put(inode, attributes(inode));
   }
 
-  private OwnChange register(OwnChange change) {
+  private InFlightMetadataChange register(InFlightMetadataChange change) {
     change.names.forEach(p -> markBlindIfAffected(p.subject()));
     if (change.removesNames()) {
       removals.add(change);
@@ -526,7 +532,7 @@ final class DelegationCache {
    * @param isFirst whether it is the reply to the first attempt; a Volume may answer a retry from
    *     its stored results, without granting delegations
    */
-  void endChange(OwnChange change, Result<?> reply, boolean isFirst) {
+  void endChange(InFlightMetadataChange change, Result<?> reply, boolean isFirst) {
     List<Long> subjects = change.subjects();
     if (!change.isReport()) {
       subjects.forEach(stamps::endChange);
@@ -536,7 +542,7 @@ final class DelegationCache {
             ? Optional.of(MetadataCacheUpdate.of(change, reply.orThrow()))
             : Optional.empty();
     for (int i = 0; i < change.names.size(); i++) {
-      OwnChange.EntryName p = change.names.get(i);
+      InFlightMetadataChange.EntryName p = change.names.get(i);
       long inode = after.isPresent() ? after.get().targets().get(i) : UNKNOWN;
       boolean isKnown =
           inode != UNKNOWN
@@ -565,7 +571,8 @@ final class DelegationCache {
     }
   }
 
-  private static void invalidateChanged(DelegationCacheTable.Inode inode, OwnChange change) {
+  private static void invalidateChanged(
+      DelegationCacheTable.Inode inode, InFlightMetadataChange change) {
     inode.attributes = null;
     if (change.command.orElse(null) instanceof VolumeCommand.SetXattr) {
       inode.hasOnlyInheritedXattrs = false;
@@ -574,7 +581,7 @@ final class DelegationCache {
     inode.isClaimed &= !change.mayChangeInheritance();
   }
 
-  private void cacheResult(OwnChange change, MetadataCacheUpdate after) {
+  private void cacheResult(InFlightMetadataChange change, MetadataCacheUpdate after) {
     after.attributes().forEach(a -> cacheIfCurrent(change.partition, change.stamp, a));
     after
         .created()

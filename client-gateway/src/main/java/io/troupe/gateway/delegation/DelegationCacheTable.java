@@ -1,6 +1,6 @@
 package io.troupe.gateway.delegation;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
@@ -78,14 +78,14 @@ final class DelegationCacheTable {
   private final Map<Long, Inode> inodes = new HashMap<>();
 
   /**
-   * Keyed by {@link DelegationKeys#directoryPrefix} of the directory, and then by cache key. No
-   * inner map is empty.
+   * Keyed by {@link DelegationCacheKeys#directoryPrefix} of the directory, and then by cache key.
+   * No inner map is empty.
    */
   private final Map<Long, NavigableMap<Long, Entry>> entries = new HashMap<>();
 
   private NavigableMap<Long, Entry> namesIn(long directory) {
     return entries.getOrDefault(
-        DelegationKeys.directoryPrefix(directory), Collections.emptyNavigableMap());
+        DelegationCacheKeys.directoryPrefix(directory), Collections.emptyNavigableMap());
   }
 
   Optional<Inode> inode(long inode) {
@@ -105,15 +105,16 @@ final class DelegationCacheTable {
   void insert(long directory, Name name, long inode) {
     Entry other =
         entries
-            .computeIfAbsent(DelegationKeys.directoryPrefix(directory), first -> new TreeMap<>())
-            .put(DelegationKeys.ofName(directory, name), new Entry(directory, name, inode));
+            .computeIfAbsent(
+                DelegationCacheKeys.directoryPrefix(directory), first -> new TreeMap<>())
+            .put(DelegationCacheKeys.ofName(directory, name), new Entry(directory, name, inode));
     if (other != null && !matches(other, directory, name)) {
       markIncomplete(other.directory());
     }
   }
 
   Optional<Entry> entry(long directory, Name name) {
-    return Optional.ofNullable(namesIn(directory).get(DelegationKeys.ofName(directory, name)))
+    return Optional.ofNullable(namesIn(directory).get(DelegationCacheKeys.ofName(directory, name)))
         .filter(e -> matches(e, directory, name));
   }
 
@@ -126,7 +127,7 @@ final class DelegationCacheTable {
    * around.
    */
   List<Long> siblings(long directory, Name name, int max) {
-    long subject = DelegationKeys.ofName(directory, name);
+    long subject = DelegationCacheKeys.ofName(directory, name);
     List<Long> found = new ArrayList<>();
     for (Map<Long, Entry> part :
         List.of(namesIn(directory).tailMap(subject), namesIn(directory).headMap(subject))) {
@@ -165,7 +166,7 @@ final class DelegationCacheTable {
 
   void invalidate(long subject) {
     inodes.remove(subject);
-    DelegationKeys.prefixOf(subject)
+    DelegationCacheKeys.prefixOf(subject)
         .ifPresent(
             first ->
                 entries.computeIfPresent(

@@ -1,8 +1,8 @@
 package io.troupe.gateway.delegation;
 
 /**
- * The safety rules of a {@link Holder}. Only tests disable one, to check that they detect the
- * fault.
+ * The safety rules of a {@link DelegationClient}. Only tests disable one, to check that they detect
+ * the fault.
  */
 public enum DelegationClientSafetyRule {
   /** A reply is not cached if a recall has overtaken it. */

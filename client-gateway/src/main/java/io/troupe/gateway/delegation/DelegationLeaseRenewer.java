@@ -1,15 +1,15 @@
 package io.troupe.gateway.delegation;
 
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.then;
 
+import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.delegation.Recall;
-import io.troupe.actors.delegation.Term;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.io.BackgroundTaskGuard;
+import io.troupe.gateway.io.BackgroundExceptionHandler;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +45,7 @@ final class DelegationLeaseRenewer {
   /** Delegations in all partitions together, some 15 MB. */
   private static final int MAX_DELEGATIONS = 1 << 16;
 
-  private final Holder.Around context;
+  private final DelegationClient.Around context;
   private final DelegationCache cache;
   private final OuterCache outer;
   private final Set<DelegationClientSafetyRule> rules;
@@ -59,7 +59,7 @@ final class DelegationLeaseRenewer {
   private boolean ended;
 
   DelegationLeaseRenewer(
-      Holder.Around context,
+      DelegationClient.Around context,
       DelegationCache cache,
       OuterCache outer,
       Set<DelegationClientSafetyRule> rules) {
@@ -87,12 +87,12 @@ final class DelegationLeaseRenewer {
         : RENEW_INTERVAL.toNanos();
   }
 
-  /** See {@link Holder#termNumber}; under the monitor. */
+  /** See {@link DelegationClient#termNumber}; under the monitor. */
   long number(int partition) {
     return leaseOf(partition).number.orElse(0);
   }
 
-  /** See {@link Holder#tenure}; under the monitor. */
+  /** See {@link DelegationClient#tenure}; under the monitor. */
   long generation(int partition) {
     return leaseOf(partition).generation;
   }
@@ -121,7 +121,7 @@ final class DelegationLeaseRenewer {
       lease.isRenewing = true;
     }
     context.timer().after(RENEW_INTERVAL, () -> renewPeriodically(partition));
-    BackgroundTaskGuard.run("term", () -> renew(partition));
+    BackgroundExceptionHandler.run("term", () -> renew(partition));
     return false;
   }
 
@@ -138,7 +138,7 @@ final class DelegationLeaseRenewer {
       var unused = release(partition);
     } else {
       context.timer().after(RENEW_INTERVAL, () -> renewPeriodically(partition));
-      BackgroundTaskGuard.run("term", () -> renew(partition));
+      BackgroundExceptionHandler.run("term", () -> renew(partition));
     }
   }
 
@@ -177,7 +177,7 @@ final class DelegationLeaseRenewer {
       }
       releasedClaims = lease.claims.released();
     }
-    CompletionStage<Result<Term>> asked =
+    CompletionStage<Result<DelegationLease>> asked =
         context
             .cluster()
             .askVolume(
@@ -196,10 +196,11 @@ final class DelegationLeaseRenewer {
     var unused =
         asked.thenAccept(
             answer -> {
-              if (answer instanceof Result.Ok<Term>(Term given)) {
+              if (answer instanceof Result.Ok<DelegationLease>(DelegationLease given)) {
                 clearDeliveredAcks(partition, acknowledged, done);
                 onRenewed(partition, number, given, nanos, millis);
-              } else if (answer instanceof Result.Failed<Term> f && f.errno() == Errno.EAGAIN) {
+              } else if (answer instanceof Result.Failed<DelegationLease> f
+                  && f.errno() == Errno.EAGAIN) {
                 context.timer().after(RETRY_DELAY, () -> suspectFailover(partition));
               }
             });
@@ -228,7 +229,8 @@ final class DelegationLeaseRenewer {
     }
   }
 
-  private void onRenewed(int partition, long requestNumber, Term given, long nanos, long millis) {
+  private void onRenewed(
+      int partition, long requestNumber, DelegationLease given, long nanos, long millis) {
     boolean recallsAll = given.recalls().stream().anyMatch(r -> r.cause() == Recall.Cause.ALL);
     boolean isNewLease;
     synchronized (cache) {

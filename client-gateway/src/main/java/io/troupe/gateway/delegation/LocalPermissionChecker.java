@@ -1,19 +1,19 @@
 package io.troupe.gateway.delegation;
 
-import io.troupe.actors.access.AsyncResults;
-import io.troupe.actors.access.ChangeAuthorizer;
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.IdMap;
-import io.troupe.actors.access.Protection;
-import io.troupe.actors.access.UserIdTranslator;
-import io.troupe.actors.access.UserIdentity;
-import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.access.InodePermissions;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.UidGidMap;
+import io.troupe.actors.ask.AsyncResults;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.permission.NamespaceChangeAuthorizer;
+import io.troupe.actors.permission.UserIdTranslator;
+import io.troupe.actors.permission.UserIdentity;
 import io.troupe.actors.volume.AttributeUpdateRules;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -25,8 +25,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  * MRC's own rules. The mount knows neither ACLs nor unmapped owners, so it assumes the worst. It
  * sends doubtful changes synchronously, so that the gate can fail the call itself.
  */
-record LocalPermissionChecker(DelegationCache cache, Grant grant, UserIdTranslator numbers)
-    implements ChangeAuthorizer.InodeLookup {
+record LocalPermissionChecker(DelegationCache cache, KeyPermissions grant, UserIdTranslator numbers)
+    implements NamespaceChangeAuthorizer.InodeLookup {
   /** Stands for a user or group whose number in the cluster is not known. No key maps it. */
   static final int UNKNOWN = -1;
 
@@ -34,7 +34,8 @@ record LocalPermissionChecker(DelegationCache cache, Grant grant, UserIdTranslat
   private static final int GROUP_BITS = 070;
 
   /** Empty for a key that may act as any user. */
-  static Optional<LocalPermissionChecker> of(DelegationCache cache, Optional<Grant> grant) {
+  static Optional<LocalPermissionChecker> of(
+      DelegationCache cache, Optional<KeyPermissions> grant) {
     return grant.flatMap(
         g -> UserIdTranslator.of(g).map(numbers -> new LocalPermissionChecker(cache, g, numbers)));
   }
@@ -75,9 +76,9 @@ record LocalPermissionChecker(DelegationCache cache, Grant grant, UserIdTranslat
    * @param isOwn whether this mount created the inode, so that the id "nobody" hides no unmapped
    *     user
    */
-  private static int toClusterId(IdMap map, int shown, boolean isOwn) {
-    if (shown == IdMap.NOBODY) {
-      return isOwn && map.toCluster(shown) == IdMap.NOBODY ? IdMap.NOBODY : UNKNOWN;
+  private static int toClusterId(UidGidMap map, int shown, boolean isOwn) {
+    if (shown == UidGidMap.NOBODY) {
+      return isOwn && map.toCluster(shown) == UidGidMap.NOBODY ? UidGidMap.NOBODY : UNKNOWN;
     }
     if (shown == 0 && map.find(0).isEmpty()) {
       return 0;
@@ -86,26 +87,26 @@ record LocalPermissionChecker(DelegationCache cache, Grant grant, UserIdTranslat
   }
 
   /** Whether the MRC will apply the change as the mount shows it. */
-  boolean allow(Deferred change, ActorRef<?> unanswered) {
+  boolean allow(BufferedMetadataChange change, ActorRef<?> unanswered) {
     return switch (change) {
-      case Deferred.Mutation c -> {
+      case BufferedMetadataChange.Mutation c -> {
         VolumeCommand.Change asked = c.asChange(unanswered);
-        yield new ChangeAuthorizer(grant, c.uid(), this)
+        yield new NamespaceChangeAuthorizer(grant, c.uid(), this)
                     .authorize(asked)
                     .toCompletableFuture()
                     .join()
                 instanceof
-                Result.Ok<ChangeAuthorizer.AuthorizedChange>(
-                    ChangeAuthorizer.AuthorizedChange authorizedChange)
+                Result.Ok<NamespaceChangeAuthorizer.AuthorizedChange>(
+                    NamespaceChangeAuthorizer.AuthorizedChange authorizedChange)
             && hasSameVisibleEffect(asked, authorizedChange.change());
       }
-      case Deferred.Vouch c ->
-          new ChangeAuthorizer(grant, OptionalInt.empty(), this)
+      case BufferedMetadataChange.Vouch c ->
+          new NamespaceChangeAuthorizer(grant, OptionalInt.empty(), this)
                   .authorizeWrite(c.writer().inode())
                   .toCompletableFuture()
                   .join()
-              instanceof Result.Ok<Protection>;
-      case Deferred.ReturnVoucher c -> true;
+              instanceof Result.Ok<InodePermissions>;
+      case BufferedMetadataChange.ReturnVoucher c -> true;
     };
   }
 
@@ -130,7 +131,7 @@ record LocalPermissionChecker(DelegationCache cache, Grant grant, UserIdTranslat
 
   /** The gate checks the path of an unmapped user separately, which the mount cannot predict. */
   @Override
-  public CompletionStage<Result<Protection>> find(UserIdentity who, long inode, Name name) {
+  public CompletionStage<Result<InodePermissions>> find(UserIdentity who, long inode, Name name) {
     return AsyncResults.then(
         protection(inode, Math.max(0, cache.target(inode, name))),
         found ->
@@ -139,15 +140,16 @@ record LocalPermissionChecker(DelegationCache cache, Grant grant, UserIdTranslat
   }
 
   @Override
-  public CompletionStage<Result<Protection>> findUnchecked(long inode) {
+  public CompletionStage<Result<InodePermissions>> findUnchecked(long inode) {
     return protection(inode, 0);
   }
 
-  private CompletionStage<Result<Protection>> protection(long inode, long target) {
+  private CompletionStage<Result<InodePermissions>> protection(long inode, long target) {
     return cache
         .attributes(inode)
         .map(a -> inCluster(a).withMode(a.mode() & ~GROUP_BITS))
-        .map(a -> AsyncResults.ok(new Protection(a, new byte[0], 0, target, Optional.empty())))
+        .map(
+            a -> AsyncResults.ok(new InodePermissions(a, new byte[0], 0, target, Optional.empty())))
         .orElseGet(() -> AsyncResults.denied(""));
   }
 }

@@ -2,7 +2,7 @@ package io.troupe.gateway.delegation;
 
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.List;
@@ -25,12 +25,12 @@ record MetadataCacheUpdate(
     Optional<Long> written) {
   private static final long UNKNOWN = DelegationCache.UNKNOWN;
 
-  static MetadataCacheUpdate of(OwnChange change, Object reply) {
+  static MetadataCacheUpdate of(InFlightMetadataChange change, Object reply) {
     if (change.command.isEmpty()) {
       return names(List.of());
     }
     return switch (change.command.get()) {
-      case VolumeCommand.CreateFile c when reply instanceof CreatedFile f && f.created() ->
+      case VolumeCommand.CreateFile c when reply instanceof CreateFileReply f && f.created() ->
           created(change, f.file().attributes());
       case VolumeCommand.CreateFile c -> names(List.of(UNKNOWN));
       case VolumeCommand.MakeNode c -> created(change, (Attributes) reply);
@@ -58,8 +58,8 @@ record MetadataCacheUpdate(
   }
 
   /** The directory's new time is the inode's birth time, if both are in the same partition. */
-  private static MetadataCacheUpdate created(OwnChange change, Attributes created) {
-    OwnChange.EntryName entryName = change.names.getFirst();
+  private static MetadataCacheUpdate created(InFlightMetadataChange change, Attributes created) {
+    InFlightMetadataChange.EntryName entryName = change.names.getFirst();
     boolean isNamed = entryName.name().isValidEntry();
     Optional<Attributes> directory =
         before(change, entryName.directory())
@@ -79,7 +79,8 @@ record MetadataCacheUpdate(
         Optional.of(created.inode()));
   }
 
-  private static MetadataCacheUpdate set(OwnChange change, Attributes now, Optional<Long> written) {
+  private static MetadataCacheUpdate set(
+      InFlightMetadataChange change, Attributes now, Optional<Long> written) {
     return new MetadataCacheUpdate(
         List.of(),
         before(change, now.inode()).isPresent() ? List.of(now) : List.of(),
@@ -87,12 +88,12 @@ record MetadataCacheUpdate(
         written);
   }
 
-  private static Optional<Attributes> before(OwnChange change, long inode) {
+  private static Optional<Attributes> before(InFlightMetadataChange change, long inode) {
     return change.inodes.getOrDefault(inode, Optional.empty());
   }
 
   /** A rename between two links to the same inode changes nothing. */
-  private static List<Long> renamed(OwnChange change, RenameMode mode) {
+  private static List<Long> renamed(InFlightMetadataChange change, RenameMode mode) {
     long moved = change.targets.getFirst();
     long replaced = change.targets.getLast();
     if (change.isBlind || moved == replaced || moved == 0) {

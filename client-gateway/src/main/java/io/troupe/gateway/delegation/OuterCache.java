@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 public interface OuterCache {
   /**
    * Completes when the cache no longer serves these {@link
-   * io.troupe.actors.delegation.DelegationKeys}.
+   * io.troupe.actors.delegation.DelegationCacheKeys}.
    *
    * @param changed false if they may be unchanged
    */

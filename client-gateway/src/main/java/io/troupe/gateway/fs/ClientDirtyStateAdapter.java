@@ -4,9 +4,9 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.backlog.MetadataWriteBack;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.delegation.Writes;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.delegation.ClientDirtyState;
 import io.troupe.gateway.opens.OpenFileTable;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +23,7 @@ record ClientDirtyStateAdapter(
     OpenFileTable openFileTable,
     Supplier<FileFlusher> flusher,
     Supplier<MetadataWriteBack> backlogs)
-    implements Writes {
+    implements ClientDirtyState {
   @Override
   public CompletionStage<Result<Done>> handOver(int partition) {
     return backlogs.get().flush(partition);

@@ -3,10 +3,10 @@ package io.troupe.gateway.fs;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.FlushLevel;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.FlushDurabilityLevel;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.opens.OpenFileTable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,14 +15,14 @@ import java.util.function.Supplier;
 /**
  * Keeps file data coherent between mounts. A reader first acquires a delegation on the file, and so
  * knows its size. A writer reports to the MRC before it returns, unless it is the sole writer. A
- * client without delegations does neither. Reads and writes also pass the {@link LockFence}.
+ * client without delegations does neither. Reads and writes also pass the {@link LostLockIoGuard}.
  */
 record DataCoherenceGuard(
-    Holder holder,
+    DelegationClient holder,
     OpenFileTable files,
     InodeAttributeOperations attributes,
     FileFlusher flusher,
-    LockFence fence) {
+    LostLockIoGuard fence) {
   /**
    * Runs a call that depends on the size or fills the page cache, after revalidating the
    * attributes.
@@ -67,6 +67,6 @@ record DataCoherenceGuard(
         done ->
             done instanceof Result.Failed<T> || holder.writesAlone(open.file().inode())
                 ? CompletableFuture.completedFuture(done)
-                : flusher.flush(open, FlushLevel.REPORT).thenApply(reported -> done));
+                : flusher.flush(open, FlushDurabilityLevel.REPORT).thenApply(reported -> done));
   }
 }

@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.gateway.content.WriteBackSafetyRule;
+import io.troupe.gateway.data.WriteBackSafetyRule;
 import io.troupe.gateway.delegation.DelegationClientSafetyRule;
 import java.util.EnumSet;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.ok;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.then;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -20,11 +20,11 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -40,8 +40,8 @@ import java.util.function.UnaryOperator;
  */
 record DirectoryOperations(
     VolumeId volume,
-    ClusterPort cluster,
-    Mrc mrc,
+    ClusterRpcClient cluster,
+    MetadataRpcClient mrc,
     CachingMetadataReader reads,
     MetadataChangeRouter changes,
     OpenFileTable files,
@@ -74,10 +74,10 @@ record DirectoryOperations(
 
   CompletionStage<Result<Done>> rename(
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
-    if (mode.leavesWhiteout() && cluster.view().protocol() < Protocol.WHITEOUTS) {
+    if (mode.leavesWhiteout() && cluster.view().protocol() < ProtocolVersions.WHITEOUTS) {
       return failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version");
     }
-    Memo memo = mrc.mailbox().memo();
+    IdempotencyRecord memo = mrc.mailbox().memo();
     Supplier<CompletionStage<Result<Done>>> rename =
         () ->
             changes.rename(

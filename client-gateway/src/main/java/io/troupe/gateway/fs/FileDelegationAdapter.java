@@ -1,13 +1,13 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.gateway.backlog.MetadataWriteBack;
-import io.troupe.gateway.content.FileDelegationView;
-import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.data.FileDelegationView;
+import io.troupe.gateway.delegation.DelegationClient;
 import java.util.function.BooleanSupplier;
 
 /** The delegations and the backlog of a client, as write-back needs them. */
 record FileDelegationAdapter(
-    Holder holder, MetadataWriteBack metadataWriteBack, BooleanSupplier takesDelegations)
+    DelegationClient holder, MetadataWriteBack metadataWriteBack, BooleanSupplier takesDelegations)
     implements FileDelegationView {
   @Override
   public long holderId() {

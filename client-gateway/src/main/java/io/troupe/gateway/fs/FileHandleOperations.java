@@ -1,27 +1,27 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.allOf;
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.ok;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.allOf;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
-import io.troupe.gateway.content.DataWriteBack;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.FileSpaceQueries;
-import io.troupe.gateway.content.FlushLevel;
-import io.troupe.gateway.content.HolePuncher;
-import io.troupe.gateway.content.OpenFileIo;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.WriteDrainReason;
-import io.troupe.gateway.content.WriteMemoryBudget;
+import io.troupe.gateway.data.DataWriteBack;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.FileSpaceQueries;
+import io.troupe.gateway.data.FlushDurabilityLevel;
+import io.troupe.gateway.data.HolePuncher;
+import io.troupe.gateway.data.OpenFileIo;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.WriteDrainReason;
+import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.opens.OpenFileTable;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -110,12 +110,12 @@ record FileHandleOperations(
    */
   private void syncIfMemoryLow(OpenInode open) {
     if (memory.isHalfFull() && open.hasUncommittedWrites() && !open.isFlushing()) {
-      var unused = flush.flush(open, FlushLevel.CLOSE);
+      var unused = flush.flush(open, FlushDurabilityLevel.CLOSE);
     }
   }
 
   CompletionStage<Result<Long>> append(
-      long handle, MemorySegment source, boolean clearsPrivileges, Memo memo) {
+      long handle, MemorySegment source, boolean clearsPrivileges, IdempotencyRecord memo) {
     OpenInode open = files.ofHandle(handle);
     if (open == null) {
       return badHandle(handle);
@@ -200,7 +200,7 @@ record FileHandleOperations(
     // Flush first, so that writes that an OSD has lost do not appear as holes.
     CompletionStage<Result<Done>> synced =
         open.hasUncommittedWrites() || open.content().hasBufferedWrites()
-            ? flush.flush(open, FlushLevel.CLOSE)
+            ? flush.flush(open, FlushDurabilityLevel.CLOSE)
             : done();
     var revalidated =
         synced.thenCompose(
@@ -210,7 +210,7 @@ record FileHandleOperations(
   }
 
   CompletionStage<Result<Done>> flush(long handle) {
-    Memo memo = content.mrc().mailbox().memo();
+    IdempotencyRecord memo = content.mrc().mailbox().memo();
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
@@ -219,7 +219,8 @@ record FileHandleOperations(
             .thenApply(r -> files.withLosses(handle, open.withWriteError(r), false, memo));
   }
 
-  CompletionStage<Result<Done>> fsync(long handle, FlushLevel how, Memo memo) {
+  CompletionStage<Result<Done>> fsync(
+      long handle, FlushDurabilityLevel how, IdempotencyRecord memo) {
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
@@ -254,8 +255,10 @@ record FileHandleOperations(
         open.isClean()
             ? flush.syncPending(file)
             : open.releasedAt().isEmpty()
-                ? flush.flush(open, FlushLevel.FSYNC)
-                : then(flush.flush(open, FlushLevel.CLOSE), closed -> flush.syncPending(file));
+                ? flush.flush(open, FlushDurabilityLevel.FSYNC)
+                : then(
+                    flush.flush(open, FlushDurabilityLevel.CLOSE),
+                    closed -> flush.syncPending(file));
     return synced.thenApply(open::withUnreportedLoss);
   }
 
@@ -263,7 +266,7 @@ record FileHandleOperations(
   CompletionStage<Result<Done>> sync() {
     List<CompletionStage<Result<Done>>> flushed = new ArrayList<>();
     for (OpenInode open : files.all()) {
-      flushed.add(flush.flush(open, FlushLevel.FSYNC).thenApply(open::withWriteError));
+      flushed.add(flush.flush(open, FlushDurabilityLevel.FSYNC).thenApply(open::withWriteError));
     }
     return allOf(flushed)
         .thenCompose(
@@ -288,7 +291,7 @@ record FileHandleOperations(
       boolean released = open.releasedAt().isPresent();
       boolean syncs = open.isSyncDue(now) || (memory.isHalfFull() && open.hasUncommittedWrites());
       flush
-          .flush(open, released || syncs ? FlushLevel.CLOSE : FlushLevel.REPORT)
+          .flush(open, released || syncs ? FlushDurabilityLevel.CLOSE : FlushDurabilityLevel.REPORT)
           .thenAccept(
               r -> {
                 if (r instanceof Result.Failed<Done>(Errno errno, String detail)) {

@@ -1,8 +1,8 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.ok;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.then;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -12,11 +12,11 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.io.Retry;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.io.RetryExecutor;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -24,12 +24,16 @@ import java.util.function.Predicate;
 
 /** Asks a file's OSDs, one at a time, to read and verify all replicas of its data. */
 record FileScrubClient(
-    ClusterPort cluster, Mrc mrc, VolumeId volume, Retry retry, Predicate<OsdId> isAlive) {
+    ClusterRpcClient cluster,
+    MetadataRpcClient mrc,
+    VolumeId volume,
+    RetryExecutor retry,
+    Predicate<OsdId> isAlive) {
   /** Reading a few MiB of each replica may take seconds on busy disks. */
   private static final Duration RESEND_INTERVAL = Duration.ofSeconds(20);
 
   CompletionStage<Result<CheckedContent>> check(long inode) {
-    CompletionStage<Result<FileDescription>> s =
+    CompletionStage<Result<AttributesAndLayout>> s =
         mrc.read(PartitionId.ofInode(volume, inode), r -> new VolumeCommand.Describe(inode, r));
     FileId file = new FileId(volume, inode);
     return then(

@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.map;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -8,14 +8,14 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
-import io.troupe.gateway.content.DataWriteBack;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.FileWriteState;
-import io.troupe.gateway.content.OpenFileIo;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.WriteDrainReason;
+import io.troupe.gateway.data.DataWriteBack;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.FileWriteState;
+import io.troupe.gateway.data.OpenFileIo;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.WriteDrainReason;
 import io.troupe.gateway.opens.OpenFileTable;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -45,7 +45,8 @@ record InodeAttributeOperations(
     return open == null ? ask.get() : content.attributes(open, ask);
   }
 
-  CompletionStage<Result<Attributes>> set(long inode, AttributeChange change, Memo memo) {
+  CompletionStage<Result<Attributes>> set(
+      long inode, AttributeChange change, IdempotencyRecord memo) {
     OpenInode open = files.ofInode(inode);
     if (open == null || (change.mtime().isEmpty() && change.mode().isEmpty())) {
       return overlaid(() -> changes.setAttributes(inode, change, memo));
@@ -62,7 +63,7 @@ record InodeAttributeOperations(
   }
 
   private CompletionStage<Result<Attributes>> setOnOpenFile(
-      OpenInode open, long inode, AttributeChange change, Memo memo) {
+      OpenInode open, long inode, AttributeChange change, IdempotencyRecord memo) {
     FileWriteState known = open.content();
     if (change.mode().isPresent()) {
       known.onModeSet();
@@ -80,6 +81,6 @@ record InodeAttributeOperations(
   }
 
   CompletionStage<Result<Attributes>> clearPrivileges(long inode) {
-    return set(inode, AttributeChange.NONE.withClearPrivileges(), Memo.NONE);
+    return set(inode, AttributeChange.NONE.withClearPrivileges(), IdempotencyRecord.NONE);
   }
 }

@@ -1,9 +1,9 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.failed;
 
-import io.troupe.actors.access.AccessBits;
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -56,7 +56,7 @@ public interface InodeFileSystem {
   /**
    * Authorizes and audits an open. Must be called before a file or directory is opened for a user.
    *
-   * @param rights a mask of {@link AccessBits}
+   * @param rights a mask of {@link PermissionBits}
    */
   default CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
     return done();

@@ -1,23 +1,23 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.ok;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.then;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocation;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.ReplicaDescription;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.replica.ReplicaObjectSummary;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,16 +25,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
 /** Builds the text that {@code troupe info} prints for an inode. */
-record InodeInfoFormatter(ClusterPort cluster, Mrc mrc, VolumeId volume) {
+record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, VolumeId volume) {
   private static final int SHOWN_OBJECTS = 16;
 
   CompletionStage<Result<String>> describe(long inode) {
-    CompletionStage<Result<FileDescription>> s =
+    CompletionStage<Result<AttributesAndLayout>> s =
         mrc.read(PartitionId.ofInode(volume, inode), r -> new VolumeCommand.Describe(inode, r));
     return then(s, this::text);
   }
 
-  private CompletionStage<Result<String>> text(FileDescription d) {
+  private CompletionStage<Result<String>> text(AttributesAndLayout d) {
     Attributes a = d.attributes();
     StringBuilder out = new StringBuilder();
     line(out, "inode", Long.toString(a.inode()));
@@ -46,7 +46,7 @@ record InodeInfoFormatter(ClusterPort cluster, Mrc mrc, VolumeId volume) {
     if (d.xlocs().isEmpty()) {
       return ok(out.toString());
     }
-    XLocSet xlocs = d.xlocs().get();
+    ReplicaLocationList xlocs = d.xlocs().get();
     line(out, "epoch", a.truncateEpoch() + (d.truncatePending() ? " (truncate pending)" : ""));
     line(out, "view", Integer.toString(xlocs.version()));
     List<CompletableFuture<String>> parts = new ArrayList<>();
@@ -72,7 +72,7 @@ record InodeInfoFormatter(ClusterPort cluster, Mrc mrc, VolumeId volume) {
   }
 
   private CompletionStage<String> osdLine(FileId file, OsdId osd) {
-    CompletionStage<Result<ReplicaDescription>> s =
+    CompletionStage<Result<ReplicaObjectSummary>> s =
         cluster.askReplica(osd, file, ReplicaCommand.Describe::new);
     return s.thenApply(
         result ->
@@ -80,8 +80,8 @@ record InodeInfoFormatter(ClusterPort cluster, Mrc mrc, VolumeId volume) {
                 .formatted(
                     osd.isSet() ? members(osd) : "osd " + osd + "  " + nodeStatus(osd.node()),
                     switch (result) {
-                      case Result.Ok<ReplicaDescription>(ReplicaDescription r) -> objects(r);
-                      case Result.Failed<ReplicaDescription> f -> f.detail();
+                      case Result.Ok<ReplicaObjectSummary>(ReplicaObjectSummary r) -> objects(r);
+                      case Result.Failed<ReplicaObjectSummary> f -> f.detail();
                     }));
   }
 
@@ -104,7 +104,7 @@ record InodeInfoFormatter(ClusterPort cluster, Mrc mrc, VolumeId volume) {
         .orElse("not registered");
   }
 
-  private static String objects(ReplicaDescription r) {
+  private static String objects(ReplicaObjectSummary r) {
     String shown =
         r.firstObjects().stream()
             .limit(SHOWN_OBJECTS)

@@ -1,31 +1,31 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.map;
-import static io.troupe.actors.access.AsyncResults.ok;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.then;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.actor.GatewayMailbox;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.locks.FileLockBackend;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,12 +39,12 @@ import java.util.function.LongFunction;
  */
 record MrcLockClient(
     VolumeId volume,
-    ClusterPort cluster,
-    Mrc mrc,
+    ClusterRpcClient cluster,
+    MetadataRpcClient mrc,
     FileOpener opener,
     OpenFileTable files,
     FileFlusher flusher,
-    LockFence fence,
+    LostLockIoGuard fence,
     LongFunction<CompletionStage<Result<Attributes>>> refreshAttributes)
     implements FileLockBackend {
   private PartitionId partition(long inode) {
@@ -80,7 +80,7 @@ record MrcLockClient(
 
   @Override
   public boolean mayShare(long inode) {
-    return cluster.view().protocol() >= Protocol.LOCKS;
+    return cluster.view().protocol() >= ProtocolVersions.LOCKS;
   }
 
   @Override
@@ -93,14 +93,15 @@ record MrcLockClient(
    * Refreshes the attributes after a grant, so that the new owner sees the previous owners' writes.
    */
   @Override
-  public CompletionStage<Result<LocksTold>> update(
-      long inode, long number, List<Lock> held, List<LockWish> requests) {
+  public CompletionStage<Result<FileLockReply>> update(
+      long inode, long number, List<Lock> held, List<FileLockRequest> requests) {
     long epoch = opener.openTracker().leases().epoch(partition(inode));
-    Optional<Incarnation> incarnation = opener.openTracker().incarnation(partition(inode));
+    Optional<PartitionServerIncarnation> incarnation =
+        opener.openTracker().incarnation(partition(inode));
     if (incarnation.isEmpty() || opener.openTracker().hasStrayClose(partition(inode), inode)) {
       return failed(Errno.EAGAIN, "the opens are being reported again");
     }
-    CompletionStage<Result<LocksTold>> reply =
+    CompletionStage<Result<FileLockReply>> reply =
         cluster.askVolume(
             partition(inode),
             r ->
@@ -115,7 +116,7 @@ record MrcLockClient(
                     epoch));
     return reply.thenCompose(
         answer ->
-            answer instanceof Result.Ok<LocksTold>(LocksTold t) && !t.granted().isEmpty()
+            answer instanceof Result.Ok<FileLockReply>(FileLockReply t) && !t.granted().isEmpty()
                 ? refreshAttributes.apply(inode).thenApply(a -> answer)
                 : CompletableFuture.completedFuture(answer));
   }

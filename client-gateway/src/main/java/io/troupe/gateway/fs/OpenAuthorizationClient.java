@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.done;
 
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Done;
@@ -9,8 +9,8 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.HeldCapabilities;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 
@@ -19,7 +19,10 @@ import java.util.concurrent.CompletionStage;
  * audit log.
  */
 record OpenAuthorizationClient(
-    VolumeId volume, ClusterPort cluster, Mrc mrc, HeldCapabilities capabilities) {
+    VolumeId volume,
+    ClusterRpcClient cluster,
+    MetadataRpcClient mrc,
+    HeldCapabilities capabilities) {
   private static final CompletionStage<Result<Done>> ALLOWED = done();
 
   CompletionStage<Result<Done>> open(long inode, int uid, int rights) {
@@ -41,6 +44,8 @@ record OpenAuthorizationClient(
                 file.partition(),
                 r ->
                     new VolumeCommand.Audit(
-                        AuditEntry.ofUse(Mrc.requester(OptionalInt.of(uid)), inode, rights), r));
+                        AuditEntry.ofUse(
+                            MetadataRpcClient.requester(OptionalInt.of(uid)), inode, rights),
+                        r));
   }
 }

@@ -1,19 +1,19 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.ok;
 
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Sends volume-wide requests to all partitions of a volume. */
-record PartitionBroadcaster(VolumeId volume, ClusterPort cluster) {
+record PartitionBroadcaster(VolumeId volume, ClusterRpcClient cluster) {
   /** Returns all partitions, or only the root partition if the DIR no longer knows the volume. */
   List<PartitionId> all() {
     return cluster

@@ -1,22 +1,22 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.allOf;
-import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.allOf;
+import static io.troupe.actors.ask.AsyncResults.failed;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.FlushLevel;
-import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.FlushDurabilityLevel;
+import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.OpenFileTable;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,8 +31,8 @@ import java.util.concurrent.CompletionStage;
  * longer write.
  */
 record ServerSideCopyClient(
-    ClusterPort cluster,
-    Mrc mrc,
+    ClusterRpcClient cluster,
+    MetadataRpcClient mrc,
     OpenFileTable files,
     InodeAttributeOperations attributes,
     FileFlusher flusher,
@@ -58,12 +58,14 @@ record ServerSideCopyClient(
     if (Math.min(length, from.content().sizeBytes() - fromOffset) < MIN_BYTES
         || mrc.isRelaxed() // a relaxed mount would not notice its own change
         || cluster.isLimited() // the node would use its own permissions
-        || cluster.view().protocol() < Protocol.DELEGATIONS) {
+        || cluster.view().protocol() < ProtocolVersions.DELEGATIONS) {
       return failed(Errno.EOPNOTSUPP);
     }
     // Flush first, so that no write replay can overwrite the copy.
     return allOf(
-            List.of(flusher.flush(from, FlushLevel.CLOSE), flusher.flush(to, FlushLevel.CLOSE)))
+            List.of(
+                flusher.flush(from, FlushDurabilityLevel.CLOSE),
+                flusher.flush(to, FlushDurabilityLevel.CLOSE)))
         .thenCompose(
             flushed ->
                 flushed instanceof Result.Ok<Done>

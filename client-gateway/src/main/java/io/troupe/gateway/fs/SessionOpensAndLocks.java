@@ -2,8 +2,8 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.opens.OpenCountReporter;
 import io.troupe.gateway.opens.OpenFileTable;
@@ -22,7 +22,7 @@ record SessionOpensAndLocks(
     SpeculativeFileOpener speculativeFileOpener,
     OpenFileTable files,
     ClientLocks locks,
-    LockFence fence)
+    LostLockIoGuard fence)
     implements SessionLeaseRenewer.State {
   @Override
   public ActorRef<SessionEvent> actor() {
@@ -56,7 +56,7 @@ record SessionOpensAndLocks(
   }
 
   @Override
-  public void report(PartitionId partition, Incarnation incarnation) {
+  public void report(PartitionId partition, PartitionServerIncarnation incarnation) {
     opens.report(partition, incarnation);
   }
 

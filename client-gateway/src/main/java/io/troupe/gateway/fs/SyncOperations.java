@@ -1,9 +1,9 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.both;
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.map;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.both;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -11,11 +11,11 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.gateway.backlog.MetadataWriteBack;
-import io.troupe.gateway.backlog.RefusedChangeTracker;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.FlushLevel;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.backlog.WriteBackErrorTracker;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.FlushDurabilityLevel;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -24,15 +24,15 @@ import java.util.concurrent.CompletionStage;
  */
 record SyncOperations(
     VolumeId volume,
-    Mrc mrc,
+    MetadataRpcClient mrc,
     PartitionBroadcaster partitions,
     FileHandleOperations calls,
     FileFlusher flush,
     MetadataWriteBack metadataWriteBack,
-    LockFence fence,
-    RefusedChangeReporter refusals) {
-  CompletionStage<Result<Done>> syncFile(long handle, FlushLevel level) {
-    Memo memo = mrc.mailbox().memo(); // the fence may continue in a later message
+    LostLockIoGuard fence,
+    WriteBackErrorReporter refusals) {
+  CompletionStage<Result<Done>> syncFile(long handle, FlushDurabilityLevel level) {
+    IdempotencyRecord memo = mrc.mailbox().memo(); // the fence may continue in a later message
     return fence
         .guardHandle(handle, () -> calls.fsync(handle, level, memo))
         .thenApply(r -> refusals.fileSynced(handle, r));
@@ -45,7 +45,7 @@ record SyncOperations(
         .thenApply(
             r ->
                 flush.takeLoss(new FileId(volume, inode))
-                    ? RefusedChangeTracker.<Done>error(inode)
+                    ? WriteBackErrorTracker.<Done>error(inode)
                     : r)
         .thenApply(r -> refusals.inodeSynced(inode, r));
   }

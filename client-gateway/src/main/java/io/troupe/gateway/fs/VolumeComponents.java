@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeFeature;
@@ -10,31 +10,31 @@ import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
 import io.troupe.gateway.backlog.MetadataWriteBack;
-import io.troupe.gateway.content.DataWriteBack;
-import io.troupe.gateway.content.FileDelegationView;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.FileSpaceQueries;
-import io.troupe.gateway.content.FlushSafetyRules;
-import io.troupe.gateway.content.OpenFileIo;
-import io.troupe.gateway.content.QuotaVoucherClient;
-import io.troupe.gateway.content.WriteJournalRecovery;
-import io.troupe.gateway.content.WriteMemoryBudget;
-import io.troupe.gateway.content.WriteReplayer;
-import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.data.DataWriteBack;
+import io.troupe.gateway.data.FileDelegationView;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.FileSpaceQueries;
+import io.troupe.gateway.data.FlushSafetyRules;
+import io.troupe.gateway.data.OpenFileIo;
+import io.troupe.gateway.data.QuotaVoucherClient;
+import io.troupe.gateway.data.WriteJournalRecovery;
+import io.troupe.gateway.data.WriteMemoryBudget;
+import io.troupe.gateway.data.WriteReplayer;
+import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.io.HeldCapabilities;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.locks.ClientLocks;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.opens.SmallFilePrefetcher;
 import io.troupe.gateway.opens.SpeculativeFileOpener;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.GatewayClusterPort;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.ports.MrcSyncedClock;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.GatewayActorRpcClient;
+import io.troupe.gateway.rpc.MrcSyncedClock;
 import io.troupe.gateway.session.SessionLeaseRenewer;
 import java.time.Clock;
 import java.util.Optional;
@@ -47,9 +47,9 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 final class VolumeComponents {
   final VolumeId volume;
-  final ClusterPort cluster;
+  final ClusterRpcClient cluster;
   final GatewayMailbox gateway;
-  final Mrc mrc;
+  final MetadataRpcClient mrc;
   final Timer timer;
   final MrcSyncedClock clock;
   final PartitionBroadcaster partitionBroadcaster;
@@ -66,13 +66,13 @@ final class VolumeComponents {
   final ClientLocks locks;
   final SessionLeaseRenewer sessionLeaseRenewer;
   final SessionOpensAndLocks sessionOpensAndLocks;
-  final LockFence fence;
+  final LostLockIoGuard fence;
   final FileFlusher flush;
-  final Holder holder;
+  final DelegationClient holder;
   final DataCoherenceGuard coherence;
   final ServerSideCopyClient copies;
   final MetadataWriteBack metadataWriteBack;
-  final RefusedChangeReporter refusals;
+  final WriteBackErrorReporter refusals;
   final CachingMetadataReader reads;
   final MetadataChangeRouter changes;
   final QuotaVoucherClient quotaVoucherClient;
@@ -89,29 +89,29 @@ final class VolumeComponents {
 
   VolumeComponents(
       VolumeId volume,
-      ClusterPort sharedCluster,
-      Mrc givenMrc,
+      ClusterRpcClient sharedCluster,
+      MetadataRpcClient givenMrc,
       StripedIo sharedIo,
-      Retry sharedRetry,
+      RetryExecutor sharedRetry,
       ActorRef<SessionEvent> session,
       Clock clock,
       FlushSafetyRules rules,
       WriteMemoryBudget memory,
       DelegationClientSetup setup) {
     this.volume = volume;
-    Mrc plain =
+    MetadataRpcClient plain =
         givenMrc.mailbox().equals(GatewayMailbox.NONE)
             ? givenMrc.in(VolumeGatewayActor.withoutActorSystem())
             : givenMrc;
     this.gateway = plain.mailbox();
-    this.cluster = new GatewayClusterPort(sharedCluster, gateway);
+    this.cluster = new GatewayActorRpcClient(sharedCluster, gateway);
     StripedIo unfenced = sharedIo.in(gateway);
-    Retry retry = sharedRetry.in(gateway);
+    RetryExecutor retry = sharedRetry.in(gateway);
     this.timer = retry.timer();
     this.files = new OpenFileTable((file, d) -> flusher().opened(file, d), gateway);
     this.holder =
-        new Holder(
-            new Holder.Around(
+        new DelegationClient(
+            new DelegationClient.Around(
                 setup.id(),
                 volume,
                 cluster,
@@ -126,7 +126,7 @@ final class VolumeComponents {
         new MetadataWriteBack(
             new MetadataWriteBack.WriteBackContext(
                 volume, cluster, plain, holder, retry.timer(), this.clock, this::opener));
-    this.refusals = new RefusedChangeReporter(metadataWriteBack.refused(), files);
+    this.refusals = new WriteBackErrorReporter(metadataWriteBack.refused(), files);
     metadataWriteBack.refused().onRefusal(refusals::refused);
     this.reads = new CachingMetadataReader(volume, mrc, holder);
     this.changes = new MetadataChangeRouter(volume, mrc, Optional.of(metadataWriteBack));
@@ -136,7 +136,8 @@ final class VolumeComponents {
     this.sessionLeaseRenewer =
         new SessionLeaseRenewer(volume, cluster, timer, clock, this.clock, this::sessionState);
     this.fence =
-        new LockFence(volume, sessionLeaseRenewer, mrc, files, inode -> locks().isLocked(inode));
+        new LostLockIoGuard(
+            volume, sessionLeaseRenewer, mrc, files, inode -> locks().isLocked(inode));
     StripedIo io = unfenced.withFilter(fence::wrap);
     WriteReplayer writeReplayer = new WriteReplayer(io, memory, gateway);
     this.flush =
@@ -158,7 +159,7 @@ final class VolumeComponents {
         new FileDelegationAdapter(
             holder,
             metadataWriteBack,
-            () -> takesDelegations && cluster.view().protocol() >= Protocol.DELEGATIONS);
+            () -> takesDelegations && cluster.view().protocol() >= ProtocolVersions.DELEGATIONS);
     this.writeBack =
         new DataWriteBack(content, memory, leases, space::hasAmpleSpace, setup.writeBackRules());
     this.recovery = new WriteJournalRecovery(volume, writeBack);
@@ -181,7 +182,9 @@ final class VolumeComponents {
             files,
             holder,
             retry.timer(),
-            () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS && !cluster.isLimited());
+            () ->
+                cluster.view().protocol() >= ProtocolVersions.BULK_TRANSFERS
+                    && !cluster.isLimited());
     this.prefetch =
         new SmallFilePrefetcher(
             volume, speculativeFileOpener, files, holder, unfenced, retry.timer(), gateway);

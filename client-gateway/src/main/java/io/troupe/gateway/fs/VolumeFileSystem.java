@@ -1,13 +1,13 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.map;
 
-import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.audit.AuditPage;
-import io.troupe.actors.directory.DirectoryCommand;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -30,20 +30,20 @@ import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.actor.VolumeGatewayActor;
 import io.troupe.gateway.backlog.BacklogShelf;
-import io.troupe.gateway.content.FlushLevel;
-import io.troupe.gateway.content.FlushSafetyRules;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.WriteMemoryBudget;
+import io.troupe.gateway.data.FlushDurabilityLevel;
+import io.troupe.gateway.data.FlushSafetyRules;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.io.HeldCapabilities;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.locks.ClientLocks;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.watch.Feeds;
 import java.lang.foreign.MemorySegment;
@@ -66,7 +66,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private static final int BURST_THRESHOLD = 8;
 
   private final VolumeId volume;
-  private final ClusterPort cluster;
+  private final ClusterRpcClient cluster;
   private final GatewayMailbox gateway;
   private final VolumeComponents parts;
   private final VolumeLifecycle lifecycle;
@@ -74,18 +74,18 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /**
    * Creates a file system without write replay.
    *
-   * @param mrc the MRC client, which {@linkplain Mrc#in names} the gateway actor; without one, the
-   *     calling threads process the messages
+   * @param mrc the MRC client, which {@linkplain MetadataRpcClient#in names} the gateway actor;
+   *     without one, the calling threads process the messages
    * @param retry the retry policy for busy OSDs and files that are being truncated
    * @param session receives the session's events; must not be shared, since each instance reports
    *     its own opens
    */
   public VolumeFileSystem(
       VolumeId volume,
-      ClusterPort cluster,
-      Mrc mrc,
+      ClusterRpcClient cluster,
+      MetadataRpcClient mrc,
       StripedIo io,
-      Retry retry,
+      RetryExecutor retry,
       ActorRef<SessionEvent> session,
       Clock clock) {
     this(
@@ -107,10 +107,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public VolumeFileSystem(
       VolumeId volume,
-      ClusterPort cluster,
-      Mrc mrc,
+      ClusterRpcClient cluster,
+      MetadataRpcClient mrc,
       StripedIo io,
-      Retry retry,
+      RetryExecutor retry,
       ActorRef<SessionEvent> session,
       Clock clock,
       WriteMemoryBudget memory) {
@@ -119,10 +119,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   VolumeFileSystem(
       VolumeId volume,
-      ClusterPort cluster,
-      Mrc plain,
+      ClusterRpcClient cluster,
+      MetadataRpcClient plain,
       StripedIo io,
-      Retry retry,
+      RetryExecutor retry,
       ActorRef<SessionEvent> session,
       Clock clock,
       FlushSafetyRules rules,
@@ -142,10 +142,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   VolumeFileSystem(
       VolumeId volume,
-      ClusterPort cluster,
-      Mrc mrc,
+      ClusterRpcClient cluster,
+      MetadataRpcClient mrc,
       StripedIo io,
-      Retry retry,
+      RetryExecutor retry,
       ActorRef<SessionEvent> session,
       Clock clock,
       FlushSafetyRules rules,
@@ -207,7 +207,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public long root() {
-    return cluster.grant().map(Grant::root).orElse(FileId.ROOT_INODE);
+    return cluster.grant().map(KeyPermissions::root).orElse(FileId.ROOT_INODE);
   }
 
   @Override
@@ -224,7 +224,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public boolean ownsCreatedFiles(int uid) {
     return cluster
         .grant()
-        .flatMap(Grant::users)
+        .flatMap(KeyPermissions::users)
         .map(users -> users.uids().toClient(users.uids().toCluster(uid)) == uid)
         .orElse(true);
   }
@@ -241,7 +241,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** Reads a page of a partition's audit log, starting at an entry number. */
   public CompletionStage<Result<AuditPage>> audit(int partition, long from) {
-    return cluster.view().protocol() < Protocol.GRANTS
+    return cluster.view().protocol() < ProtocolVersions.GRANTS
         ? VolumeFeatureSwitch.unsupportedByCluster()
         : parts.mrc.ask(
             new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
@@ -426,11 +426,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
           if (copies == 1 || known.isEmpty()) {
             return done();
           }
-          if (cluster.view().protocol() < Protocol.MOVES) {
+          if (cluster.view().protocol() < ProtocolVersions.MOVES) {
             return VolumeFeatureSwitch.unsupportedByCluster();
           }
           int width = known.get().policy().striping().width();
-          return cluster.askDirectory(r -> new DirectoryCommand.MakeSets(copies, width, r));
+          return cluster.askDirectory(r -> new DirServiceCommand.MakeSets(copies, width, r));
         });
   }
 
@@ -460,7 +460,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * must be {@linkplain #prepareReplicas prepared}.
    */
   public CompletionStage<Result<Attributes>> setNewFileReplicas(long directory, int copies) {
-    return cluster.view().protocol() < Protocol.DIRECTORY_REPLICAS
+    return cluster.view().protocol() < ProtocolVersions.DIRECTORY_REPLICAS
         ? VolumeFeatureSwitch.unsupportedByCluster()
         : setAttributes(directory, AttributeChange.NONE.withNewFileReplicas(copies));
   }
@@ -472,7 +472,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate) {
     return gateway.call(
         () ->
-            name.equals(Name.NONE) && cluster.view().protocol() < Protocol.UNNAMED_FILES
+            name.equals(Name.NONE) && cluster.view().protocol() < ProtocolVersions.UNNAMED_FILES
                 ? failed(
                     Errno.EOPNOTSUPP,
                     "files without a name need a cluster whose nodes all run this version")
@@ -514,7 +514,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
-    Memo memo = Memo.ofCall();
+    IdempotencyRecord memo = IdempotencyRecord.ofCall();
     return onInode(
         inode,
         () -> parts.fence.guardInode(inode, () -> parts.opener.truncate(inode, sizeBytes, memo)));
@@ -569,7 +569,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Long>> append(
       long handle, MemorySegment source, boolean clearPrivileges) {
-    Memo memo = Memo.ofCall();
+    IdempotencyRecord memo = IdempotencyRecord.ofCall();
     return onExtend(handle, () -> parts.calls.append(handle, source, clearPrivileges, memo));
   }
 
@@ -628,12 +628,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return gateway.call(() -> parts.syncs.syncFile(handle, FlushLevel.FSYNC));
+    return gateway.call(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.FSYNC));
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
-    return gateway.call(() -> parts.syncs.syncFile(handle, FlushLevel.DATASYNC));
+    return gateway.call(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.DATASYNC));
   }
 
   @Override

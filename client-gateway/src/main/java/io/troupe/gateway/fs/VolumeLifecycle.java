@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.allOf;
+import static io.troupe.actors.ask.AsyncResults.allOf;
 
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.errors.Done;
@@ -9,9 +9,9 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.WriteDrainReason;
-import io.troupe.gateway.io.BackgroundTaskGuard;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.WriteDrainReason;
+import io.troupe.gateway.io.BackgroundExceptionHandler;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
@@ -34,9 +34,9 @@ record VolumeLifecycle(VolumeComponents parts) {
   }
 
   void tick() {
-    BackgroundTaskGuard.run("opens", parts.opener.openTracker()::tick);
-    BackgroundTaskGuard.run("locks", parts.locks::tick);
-    BackgroundTaskGuard.run("flush", () -> parts.calls.report(parts.clock.localInstant()));
+    BackgroundExceptionHandler.run("opens", parts.opener.openTracker()::tick);
+    BackgroundExceptionHandler.run("locks", parts.locks::tick);
+    BackgroundExceptionHandler.run("flush", () -> parts.calls.report(parts.clock.localInstant()));
     parts.fence.forgetClosed();
   }
 

@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -15,11 +15,11 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.volume.DirectoryPage;
-import io.troupe.actors.volume.LinkCount;
+import io.troupe.actors.volume.SubtreeHardLinkCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -49,11 +49,12 @@ public final class VolumeQuotas {
   private static final int MAX_COUNTED = 500_000;
 
   private final VolumeId volume;
-  private final ClusterPort cluster;
-  private final Mrc mrc;
+  private final ClusterRpcClient cluster;
+  private final MetadataRpcClient mrc;
   private final InodeFileSystem fs;
 
-  VolumeQuotas(VolumeId volume, ClusterPort cluster, Mrc mrc, InodeFileSystem fs) {
+  VolumeQuotas(
+      VolumeId volume, ClusterRpcClient cluster, MetadataRpcClient mrc, InodeFileSystem fs) {
     this.volume = volume;
     this.cluster = cluster;
     this.mrc = mrc;
@@ -65,7 +66,7 @@ public final class VolumeQuotas {
   }
 
   private VolumeRecord record() {
-    if (cluster.view().protocol() < Protocol.GRANTS) {
+    if (cluster.view().protocol() < ProtocolVersions.GRANTS) {
       await(VolumeFeatureSwitch.unsupportedByCluster());
     }
     return cluster
@@ -93,7 +94,7 @@ public final class VolumeQuotas {
             Errno.EAGAIN, "other clients keep moving files in that directory; try again");
       }
     }
-    if (cluster.view().protocol() >= Protocol.RESILIENCE) {
+    if (cluster.view().protocol() >= ProtocolVersions.RESILIENCE) {
       countLinks(directory);
     }
     sync();
@@ -101,12 +102,12 @@ public final class VolumeQuotas {
 
   /**
    * Records the parent directory of files that an older release created. A gate needs it to decide
-   * whether a user may reach them. From {@link Protocol#RESILIENCE} on, the MRCs do this by
+   * whether a user may reach them. From {@link ProtocolVersions#RESILIENCE} on, the MRCs do this by
    * themselves.
    */
   public void noteDirectories() {
     var unused = record();
-    if (cluster.view().protocol() < Protocol.RESILIENCE) {
+    if (cluster.view().protocol() < ProtocolVersions.RESILIENCE) {
       var unusedCount = markDescendants(FileId.ROOT_INODE);
       sync();
     }
@@ -138,13 +139,13 @@ public final class VolumeQuotas {
   /** A walk misses a directory that is moved meanwhile, so a count needs two walks that agree. */
   private void countLinks(long tree) {
     long after = 0;
-    NavigableMap<Long, LinkCount> counts;
+    NavigableMap<Long, SubtreeHardLinkCount> counts;
     do {
       counts = linkCounts(tree, after);
       if (counts.isEmpty()) {
         return;
       }
-      Map<Long, LinkCount> again = linkCounts(tree, after);
+      Map<Long, SubtreeHardLinkCount> again = linkCounts(tree, after);
       counts.values().stream()
           .filter(count -> count.equals(again.get(count.inode())))
           .collect(Collectors.groupingBy(count -> PartitionId.ofInode(volume, count.inode())))
@@ -153,17 +154,17 @@ public final class VolumeQuotas {
     } while (counts.size() == MAX_COUNTED);
   }
 
-  private void send(PartitionId partition, long tree, List<LinkCount> counts) {
+  private void send(PartitionId partition, long tree, List<SubtreeHardLinkCount> counts) {
     for (int from = 0; from < counts.size(); from += VolumeCommand.MAX_ENCLOSED) {
-      List<LinkCount> some =
+      List<SubtreeHardLinkCount> some =
           counts.subList(from, Math.min(counts.size(), from + VolumeCommand.MAX_ENCLOSED));
       await(mrc.<Done>ask(partition, r -> new VolumeCommand.CountLinks(tree, some, r)));
     }
   }
 
   /** Counts the names of the next {@link #MAX_COUNTED} hard-linked files, by inode number. */
-  private NavigableMap<Long, LinkCount> linkCounts(long tree, long afterInode) {
-    NavigableMap<Long, LinkCount> counts = new TreeMap<>();
+  private NavigableMap<Long, SubtreeHardLinkCount> linkCounts(long tree, long afterInode) {
+    NavigableMap<Long, SubtreeHardLinkCount> counts = new TreeMap<>();
     walk(
         tree,
         (directory, all) -> {
@@ -171,8 +172,9 @@ public final class VolumeQuotas {
             if (!a.isDirectory() && a.nlink() > 1 && a.inode() > afterInode) {
               counts.merge(
                   a.inode(),
-                  new LinkCount(a.inode(), a.ctime(), 1),
-                  (first, next) -> new LinkCount(first.inode(), first.ctime(), first.names() + 1));
+                  new SubtreeHardLinkCount(a.inode(), a.ctime(), 1),
+                  (first, next) ->
+                      new SubtreeHardLinkCount(first.inode(), first.ctime(), first.names() + 1));
               if (counts.size() > MAX_COUNTED) {
                 counts.pollLastEntry();
               }

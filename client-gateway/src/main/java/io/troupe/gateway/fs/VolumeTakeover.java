@@ -1,9 +1,9 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.access.AsyncResults;
+import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.delegation.Recall;
-import io.troupe.actors.delegation.Term;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -16,19 +16,19 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.MetadataWriteBack;
-import io.troupe.gateway.content.DataWriteBack;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.FlushLevel;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.WriteJournalRecovery;
-import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.data.DataWriteBack;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.FlushDurabilityLevel;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.WriteJournalRecovery;
+import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.locks.ClientLocks;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.session.SessionLeaseRenewer;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.succession.UnsyncedLog;
@@ -57,18 +57,18 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 record VolumeTakeover(
     VolumeId volume,
-    ClusterPort cluster,
-    Mrc mrc,
+    ClusterRpcClient cluster,
+    MetadataRpcClient mrc,
     Timer timer,
-    Holder holder,
+    DelegationClient holder,
     PartitionBroadcaster partitionBroadcaster,
     OpenFileTable files,
     FileOpener opener,
     FileFlusher flusher,
     ClientLocks locks,
-    LockFence fence,
+    LostLockIoGuard fence,
     MetadataWriteBack metadataWriteBack,
-    RefusedChangeReporter refusals,
+    WriteBackErrorReporter refusals,
     Optional<BacklogShelf> backlogStore,
     DataWriteBack writeBack,
     WriteJournalRecovery recovery,
@@ -124,7 +124,7 @@ record VolumeTakeover(
   /** Renews the delegation lease of the dead process; empty if no MRC answers. */
   private CompletionStage<Optional<WriteJournalRecovery.PredecessorLease>> renewPredecessorLease(
       OptionalLong dead, int partition) {
-    if (dead.isEmpty() || cluster.view().protocol() < Protocol.DELEGATIONS) {
+    if (dead.isEmpty() || cluster.view().protocol() < ProtocolVersions.DELEGATIONS) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return mrc.whileUnanswered(() -> requestLease(dead.getAsLong(), partition))
@@ -142,7 +142,7 @@ record VolumeTakeover(
   private CompletionStage<Result<WriteJournalRecovery.PredecessorLease>> requestLease(
       long dead, int partition) {
     long beginNanos = timer.nanos() - LEASE_MARGIN.toNanos();
-    CompletionStage<Result<Term>> renewed =
+    CompletionStage<Result<DelegationLease>> renewed =
         cluster.askVolume(
             new PartitionId(volume, partition),
             r ->
@@ -202,7 +202,7 @@ record VolumeTakeover(
             () ->
                 AsyncResults.allOf(
                         files.all().stream()
-                            .map(open -> flusher.flush(open, FlushLevel.CLOSE))
+                            .map(open -> flusher.flush(open, FlushDurabilityLevel.CLOSE))
                             .toList())
                     .thenCompose(
                         data ->
@@ -308,7 +308,7 @@ record VolumeTakeover(
     OpenInode open = files.ofInode(inode);
     return open == null || open.isClean()
         ? CompletableFuture.completedFuture(Done.DONE)
-        : flusher.flush(open, FlushLevel.FSYNC);
+        : flusher.flush(open, FlushDurabilityLevel.FSYNC);
   }
 
   private List<Long> lostHandles(List<Inherited> handles) {
@@ -383,7 +383,7 @@ record VolumeTakeover(
    * process.
    */
   private CompletionStage<?> broadcast(Function<ActorRef<Result<Done>>, VolumeCommand> command) {
-    return cluster.view().protocol() >= Protocol.DELEGATIONS
+    return cluster.view().protocol() >= ProtocolVersions.DELEGATIONS
         ? partitionBroadcaster.<Done>askAll(p -> cluster.askVolume(p, command))
         : CompletableFuture.completedFuture(Done.DONE);
   }
@@ -464,7 +464,7 @@ record VolumeTakeover(
                       .forEach(writeBack::connect);
                 }
                 if (isDirty) {
-                  var unused = flusher.flush(open, FlushLevel.FSYNC);
+                  var unused = flusher.flush(open, FlushDurabilityLevel.FSYNC);
                 }
               }
             });

@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.map;
 
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Done;
@@ -14,8 +14,8 @@ import io.troupe.actors.quota.Quota;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -36,9 +36,9 @@ final class VolumeUsageCollector {
   static final Duration VIEW_TIMEOUT = Duration.ofMillis(200);
 
   private final VolumeId volume;
-  private final ClusterPort cluster;
+  private final ClusterRpcClient cluster;
   private final PartitionBroadcaster partitionBroadcaster;
-  private final Mrc mrc;
+  private final MetadataRpcClient mrc;
   private final Timer timer;
   private final Map<PartitionId, VolumeUsage> lastKnown = new HashMap<>();
 
@@ -47,9 +47,9 @@ final class VolumeUsageCollector {
 
   VolumeUsageCollector(
       VolumeId volume,
-      ClusterPort cluster,
+      ClusterRpcClient cluster,
       PartitionBroadcaster partitionBroadcaster,
-      Mrc mrc,
+      MetadataRpcClient mrc,
       Timer timer) {
     this.volume = volume;
     this.cluster = cluster;

@@ -1,8 +1,8 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.access.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.failed;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -12,9 +12,9 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.backlog.CachingMetadataReader;
-import io.troupe.gateway.delegation.Holder;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.delegation.DelegationClient;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -23,7 +23,11 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** Implements the operations of {@link InodeFileSystem} on extended attributes. */
 record XattrOperations(
-    VolumeId volume, ClusterPort cluster, Mrc mrc, Holder holder, CachingMetadataReader reads) {
+    VolumeId volume,
+    ClusterRpcClient cluster,
+    MetadataRpcClient mrc,
+    DelegationClient holder,
+    CachingMetadataReader reads) {
   CompletionStage<Result<byte[]>> get(long inode, Name name) {
     return holder.misses(inode, name, isAcl(name))
         ? failed(Errno.ENODATA)
@@ -35,7 +39,7 @@ record XattrOperations(
   }
 
   CompletionStage<Result<Done>> set(long inode, Name name, byte[] value, XattrMode mode) {
-    if (isAcl(name) && cluster.view().protocol() < Protocol.ACLS) {
+    if (isAcl(name) && cluster.view().protocol() < ProtocolVersions.ACLS) {
       return failed(
           Errno.EOPNOTSUPP, "access control lists need a cluster whose nodes all run this version");
     }

@@ -2,7 +2,7 @@ package io.troupe.gateway.io;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -17,5 +17,5 @@ public interface FileDataLocator {
               Result.failed(Errno.EAGAIN, "no locator is configured"));
 
   /** Looks up the location, without retries. */
-  CompletionStage<Result<XLocSet>> locate(FileId file);
+  CompletionStage<Result<ReplicaLocationList>> locate(FileId file);
 }

@@ -1,11 +1,11 @@
 package io.troupe.gateway.io;
 
-import io.troupe.actors.access.AsyncResults;
+import io.troupe.actors.ask.AsyncResults;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.gateway.actor.GatewayMailbox;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -14,9 +14,9 @@ import java.util.concurrent.CompletionStage;
 /** Sends requests outside a gateway actor, and delivers the OSDs' replies to the actor. */
 record GatewayObjectIo(ObjectIo delegate, GatewayMailbox mailbox, Timer timer) implements ObjectIo {
   @Override
-  public CompletionStage<Result<TransferResult>> transfer(
+  public CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
-    if (BatchingIo.collects(request)) {
+    if (BatchingObjectIo.collects(request)) {
       return mailbox.pipeIn(delegate.transfer(osd, request, memory, timeout));
     }
     long begunNanos = timer.nanos();

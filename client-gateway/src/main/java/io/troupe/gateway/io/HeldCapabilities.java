@@ -1,17 +1,17 @@
 package io.troupe.gateway.io;
 
-import static io.troupe.actors.access.AsyncResults.map;
-import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.ok;
 
-import io.troupe.actors.access.AccessBits;
-import io.troupe.actors.access.Capability;
+import io.troupe.actors.access.FileCapabilityToken;
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -30,25 +30,28 @@ import java.util.stream.Stream;
  */
 public final class HeldCapabilities {
   private static final int MAX_ENTRIES = 8_192;
-  private static final long RENEW_NANOS = Capability.VALIDITY.dividedBy(2).toNanos();
-  private static final long USE_NANOS = Capability.VALIDITY.minusSeconds(5).toNanos();
+  private static final long RENEW_NANOS = FileCapabilityToken.VALIDITY.dividedBy(2).toNanos();
+  private static final long USE_NANOS = FileCapabilityToken.VALIDITY.minusSeconds(5).toNanos();
 
   /** A capability, and the nodes to which it has been presented. */
   record CachedCapability(
-      byte[] signed, Capability capability, long requestedNanos, Set<Recipient> presentedTo) {}
+      byte[] signed,
+      FileCapabilityToken capability,
+      long requestedNanos,
+      Set<Recipient> presentedTo) {}
 
   /** Includes the OSD id, because a node stores capabilities separately for each replica set. */
   record Recipient(OsdId osd, Optional<NodeId> node) {}
 
   private record CacheKey(FileId file, int right) {}
 
-  private final ClusterPort cluster;
+  private final ClusterRpcClient cluster;
   private final Timer timer;
   private final SequencedMap<CacheKey, CachedCapability> cache = new LinkedHashMap<>();
   private final Map<CacheKey, CompletableFuture<Result<CachedCapability>>> renewals =
       new ConcurrentHashMap<>();
 
-  public HeldCapabilities(ClusterPort cluster, Timer timer) {
+  public HeldCapabilities(ClusterRpcClient cluster, Timer timer) {
     this.cluster = cluster;
     this.timer = timer;
   }
@@ -64,7 +67,7 @@ public final class HeldCapabilities {
     return map(
         cluster.askGate(file, uid, rights),
         signed ->
-            Capability.read(signed)
+            FileCapabilityToken.read(signed)
                 .map(
                     capability ->
                         put(
@@ -93,7 +96,7 @@ public final class HeldCapabilities {
     return capability.capability().covered().stream()
         .flatMap(
             file ->
-                IntStream.of(AccessBits.READ, AccessBits.WRITE)
+                IntStream.of(PermissionBits.READ, PermissionBits.WRITE)
                     .filter(capability.capability()::allows)
                     .mapToObj(right -> new CacheKey(file, right)));
   }

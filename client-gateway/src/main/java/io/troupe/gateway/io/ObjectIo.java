@@ -2,8 +2,8 @@ package io.troupe.gateway.io;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -22,7 +22,7 @@ public interface ObjectIo {
    * @param timeout applies twice, in the send queue and then at the OSD, which does not start the
    *     request later
    */
-  CompletionStage<Result<TransferResult>> transfer(
+  CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout);
 
   /**

@@ -7,10 +7,10 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
-import io.troupe.actors.stream.TransferResult;
-import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Optional;
@@ -21,19 +21,19 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Sends requests over object streams, to the OSD endpoints in the DIR's view. */
 public final class ObjectStreamIo implements ObjectIo {
-  private final ClusterPort cluster;
+  private final ClusterRpcClient cluster;
   private final ObjectStreamClient streams;
 
   /** Replica set members that left a request unanswered, and have not responded since. */
   private final Set<NodeId> silent = ConcurrentHashMap.newKeySet();
 
-  public ObjectStreamIo(ClusterPort cluster, ObjectStreamClient streams) {
+  public ObjectStreamIo(ClusterRpcClient cluster, ObjectStreamClient streams) {
     this.cluster = cluster;
     this.streams = streams;
   }
 
   @Override
-  public CompletionStage<Result<TransferResult>> transfer(
+  public CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     Optional<NodeId> node = cluster.nodeOf(osd);
     Optional<ServiceStatus> status = node.flatMap(cluster.view()::service);
@@ -75,18 +75,18 @@ public final class ObjectStreamIo implements ObjectIo {
     return true;
   }
 
-  private CompletionStage<Result<TransferResult>> sendToMember(
+  private CompletionStage<Result<ObjectIoResult>> sendToMember(
       OsdId osd,
       NodeId node,
       StreamEndpoint endpoint,
       ObjectRequest request,
       MemorySegment memory,
       Duration timeout) {
-    CompletionStage<Result<TransferResult>> answer =
+    CompletionStage<Result<ObjectIoResult>> answer =
         streams.transfer(endpoint, request, memory, timeout);
     return answer.thenApply(
         result -> {
-          Errno errno = result instanceof Result.Failed<TransferResult> f ? f.errno() : null;
+          Errno errno = result instanceof Result.Failed<ObjectIoResult> f ? f.errno() : null;
           cluster.asked(osd, node, errno == Errno.EREMCHG);
           if (errno == Errno.ETIMEDOUT) {
             silent.add(node);

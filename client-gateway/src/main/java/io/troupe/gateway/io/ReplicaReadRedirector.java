@@ -6,11 +6,11 @@ import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.Referral;
-import io.troupe.actors.stream.TransferResult;
+import io.troupe.actors.stream.ReadRedirectState;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
@@ -35,12 +35,12 @@ record ReplicaReadRedirector(Supplier<DirectoryView> view, ObjectStreamClient st
   /** Sends a request to the set's master. */
   @FunctionalInterface
   interface Master {
-    CompletionStage<Result<TransferResult>> ask(ObjectRequest request, Duration timeout);
+    CompletionStage<Result<ObjectIoResult>> ask(ObjectRequest request, Duration timeout);
   }
 
   static boolean appliesTo(ObjectRequest request) {
     return request.kind() == ObjectRequest.Kind.READ
-        && request.lengthBytes() >= Referral.LEAST_BYTES;
+        && request.lengthBytes() >= ReadRedirectState.LEAST_BYTES;
   }
 
   /**
@@ -48,7 +48,7 @@ record ReplicaReadRedirector(Supplier<DirectoryView> view, ObjectStreamClient st
    *
    * @param at the endpoint of the set's master
    */
-  CompletionStage<Result<TransferResult>> read(
+  CompletionStage<Result<ObjectIoResult>> read(
       int set,
       StreamEndpoint at,
       ObjectRequest request,
@@ -57,10 +57,10 @@ record ReplicaReadRedirector(Supplier<DirectoryView> view, ObjectStreamClient st
       Master master) {
     long begun = System.nanoTime();
     return master
-        .ask(withReferral(request, Referral.Step.ASKS, localMember(set, at)), timeout)
+        .ask(withReferral(request, ReadRedirectState.Step.ASKS, localMember(set, at)), timeout)
         .thenCompose(
             answer -> {
-              if (!(answer instanceof Result.Failed<TransferResult>(Errno errno, String detail))
+              if (!(answer instanceof Result.Failed<ObjectIoResult>(Errno errno, String detail))
                   || errno != Errno.EREMOTE) {
                 return CompletableFuture.completedFuture(answer);
               }
@@ -73,18 +73,19 @@ record ReplicaReadRedirector(Supplier<DirectoryView> view, ObjectStreamClient st
                   };
               return ReadRedirect.decode(detail, request.lengthBytes())
                   .map(to -> follow(set, to, memory, fallback))
-                  .orElseGet(() -> fallback.ask(Referral.Step.MISSED, 0));
+                  .orElseGet(() -> fallback.ask(ReadRedirectState.Step.MISSED, 0));
             });
   }
 
   /** Asks the master again, within the remaining time. */
   @FunctionalInterface
   private interface MasterFallback {
-    CompletionStage<Result<TransferResult>> ask(Referral.Step step, long about);
+    CompletionStage<Result<ObjectIoResult>> ask(ReadRedirectState.Step step, long about);
   }
 
-  private ObjectRequest withReferral(ObjectRequest request, Referral.Step step, long about) {
-    return request.with(Optional.of(new Referral(step, streams.clientId(), about)));
+  private ObjectRequest withReferral(
+      ObjectRequest request, ReadRedirectState.Step step, long about) {
+    return request.with(Optional.of(new ReadRedirectState(step, streams.clientId(), about)));
   }
 
   private Optional<StreamEndpoint> endpoint(NodeId member) {
@@ -103,21 +104,21 @@ record ReplicaReadRedirector(Supplier<DirectoryView> view, ObjectStreamClient st
     return members.stream()
         .filter(
             m -> endpoint(m).filter(streams::isOnSameHost).filter(streams::isReachable).isPresent())
-        .mapToLong(Referral::number)
+        .mapToLong(ReadRedirectState::number)
         .findFirst()
         .orElse(0);
   }
 
-  private CompletionStage<Result<TransferResult>> follow(
+  private CompletionStage<Result<ObjectIoResult>> follow(
       int set, ReadRedirect to, MemorySegment memory, MasterFallback fallback) {
-    long member = Referral.number(to.member());
+    long member = ReadRedirectState.number(to.member());
     Optional<StreamEndpoint> replicaEndpoint = endpoint(to.member());
     if (replicaEndpoint.isEmpty()) {
-      return fallback.ask(Referral.Step.MISSED, member);
+      return fallback.ask(ReadRedirectState.Step.MISSED, member);
     }
     if (!streams.isReachable(
         replicaEndpoint.get())) { // do not wait for the connection; a later read can use it
-      return fallback.ask(Referral.Step.MISSED, 0);
+      return fallback.ask(ReadRedirectState.Step.MISSED, 0);
     }
     return to.fetch(
             set,
@@ -134,18 +135,18 @@ record ReplicaReadRedirector(Supplier<DirectoryView> view, ObjectStreamClient st
                                 (int) into.byteSize(),
                                 0,
                                 0),
-                            Referral.Step.FETCHES,
+                            ReadRedirectState.Step.FETCHES,
                             to.load()),
                         into,
                         REPLICA_TIMEOUT)
-                    .thenApply(result -> result instanceof Result.Ok<TransferResult>),
+                    .thenApply(result -> result instanceof Result.Ok<ObjectIoResult>),
             memory)
         .thenCompose(
             fetchResult ->
                 switch (fetchResult) {
                   case RIGHT -> CompletableFuture.completedFuture(Result.ok(to.reply()));
-                  case MISSED -> fallback.ask(Referral.Step.MISSED, member);
-                  case WRONG -> fallback.ask(Referral.Step.DOUBTS, member);
+                  case MISSED -> fallback.ask(ReadRedirectState.Step.MISSED, member);
+                  case WRONG -> fallback.ask(ReadRedirectState.Step.DOUBTS, member);
                 });
   }
 }

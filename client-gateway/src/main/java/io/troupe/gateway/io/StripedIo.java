@@ -1,18 +1,18 @@
 package io.troupe.gateway.io;
 
-import static io.troupe.actors.access.AsyncResults.map;
-import static io.troupe.actors.access.AsyncResults.ok;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.then;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.stream.ObjectPosition;
+import io.troupe.actors.stream.FilePositionCodec;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.gateway.actor.GatewayMailbox;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -56,7 +56,7 @@ public final class StripedIo {
      * @param memory the request's data, valid until {@link #dataReleased} completes
      * @return a callback for the reply
      */
-    Consumer<Result<TransferResult>> onSent(OsdId osd, ObjectRequest request, MemorySegment memory);
+    Consumer<Result<ObjectIoResult>> onSent(OsdId osd, ObjectRequest request, MemorySegment memory);
 
     /** Completes when the observer has finished with the data of the latest {@link #onSent}. */
     default CompletionStage<?> dataReleased() {
@@ -68,7 +68,7 @@ public final class StripedIo {
   public CompletionStage<Result<Integer>> transfer(
       ObjectRequest.Kind kind,
       FileId file,
-      XLocSet xlocs,
+      ReplicaLocationList xlocs,
       int truncateEpoch,
       long offset,
       MemorySegment memory,
@@ -108,7 +108,7 @@ public final class StripedIo {
    */
   public CompletionStage<Result<Long>> append(
       FileId file,
-      XLocSet xlocs,
+      ReplicaLocationList xlocs,
       int truncateEpoch,
       long offset,
       MemorySegment memory,
@@ -174,17 +174,18 @@ public final class StripedIo {
       int objectSizeBytes,
       PartObserver observer) {
     return map(
-        send(osd, request, memory, observer), t -> ObjectPosition.offset(t.end(), objectSizeBytes));
+        send(osd, request, memory, observer),
+        t -> FilePositionCodec.offset(t.end(), objectSizeBytes));
   }
 
   /**
    * Calls the observer after sending, so that it adds no latency. It sees the reply before the
    * caller.
    */
-  private CompletionStage<Result<TransferResult>> send(
+  private CompletionStage<Result<ObjectIoResult>> send(
       OsdId osd, ObjectRequest request, MemorySegment memory, PartObserver observer) {
-    CompletionStage<Result<TransferResult>> answer = objects.transfer(osd, request, memory);
-    Consumer<Result<TransferResult>> then = observer.onSent(osd, request, memory);
+    CompletionStage<Result<ObjectIoResult>> answer = objects.transfer(osd, request, memory);
+    Consumer<Result<ObjectIoResult>> then = observer.onSent(osd, request, memory);
     return answer.thenCombine(
         observer.dataReleased(),
         (result, released) -> {
@@ -194,13 +195,13 @@ public final class StripedIo {
   }
 
   /** See {@link ThrottledObjectIo#transferOnce}. */
-  public CompletionStage<Result<TransferResult>> transferOnce(
+  public CompletionStage<Result<ObjectIoResult>> transferOnce(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     return objects.transferOnce(osd, request, memory, timeout);
   }
 
   /** Sends a part of a write to an OSD that may have lost it. */
-  public CompletionStage<Result<TransferResult>> replay(
+  public CompletionStage<Result<ObjectIoResult>> replay(
       OsdId osd, ObjectRequest rewrite, MemorySegment memory) {
     return objects.transfer(osd, rewrite, memory);
   }
@@ -208,7 +209,7 @@ public final class StripedIo {
   private CompletionStage<Result<Integer>> transferPart(
       ObjectRequest.Kind kind,
       FileId file,
-      XLocSet xlocs,
+      ReplicaLocationList xlocs,
       int truncateEpoch,
       ReplicaLocation replica,
       ObjectRange range,
@@ -224,6 +225,6 @@ public final class StripedIo {
             range.length(),
             truncateEpoch,
             xlocs.version());
-    return map(send(osd, request, memory, observer), TransferResult::bytes);
+    return map(send(osd, request, memory, observer), ObjectIoResult::bytes);
   }
 }

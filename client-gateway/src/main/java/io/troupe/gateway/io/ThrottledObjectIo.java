@@ -2,11 +2,11 @@ package io.troupe.gateway.io;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.gateway.actor.GatewayMailbox;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -37,16 +37,17 @@ public final class ThrottledObjectIo {
   private static final long LOCATE_INTERVAL_NANOS = 1_000_000_000L;
 
   private final ObjectIo delegate;
-  private final Retry retry;
+  private final RetryExecutor retry;
   private final FileDataLocator fileDataLocator;
 
   private final Map<Key, RequestQueue> queues = new HashMap<>();
 
-  public ThrottledObjectIo(ObjectIo delegate, Retry retry) {
+  public ThrottledObjectIo(ObjectIo delegate, RetryExecutor retry) {
     this(delegate, retry, FileDataLocator.UNKNOWN);
   }
 
-  public ThrottledObjectIo(ObjectIo delegate, Retry retry, FileDataLocator fileDataLocator) {
+  public ThrottledObjectIo(
+      ObjectIo delegate, RetryExecutor retry, FileDataLocator fileDataLocator) {
     this.delegate = delegate;
     this.retry = retry;
     this.fileDataLocator = fileDataLocator;
@@ -87,7 +88,7 @@ public final class ThrottledObjectIo {
   private static final class QueuedRequest {
     final ObjectRequest request;
     final MemorySegment memory;
-    final CompletableFuture<Result<TransferResult>> done = new CompletableFuture<>();
+    final CompletableFuture<Result<ObjectIoResult>> done = new CompletableFuture<>();
 
     /** The request has been sent or has timed out. */
     boolean hasLeftQueue;
@@ -104,7 +105,7 @@ public final class ThrottledObjectIo {
    *
    * @param memory has the request's length, and belongs to the call until the stage completes
    */
-  public CompletionStage<Result<TransferResult>> transfer(
+  public CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory) {
     Key key = new Key(request.file(), osd);
     RequestQueue queue = queues.computeIfAbsent(key, k -> new RequestQueue());
@@ -124,7 +125,7 @@ public final class ThrottledObjectIo {
   /**
    * One attempt, for a caller that has its own bound and retries; see {@link ObjectIo#transfer}.
    */
-  CompletionStage<Result<TransferResult>> transferOnce(
+  CompletionStage<Result<ObjectIoResult>> transferOnce(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     return delegate.transfer(osd, request, memory, timeout);
   }
@@ -134,7 +135,7 @@ public final class ThrottledObjectIo {
     return delegate.isAlive(osd);
   }
 
-  private void expireAfter(Retry.Tries tries, OsdId osd, QueuedRequest w) {
+  private void expireAfter(RetryExecutor.Tries tries, OsdId osd, QueuedRequest w) {
     retry
         .timer()
         .after(
@@ -197,7 +198,8 @@ public final class ThrottledObjectIo {
               .locate(key.file())
               .thenAccept(
                   found -> {
-                    if (found instanceof Result.Ok<XLocSet>(XLocSet x) && !x.has(key.osd())) {
+                    if (found instanceof Result.Ok<ReplicaLocationList>(ReplicaLocationList x)
+                        && !x.has(key.osd())) {
                       markMigrated(key, x.version());
                     }
                   });

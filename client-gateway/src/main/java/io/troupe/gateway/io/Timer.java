@@ -1,5 +1,6 @@
 package io.troupe.gateway.io;
 
+import io.troupe.gateway.rpc.SuspendExcludingClock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +22,7 @@ public interface Timer {
   void after(Duration delay, Runnable action);
 
   /** Uses the system's scheduler. */
-  static Timer of(ActorSystem<?> system, AwakeClock awake) {
+  static Timer of(ActorSystem<?> system, SuspendExcludingClock awake) {
     return new Timer() {
       @Override
       public long nanos() {
@@ -41,7 +42,7 @@ public interface Timer {
   }
 
   /** For a client without an ActorSystem. */
-  static Timer ofCommonPool(AwakeClock awake) {
+  static Timer ofCommonPool(SuspendExcludingClock awake) {
     return new Timer() {
       @Override
       public long nanos() {

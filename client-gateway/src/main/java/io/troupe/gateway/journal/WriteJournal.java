@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Allocates {@linkplain JournalEntry entries} in a {@link JournalFile}. An entry is a run of pages
- * in one slab. Entries are freed in any order, so an unreachable OSD holds only its own data and
- * does not block the journal as it would block a ring. Thread-safe, because all volumes share the
- * in-memory journal, and a failed copy frees its entry outside the gateway actor.
+ * Allocates {@linkplain WriteJournalEntry entries} in a {@link JournalFile}. An entry is a run of
+ * pages in one slab. Entries are freed in any order, so an unreachable OSD holds only its own data
+ * and does not block the journal as it would block a ring. Thread-safe, because all volumes share
+ * the in-memory journal, and a failed copy frees its entry outside the gateway actor.
  *
  * <pre>
  *   slab: | 256 records of 128 bytes | 256 pages of 4 KiB |
@@ -26,7 +26,7 @@ public final class WriteJournal {
   /** The largest entry, which is also the largest object. */
   public static final int MAX_ENTRY_BYTES = PAGES * PAGE_BYTES;
 
-  static final int TABLE_BYTES = PAGES * JournalEntry.RECORD_BYTES;
+  static final int TABLE_BYTES = PAGES * WriteJournalEntry.RECORD_BYTES;
 
   public static final int SLAB_BYTES = TABLE_BYTES + MAX_ENTRY_BYTES;
 
@@ -36,7 +36,8 @@ public final class WriteJournal {
   /** A set bit is a page in use. */
   record Slab(MemorySegment memory, BitSet used) {
     MemorySegment record(int page) {
-      return memory.asSlice((long) page * JournalEntry.RECORD_BYTES, JournalEntry.RECORD_BYTES);
+      return memory.asSlice(
+          (long) page * WriteJournalEntry.RECORD_BYTES, WriteJournalEntry.RECORD_BYTES);
     }
 
     MemorySegment data(int page, int bytes) {
@@ -76,19 +77,19 @@ public final class WriteJournal {
   }
 
   /** The journal of a dead process. Its file is deleted when all entries are freed. */
-  public record Recovered(WriteJournal journal, List<JournalEntry> entries) {}
+  public record Recovered(WriteJournal journal, List<WriteJournalEntry> entries) {}
 
   public static Recovered recover(JournalFile file) {
     WriteJournal journal = new WriteJournal(file, 0);
     return new Recovered(journal, journal.readEntries());
   }
 
-  private synchronized List<JournalEntry> readEntries() {
-    List<JournalEntry> found = new ArrayList<>();
+  private synchronized List<WriteJournalEntry> readEntries() {
+    List<WriteJournalEntry> found = new ArrayList<>();
     for (MemorySegment memory : file.existingSlabs()) {
       Slab slab = new Slab(memory, new BitSet(PAGES));
       for (int page = 0; page < PAGES; page++) {
-        JournalEntry.read(this, slab, page).ifPresent(found::add);
+        WriteJournalEntry.read(this, slab, page).ifPresent(found::add);
       }
     }
     entries = found.size();
@@ -104,7 +105,7 @@ public final class WriteJournal {
   }
 
   /** Allocates an entry with that capacity and no data; returns empty if the journal is full. */
-  public synchronized Optional<JournalEntry> allocate(int capacityBytes) {
+  public synchronized Optional<WriteJournalEntry> allocate(int capacityBytes) {
     if (isClosed) {
       return Optional.empty();
     }
@@ -125,10 +126,10 @@ public final class WriteJournal {
     return added.map(slab -> take(slab, 0, pages));
   }
 
-  private JournalEntry take(Slab slab, int page, int pages) {
+  private WriteJournalEntry take(Slab slab, int page, int pages) {
     slab.used().set(page, page + pages);
     entries++;
-    return new JournalEntry(this, slab, page, pages);
+    return new WriteJournalEntry(this, slab, page, pages);
   }
 
   synchronized void entrySplit() {

@@ -3,7 +3,7 @@
  * mount maps the journal from a local file, so that the data survives a crash of the mount's
  * process and the next process can send it. Nothing is synced to the local disk: a journal is valid
  * only until the machine restarts. Start reading at {@link io.troupe.gateway.journal.WriteJournal};
- * {@link io.troupe.gateway.journal.JournalEntry} has the record format.
+ * {@link io.troupe.gateway.journal.WriteJournalEntry} has the record format.
  */
 @NullMarked
 package io.troupe.gateway.journal;

@@ -1,17 +1,17 @@
 package io.troupe.gateway.locks;
 
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.map;
-import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.ok;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockTable;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
-import io.troupe.actors.locks.LockTable;
-import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.time.Backoff;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.Timer;
@@ -61,7 +61,7 @@ public final class ClientLocks {
   private final AtomicLong numbers = new AtomicLong();
 
   // Guarded by this.
-  private final LockTable<PendingLockRequest> localLocks = new LockTable<>(this::granted);
+  private final FileLockTable<PendingLockRequest> localLocks = new FileLockTable<>(this::granted);
   private final Map<Long, SharedFileLockState<PendingLockRequest>> shared = new HashMap<>();
 
   /**
@@ -195,12 +195,12 @@ public final class ClientLocks {
       // As in flock(2), converting a lock releases it first.
       localLocks.unlock(w.inode(), lock.owner(), 0, Long.MAX_VALUE);
     }
-    LockTable.LockResult lockResult =
+    FileLockTable.LockResult lockResult =
         w.waits() ? localLocks.await(w.inode(), lock, w) : localLocks.set(w.inode(), lock);
     if (flock
-        && lockResult == LockTable.LockResult.HELD
-        && localLocks.await(w.inode(), lock, w) == LockTable.LockResult.WAITS) {
-      lockResult = LockTable.LockResult.WAITS;
+        && lockResult == FileLockTable.LockResult.HELD
+        && localLocks.await(w.inode(), lock, w) == FileLockTable.LockResult.WAITS) {
+      lockResult = FileLockTable.LockResult.WAITS;
       timer.after(CONFLICT_GRACE, () -> expireNonBlocking(w));
     }
     switch (lockResult) {
@@ -356,15 +356,16 @@ public final class ClientLocks {
         seen.thenCompose(
                 published ->
                     published instanceof Result.Failed<Done>
-                        ? CompletableFuture.completedFuture(Result.<LocksTold>failed(Errno.EAGAIN))
+                        ? CompletableFuture.completedFuture(
+                            Result.<FileLockReply>failed(Errno.EAGAIN))
                         : sendUpdate(inode, file, update))
             .handle(
                 (answer, failure) ->
-                    failure == null ? answer : Result.<LocksTold>failed(Errno.EAGAIN))
+                    failure == null ? answer : Result.<FileLockReply>failed(Errno.EAGAIN))
             .thenAccept(answer -> onUpdateReply(inode, file, update, answer));
   }
 
-  private CompletionStage<Result<LocksTold>> sendUpdate(
+  private CompletionStage<Result<FileLockReply>> sendUpdate(
       long inode, SharedFileLockState<PendingLockRequest> file, SharedFileLockState.Update update) {
     long number;
     synchronized (this) {
@@ -384,8 +385,9 @@ public final class ClientLocks {
       long inode,
       SharedFileLockState<PendingLockRequest> file,
       SharedFileLockState.Update update,
-      Result<LocksTold> answer) {
-    boolean isSettled = answer instanceof Result.Ok<LocksTold>(LocksTold t) && t.isSettled();
+      Result<FileLockReply> answer) {
+    boolean isSettled =
+        answer instanceof Result.Ok<FileLockReply>(FileLockReply t) && t.isSettled();
     boolean[] continues = {true};
     int[] pause = {0, 0};
     underMonitor(

@@ -1,15 +1,15 @@
 package io.troupe.gateway.locks;
 
-import static io.troupe.actors.access.AsyncResults.done;
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.ok;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
 import io.troupe.gateway.actor.GatewayMailbox;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -43,8 +43,8 @@ public interface FileLockBackend {
         }
 
         @Override
-        public CompletionStage<Result<LocksTold>> update(
-            long inode, long number, List<Lock> held, List<LockWish> requests) {
+        public CompletionStage<Result<FileLockReply>> update(
+            long inode, long number, List<Lock> held, List<FileLockRequest> requests) {
           return failed(Errno.ENOLCK);
         }
 
@@ -88,8 +88,8 @@ public interface FileLockBackend {
   CompletionStage<Result<Done>> publish(long inode);
 
   /** Reports this client's held and requested locks, without retries; EAGAIN if no reply comes. */
-  CompletionStage<Result<LocksTold>> update(
-      long inode, long number, List<Lock> held, List<LockWish> requests);
+  CompletionStage<Result<FileLockReply>> update(
+      long inode, long number, List<Lock> held, List<FileLockRequest> requests);
 
   /**
    * Returns the locks that conflict with the wanted one. This client must have sent an update of

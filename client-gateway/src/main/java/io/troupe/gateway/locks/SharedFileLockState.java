@@ -2,11 +2,11 @@ package io.troupe.gateway.locks;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.locks.FileLocks;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.locks.PerFileLockQueue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,7 @@ final class SharedFileLockState<W> {
    * @param frees whether it may let other clients acquire a lock that this client has released or
    *     downgraded
    */
-  record Update(long number, boolean frees, List<Lock> held, List<LockWish> requests) {}
+  record Update(long number, boolean frees, List<Lock> held, List<FileLockRequest> requests) {}
 
   /**
    * After this many inconclusive replies a notification ends no pause, since this client may cause
@@ -43,7 +43,7 @@ final class SharedFileLockState<W> {
   /** The result of a request. The failure is empty on success. */
   record Outcome<W>(W waiter, Optional<Errno> failure) {}
 
-  private final FileLocks<W> held;
+  private final PerFileLockQueue<W> held;
   private final SortedMap<Long, Request<W>> requests = new TreeMap<>();
 
   /** The waiters of unlocks that have not been sent yet. */
@@ -62,7 +62,7 @@ final class SharedFileLockState<W> {
   private boolean isSent;
 
   /** The locks last reported, plus those granted since. No other client can hold them. */
-  private FileLocks<W> reservedAtMrc = new FileLocks<>();
+  private PerFileLockQueue<W> reservedAtMrc = new PerFileLockQueue<>();
 
   /** No update was sent yet, so any claim of this client still covers the whole file. */
   private boolean isNew = true;
@@ -84,7 +84,7 @@ final class SharedFileLockState<W> {
   private int failedAttempts;
 
   /** Takes over the locks and waiters that the client has managed locally until now. */
-  SharedFileLockState(FileLocks<W> local) {
+  SharedFileLockState(PerFileLockQueue<W> local) {
     this.held = local;
     local.waiting().forEach(w -> addRequest(w.waiter(), w.lock(), true));
     List<W> unused = local.removeWaiters(w -> true);
@@ -176,7 +176,7 @@ final class SharedFileLockState<W> {
    * the held locks.
    */
   List<Lock> revoke() {
-    reservedAtMrc = new FileLocks<>();
+    reservedAtMrc = new PerFileLockQueue<>();
     abandonUpdate();
     markUnreported();
     return held.held();
@@ -268,8 +268,8 @@ final class SharedFileLockState<W> {
       sentUnlocks = List.copyOf(pendingUnlocks);
       pendingUnlocks.clear();
     }
-    List<LockWish> wanted = new ArrayList<>(requests.size());
-    requests.forEach((number, w) -> wanted.add(new LockWish(number, w.lock(), w.waits())));
+    List<FileLockRequest> wanted = new ArrayList<>(requests.size());
+    requests.forEach((number, w) -> wanted.add(new FileLockRequest(number, w.lock(), w.waits())));
     return Optional.of(
         new Update(currentUpdate, frees, (frees ? held : reservedAtMrc).held(), wanted));
   }
@@ -283,16 +283,16 @@ final class SharedFileLockState<W> {
   void markSent(Update which) {
     isSent = true;
     isNew = false;
-    reservedAtMrc = new FileLocks<>();
+    reservedAtMrc = new PerFileLockQueue<>();
     which.held().forEach(reservedAtMrc::put);
   }
 
   /** Handles the reply to an update, or its timeout. */
-  List<Outcome<W>> onReply(Update which, Result<LocksTold> answer) {
+  List<Outcome<W>> onReply(Update which, Result<FileLockReply> answer) {
     currentUpdate = 0;
     List<Outcome<W>> outcomes = new ArrayList<>();
     switch (answer) {
-      case Result.Ok<LocksTold>(LocksTold reply) -> {
+      case Result.Ok<FileLockReply>(FileLockReply reply) -> {
         sentUnlocks.forEach(waiter -> outcomes.add(new Outcome<>(waiter, Optional.empty())));
         isUnreported &= !updateCompletesReport;
         if (reply.isSettled()) {
@@ -302,13 +302,13 @@ final class SharedFileLockState<W> {
           needsUpdate = true;
         }
       }
-      case Result.Failed<LocksTold> f when f.errno() == Errno.ENOLCK -> {
+      case Result.Failed<FileLockReply> f when f.errno() == Errno.ENOLCK -> {
         isUnreported &= !updateCompletesReport;
         sentUnlocks.forEach(waiter -> outcomes.add(new Outcome<>(waiter, Optional.empty())));
         cancel(w -> true)
             .forEach(waiter -> outcomes.add(new Outcome<>(waiter, Optional.of(Errno.ENOLCK))));
       }
-      case Result.Failed<LocksTold> f -> {
+      case Result.Failed<FileLockReply> f -> {
         pendingUnlocks.addAll(0, sentUnlocks);
         needsUpdate = true;
       }
@@ -320,7 +320,7 @@ final class SharedFileLockState<W> {
   /**
    * Completes a request. A cancelled one may have been granted; the next update releases that lock.
    */
-  private void settle(LockWish request, LocksTold reply, List<Outcome<W>> outcomes) {
+  private void settle(FileLockRequest request, FileLockReply reply, List<Outcome<W>> outcomes) {
     Request<W> mine = requests.get(request.number());
     if (mine == null || reply.waiting().contains(request.number())) {
       return;

@@ -1,6 +1,6 @@
 package io.troupe.gateway.nio;
 
-import io.troupe.actors.access.AccessBits;
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -88,7 +88,8 @@ final class NioPathOperations {
     // The cluster treats executing a file as reading it.
     boolean reads = modes.contains(AccessMode.READ) || (executes && !a.isDirectory());
     int rights =
-        (reads ? AccessBits.READ : 0) | (modes.contains(AccessMode.WRITE) ? AccessBits.WRITE : 0);
+        (reads ? PermissionBits.READ : 0)
+            | (modes.contains(AccessMode.WRITE) ? PermissionBits.WRITE : 0);
     if (rights != 0) {
       NioErrorMapper.value(fs.mayOpen(a.inode(), creationDefaults.caller().uid(), rights), path);
     }
@@ -187,7 +188,7 @@ final class NioPathOperations {
       if (directory.isPresent() && !mode.write()) {
         long inode = directory.get().inode();
         NioErrorMapper.value(
-            fs.mayOpen(inode, creationDefaults.caller().uid(), AccessBits.READ), path);
+            fs.mayOpen(inode, creationDefaults.caller().uid(), PermissionBits.READ), path);
         return new Opened(inode, Optional.empty());
       }
       Result<OpenedFile> answer = NioErrorMapper.await(open(path, resolvedPath, mode, permissions));
@@ -228,7 +229,7 @@ final class NioPathOperations {
           fs.mayOpen(
               a.inode(),
               creationDefaults.caller().uid(),
-              (mode.read() ? AccessBits.READ : 0) | (mode.write() ? AccessBits.WRITE : 0)),
+              (mode.read() ? PermissionBits.READ : 0) | (mode.write() ? PermissionBits.WRITE : 0)),
           path);
       if (mode.truncate()) {
         awaitWrites.accept(a.inode());

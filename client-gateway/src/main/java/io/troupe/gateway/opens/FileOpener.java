@@ -1,11 +1,11 @@
 package io.troupe.gateway.opens;
 
-import static io.troupe.actors.access.AsyncResults.allOf;
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.map;
-import static io.troupe.actors.access.AsyncResults.ok;
-import static io.troupe.actors.access.AsyncResults.recover;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.allOf;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.recover;
+import static io.troupe.actors.ask.AsyncResults.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -17,26 +17,26 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.backlog.BacklogOpenTracker;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
 import io.troupe.gateway.backlog.MetadataChangeRouter.CreateOutcome;
 import io.troupe.gateway.backlog.MetadataWriteBack;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.OpenFileIo;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.WriteDrainReason;
-import io.troupe.gateway.io.BatchingIo;
+import io.troupe.gateway.backlog.WriteBackOpenTracker;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.OpenFileIo;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.WriteDrainReason;
+import io.troupe.gateway.io.BatchingObjectIo;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.ports.MrcSyncedClock;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.MrcSyncedClock;
 import io.troupe.gateway.session.SessionLeaseRenewer;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -59,12 +59,12 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Opens, creates and truncates files. Each open that the MRC has counted either becomes a handle or
  * is closed again. Confined to the gateway actor.
  */
-public final class FileOpener implements BacklogOpenTracker {
+public final class FileOpener implements WriteBackOpenTracker {
   /** A new handle, and the file's attributes as this client must see them. */
   public record Opened(long handle, Attributes attributes) {}
 
   private final VolumeId volume;
-  private final Mrc mrc;
+  private final MetadataRpcClient mrc;
   private final MrcSyncedClock clock;
   private final OpenFileIo content;
   private final FileFlusher flusher;
@@ -78,8 +78,8 @@ public final class FileOpener implements BacklogOpenTracker {
   /** Creates an opener. With backlogs, it may create files locally. */
   public FileOpener(
       VolumeId volume,
-      ClusterPort cluster,
-      Mrc mrc,
+      ClusterRpcClient cluster,
+      MetadataRpcClient mrc,
       MrcSyncedClock clock,
       Timer timer,
       OpenFileIo content,
@@ -101,12 +101,14 @@ public final class FileOpener implements BacklogOpenTracker {
   }
 
   /** Fetches the partition's incarnation, and adjusts the clock to the time in the reply. */
-  private CompletionStage<Result<Incarnation>> incarnation(PartitionId partition) {
+  private CompletionStage<Result<PartitionServerIncarnation>> incarnation(PartitionId partition) {
     Instant asked = clock.localInstant();
     return mrc.incarnation(partition)
         .thenApply(
             result -> {
-              if (result instanceof Result.Ok<Incarnation>(Incarnation i) && i.toldMicros() != 0) {
+              if (result
+                      instanceof Result.Ok<PartitionServerIncarnation>(PartitionServerIncarnation i)
+                  && i.toldMicros() != 0) {
                 clock.onReply(asked, FileTime.of(i.toldAt()));
               }
               return result;
@@ -140,14 +142,15 @@ public final class FileOpener implements BacklogOpenTracker {
       Caller caller,
       boolean exclusive,
       boolean truncate,
-      Memo memo) {
+      IdempotencyRecord memo) {
     return trackOpen(
         since ->
             then(
                 changes.create(parent, name, mode, caller, memo),
                 outcome ->
                     switch (outcome) {
-                      case CreateOutcome.Buffered(FileDescription file) -> toHandle(file, since);
+                      case CreateOutcome.Buffered(AttributesAndLayout file) ->
+                          toHandle(file, since);
                       case CreateOutcome.AlreadyApplied(long inode) -> open(inode, false);
                       case CreateOutcome.NotBuffered _ when memo.before().isPresent() ->
                           createResent(parent, name, mode, caller, exclusive, truncate, memo);
@@ -163,9 +166,9 @@ public final class FileOpener implements BacklogOpenTracker {
       Caller caller,
       boolean exclusive,
       boolean truncate,
-      Memo memo) {
+      IdempotencyRecord memo) {
     // Any open that the first attempt counted has ended with its process.
-    CompletionStage<Result<CreatedFile>> made =
+    CompletionStage<Result<CreateFileReply>> made =
         mrc.once(
             partitionOf(parent),
             memo,
@@ -186,17 +189,17 @@ public final class FileOpener implements BacklogOpenTracker {
    * Opens files at the MRC. They must be in one partition and have no buffered changes. The caller
    * must {@linkplain #adopt adopt} or {@linkplain #close(long) close} each file in the result.
    */
-  CompletionStage<Result<List<FileDescription>>> countOpens(List<Long> inodes) {
+  CompletionStage<Result<List<AttributesAndLayout>>> countOpens(List<Long> inodes) {
     PartitionId partition = partitionOf(inodes.getFirst());
     Map<Long, Consumer<Boolean>> counting = new HashMap<>();
     inodes.forEach(inode -> counting.put(inode, beginOpen(inode)));
-    CompletionStage<Result<List<FileDescription>>> answer =
+    CompletionStage<Result<List<AttributesAndLayout>>> answer =
         mrc.about(inodes.getFirst())
             .once(partition, r -> new VolumeCommand.OpenFiles(inodes, opens.session(), r));
     return answer.whenComplete(
         (result, failure) -> {
           Set<Long> counted = new HashSet<>();
-          if (result instanceof Result.Ok<List<FileDescription>>(var files)) {
+          if (result instanceof Result.Ok<List<AttributesAndLayout>>(var files)) {
             files.forEach(d -> counted.add(d.attributes().inode()));
           }
           counting.forEach((inode, outcome) -> outcome.accept(counted.contains(inode)));
@@ -208,7 +211,8 @@ public final class FileOpener implements BacklogOpenTracker {
    *
    * @param current the file's description, if it is known to be current; if not, the MRC is asked
    */
-  CompletionStage<Result<Opened>> adopt(long inode, Supplier<Optional<FileDescription>> current) {
+  CompletionStage<Result<Opened>> adopt(
+      long inode, Supplier<Optional<AttributesAndLayout>> current) {
     return trackOpen(
         since ->
             current
@@ -218,12 +222,13 @@ public final class FileOpener implements BacklogOpenTracker {
   }
 
   /** Truncates a file, which need not be open. */
-  public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes, Memo memo) {
+  public CompletionStage<Result<Attributes>> truncate(
+      long inode, long sizeBytes, IdempotencyRecord memo) {
     return map(
         truncateClient.truncate(new FileId(volume, inode), sizeBytes, memo), this::applyTruncate);
   }
 
-  private Attributes applyTruncate(FileDescription d) {
+  private Attributes applyTruncate(AttributesAndLayout d) {
     OpenInode open = openFileTable.ofInode(d.attributes().inode());
     if (open != null) {
       open.content().applyDescription(d);
@@ -245,27 +250,27 @@ public final class FileOpener implements BacklogOpenTracker {
       Caller caller,
       boolean exclusive,
       boolean truncate,
-      Memo memo,
+      IdempotencyRecord memo,
       long since) {
     Instant asked = clock.localInstant();
     OpenCountReporter.PendingOpen pendingOpen =
         opens.beginOpen(partitionOf(parent), OptionalLong.empty());
-    CompletionStage<Result<CreatedFile>> s =
+    CompletionStage<Result<CreateFileReply>> s =
         mrc.once(
             partitionOf(parent),
             memo,
             r ->
                 new VolumeCommand.CreateFile(
                     parent, name, mode, caller, exclusive, Optional.of(opens.session()), r));
-    return counted(pendingOpen, s, CreatedFile::file)
+    return counted(pendingOpen, s, CreateFileReply::file)
         .thenCompose(
             result -> {
-              if (result instanceof Result.Failed<CreatedFile> f) {
+              if (result instanceof Result.Failed<CreateFileReply> f) {
                 return f.errno() == Errno.EXDEV
                     ? openInOtherPartition(parent, name, mode, caller, truncate)
                     : CompletableFuture.completedFuture(f.as());
               }
-              CreatedFile created = result.orThrow();
+              CreateFileReply created = result.orThrow();
               if (created.created()) {
                 clock.onReply(asked, created.file().attributes().ctime());
               }
@@ -288,7 +293,9 @@ public final class FileOpener implements BacklogOpenTracker {
         mrc.read(partitionOf(parent), r -> new VolumeCommand.Lookup(parent, name, r));
     var opened = then(lookup, found -> open(found.inode(), truncate));
     return recover(
-        opened, Errno.ENOENT, f -> create(parent, name, mode, caller, false, truncate, Memo.NONE));
+        opened,
+        Errno.ENOENT,
+        f -> create(parent, name, mode, caller, false, truncate, IdempotencyRecord.NONE));
   }
 
   private CompletionStage<Result<Opened>> openWithoutTruncate(long inode, long since) {
@@ -297,20 +304,20 @@ public final class FileOpener implements BacklogOpenTracker {
 
   /** Sends the open and the truncate in parallel, since they are independent. */
   private CompletionStage<Result<Opened>> openAndTruncate(long inode, long since) {
-    CompletionStage<Result<FileDescription>> open = openAtMrc(inode);
-    CompletionStage<Result<FileDescription>> truncated =
-        truncateClient.truncate(new FileId(volume, inode), 0, Memo.NONE);
+    CompletionStage<Result<AttributesAndLayout>> open = openAtMrc(inode);
+    CompletionStage<Result<AttributesAndLayout>> truncated =
+        truncateClient.truncate(new FileId(volume, inode), 0, IdempotencyRecord.NONE);
     return open.thenCompose(
         result ->
-            result instanceof Result.Failed<FileDescription> f
+            result instanceof Result.Failed<AttributesAndLayout> f
                 ? truncated.thenApply(done -> f.<Opened>as())
                 : toHandleOrClose(inode, truncated, since));
   }
 
-  private CompletionStage<Result<FileDescription>> openAtMrc(long inode) {
+  private CompletionStage<Result<AttributesAndLayout>> openAtMrc(long inode) {
     OpenCountReporter.PendingOpen pendingOpen =
         opens.beginOpen(partitionOf(inode), OptionalLong.of(inode));
-    CompletionStage<Result<FileDescription>> s =
+    CompletionStage<Result<AttributesAndLayout>> s =
         mrc.about(inode)
             .once(partitionOf(inode), r -> new VolumeCommand.OpenFile(inode, opens.session(), r));
     return counted(pendingOpen, s, d -> d);
@@ -320,7 +327,7 @@ public final class FileOpener implements BacklogOpenTracker {
   private <T> CompletionStage<Result<T>> counted(
       OpenCountReporter.PendingOpen pendingOpen,
       CompletionStage<Result<T>> answer,
-      Function<T, FileDescription> file) {
+      Function<T, AttributesAndLayout> file) {
     return answer.whenComplete(
         (result, failure) -> {
           if (failure == null
@@ -335,14 +342,16 @@ public final class FileOpener implements BacklogOpenTracker {
 
   private CompletionStage<Result<Opened>> truncateOpened(long inode, long since) {
     return toHandleOrClose(
-        inode, truncateClient.truncate(new FileId(volume, inode), 0, Memo.NONE), since);
+        inode,
+        truncateClient.truncate(new FileId(volume, inode), 0, IdempotencyRecord.NONE),
+        since);
   }
 
   private CompletionStage<Result<Opened>> toHandleOrClose(
-      long inode, CompletionStage<Result<FileDescription>> described, long since) {
+      long inode, CompletionStage<Result<AttributesAndLayout>> described, long since) {
     return described.thenCompose(
         result -> {
-          if (result instanceof Result.Failed<FileDescription> f) {
+          if (result instanceof Result.Failed<AttributesAndLayout> f) {
             closeAtMrc(inode);
             return CompletableFuture.completedFuture(f.as());
           }
@@ -350,7 +359,7 @@ public final class FileOpener implements BacklogOpenTracker {
         });
   }
 
-  private CompletionStage<Result<Opened>> toHandle(FileDescription d, long since) {
+  private CompletionStage<Result<Opened>> toHandle(AttributesAndLayout d, long since) {
     long inode = d.attributes().inode();
     if (d.xlocs().isEmpty()) {
       return failed(
@@ -372,7 +381,7 @@ public final class FileOpener implements BacklogOpenTracker {
     return ok(new Opened(handle.getAsLong(), openFileTable.overlay(d.attributes())));
   }
 
-  private CompletionStage<Result<FileDescription>> describeAtMrc(long inode) {
+  private CompletionStage<Result<AttributesAndLayout>> describeAtMrc(long inode) {
     return mrc.about(inode).ask(partitionOf(inode), r -> new VolumeCommand.Describe(inode, r));
   }
 
@@ -460,7 +469,7 @@ public final class FileOpener implements BacklogOpenTracker {
   @Override
   public CompletionStage<Result<Done>> awaitDataSent(Collection<Long> inodes) {
     List<CompletionStage<Result<Done>>> drained = new ArrayList<>();
-    BatchingIo.together(
+    BatchingObjectIo.together(
         () -> {
           for (long inode : inodes) {
             OpenInode open = openFileTable.ofInode(inode);

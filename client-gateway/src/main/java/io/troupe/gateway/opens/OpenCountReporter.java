@@ -4,11 +4,11 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.io.BackgroundTaskGuard;
-import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.io.BackgroundExceptionHandler;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.session.SessionLeaseRenewer;
 import java.util.HashMap;
 import java.util.List;
@@ -40,9 +40,10 @@ public final class OpenCountReporter {
     }
   }
 
-  private final ClusterPort cluster;
+  private final ClusterRpcClient cluster;
   private final SessionLeaseRenewer leases;
-  private final Function<PartitionId, CompletionStage<Result<Incarnation>>> incarnations;
+  private final Function<PartitionId, CompletionStage<Result<PartitionServerIncarnation>>>
+      incarnations;
   private volatile ActorRef<SessionEvent> session;
   private final Map<PartitionId, OpenCountStateMachine> partitions = new HashMap<>();
   private Runnable restartListener = () -> {};
@@ -54,9 +55,9 @@ public final class OpenCountReporter {
    *     not durable
    */
   public OpenCountReporter(
-      ClusterPort cluster,
+      ClusterRpcClient cluster,
       SessionLeaseRenewer leases,
-      Function<PartitionId, CompletionStage<Result<Incarnation>>> incarnations,
+      Function<PartitionId, CompletionStage<Result<PartitionServerIncarnation>>> incarnations,
       ActorRef<SessionEvent> session) {
     this.cluster = cluster;
     this.leases = leases;
@@ -105,7 +106,7 @@ public final class OpenCountReporter {
   }
 
   /** Reports all opens and locks in a partition again. */
-  public void report(PartitionId partition, Incarnation now) {
+  public void report(PartitionId partition, PartitionServerIncarnation now) {
     stateOf(partition).resetSession();
     stateOf(partition).onIncarnation(now);
     restartListener.run();
@@ -118,7 +119,7 @@ public final class OpenCountReporter {
   }
 
   /** Returns the last known incarnation of the partition's Volume. */
-  public Optional<Incarnation> incarnation(PartitionId partition) {
+  public Optional<PartitionServerIncarnation> incarnation(PartitionId partition) {
     OpenCountStateMachine p = partitions.get(partition);
     return p == null ? Optional.empty() : p.incarnation();
   }
@@ -225,7 +226,7 @@ public final class OpenCountReporter {
     return partitions.computeIfAbsent(partition, i -> new OpenCountStateMachine());
   }
 
-  private CompletionStage<Result<Incarnation>> poll(PartitionId partition) {
+  private CompletionStage<Result<PartitionServerIncarnation>> poll(PartitionId partition) {
     if (leases.isDurable()) {
       return leases.renew(partition);
     }
@@ -235,15 +236,17 @@ public final class OpenCountReporter {
 
   private CompletionStage<Result<Done>> askVolume(
       PartitionId partition, Function<ActorRef<Result<Done>>, VolumeCommand> command) {
-    return BackgroundTaskGuard.ask(() -> cluster.askVolume(partition, command));
+    return BackgroundExceptionHandler.ask(() -> cluster.askVolume(partition, command));
   }
 
   private void checkIncarnation(PartitionId partition) {
-    BackgroundTaskGuard.ask(() -> poll(partition))
+    BackgroundExceptionHandler.ask(() -> poll(partition))
         .thenAccept(
             result -> {
               boolean hasRestarted = false;
-              if (result instanceof Result.Ok<Incarnation>(Incarnation now)) {
+              if (result
+                  instanceof
+                  Result.Ok<PartitionServerIncarnation>(PartitionServerIncarnation now)) {
                 hasRestarted = stateOf(partition).onIncarnation(now);
               } else {
                 stateOf(partition).onPollFailed();

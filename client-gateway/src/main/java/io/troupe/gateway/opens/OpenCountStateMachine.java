@@ -1,7 +1,7 @@
 package io.troupe.gateway.opens;
 
-import io.troupe.actors.volume.Incarnation;
-import io.troupe.actors.volume.OpenCount;
+import io.troupe.actors.session.PartitionServerIncarnation;
+import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -50,15 +50,19 @@ final class OpenCountStateMachine {
   }
 
   /** Open counts that are reported in one message. */
-  record Page(Incarnation incarnation, long round, List<OpenCount> files, Set<Long> inodes) {}
+  record Page(
+      PartitionServerIncarnation incarnation,
+      long round,
+      List<SessionOpenCount> files,
+      Set<Long> inodes) {}
 
   /** Closes sent together, in one message. */
-  record CloseBatch(Incarnation incarnation, long number, List<Long> inodes) {}
+  record CloseBatch(PartitionServerIncarnation incarnation, long number, List<Long> inodes) {}
 
   /** Bounds the range of close numbers in flight, to half of the Volume's deduplication window. */
   private static final int CLOSE_WINDOW = 32;
 
-  private Optional<Incarnation> incarnation = Optional.empty();
+  private Optional<PartitionServerIncarnation> incarnation = Optional.empty();
   private boolean isPolling;
   private long round;
   private final Map<Long, Integer> counts = new HashMap<>();
@@ -89,7 +93,7 @@ final class OpenCountStateMachine {
    *
    * @param sessionGeneration the number of earlier session resets
    */
-  record ClaimContext(Optional<Incarnation> incarnation, long sessionGeneration) {}
+  record ClaimContext(Optional<PartitionServerIncarnation> incarnation, long sessionGeneration) {}
 
   private final Map<Long, LockClaim> locks = new HashMap<>();
   private long sessionGeneration;
@@ -206,7 +210,7 @@ final class OpenCountStateMachine {
     if (incarnation.isEmpty()) {
       return List.of();
     }
-    Incarnation now = incarnation.get();
+    PartitionServerIncarnation now = incarnation.get();
     List<CloseBatch> resends =
         unanswered.stream()
             .map(n -> new CloseBatch(now, n, Objects.requireNonNull(sent.get(n))))
@@ -307,7 +311,7 @@ final class OpenCountStateMachine {
     return now;
   }
 
-  Optional<Incarnation> incarnation() {
+  Optional<PartitionServerIncarnation> incarnation() {
     return incarnation;
   }
 
@@ -341,7 +345,7 @@ final class OpenCountStateMachine {
   }
 
   /** Handles the reply to a poll; returns whether the incarnation has changed. */
-  boolean onIncarnation(Incarnation now) {
+  boolean onIncarnation(PartitionServerIncarnation now) {
     isPolling = false;
     if (incarnation.filter(now::equals).isPresent()) {
       return false;
@@ -367,7 +371,7 @@ final class OpenCountStateMachine {
     if (incarnation.isEmpty() || page.isPresent()) {
       return Optional.empty();
     }
-    List<OpenCount> files = new ArrayList<>();
+    List<SessionOpenCount> files = new ArrayList<>();
     Set<Long> inodes = new HashSet<>();
     for (Iterator<Long> i = unreported.iterator();
         i.hasNext() && files.size() < VolumeCommand.MAX_REOPENED; ) {
@@ -375,7 +379,8 @@ final class OpenCountStateMachine {
       if (!closing.containsKey(inode)) {
         i.remove();
         boolean mayHaveLocks = locks.getOrDefault(inode, LockClaim.ASKED) != LockClaim.ASKED;
-        files.add(new OpenCount(inode, Objects.requireNonNull(counts.get(inode)), mayHaveLocks));
+        files.add(
+            new SessionOpenCount(inode, Objects.requireNonNull(counts.get(inode)), mayHaveLocks));
         inodes.add(inode);
       }
     }

@@ -5,10 +5,10 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.gateway.actor.GatewayMailbox;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -56,7 +56,7 @@ public final class OpenFileTable {
     }
   }
 
-  private final BiFunction<FileId, FileDescription, OpenInode> inodeFactory;
+  private final BiFunction<FileId, AttributesAndLayout, OpenInode> inodeFactory;
   private final GatewayMailbox mailbox;
   private final Map<Long, OpenInode> byInode = new ConcurrentHashMap<>();
   private final Map<Long, Handle> byHandle = new ConcurrentHashMap<>();
@@ -70,7 +70,7 @@ public final class OpenFileTable {
    * @param inodeFactory creates the state of a file at its first open
    */
   public OpenFileTable(
-      BiFunction<FileId, FileDescription, OpenInode> inodeFactory, GatewayMailbox mailbox) {
+      BiFunction<FileId, AttributesAndLayout, OpenInode> inodeFactory, GatewayMailbox mailbox) {
     this.mailbox = mailbox;
     this.inodeFactory = inodeFactory;
   }
@@ -89,7 +89,7 @@ public final class OpenFileTable {
    *     loss
    */
   public Result<Done> withLosses(
-      long handle, Result<Done> flushed, boolean clearsError, Memo memo) {
+      long handle, Result<Done> flushed, boolean clearsError, IdempotencyRecord memo) {
     Handle known = byHandle.get(handle);
     if (known == null) {
       return flushed;
@@ -196,7 +196,7 @@ public final class OpenFileTable {
    * @return empty if this client has closed the file since, so that the description may predate its
    *     writes
    */
-  OptionalLong add(FileId file, FileDescription d, long opening) {
+  OptionalLong add(FileId file, AttributesAndLayout d, long opening) {
     OpenInode open =
         byInode.compute(
             file.inode(),

@@ -4,14 +4,14 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.stream.ObjectBatch;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.stream.SmallIoBatchCodec;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.gateway.actor.GatewayMailbox;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.delegation.Holder;
-import io.troupe.gateway.io.BatchingIo;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.delegation.DelegationClient;
+import io.troupe.gateway.io.BatchingObjectIo;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
 import java.lang.foreign.MemorySegment;
@@ -37,7 +37,7 @@ public record SmallFilePrefetcher(
     VolumeId volume,
     SpeculativeFileOpener opens,
     OpenFileTable openFileTable,
-    Holder holder,
+    DelegationClient holder,
     StripedIo io,
     Timer timer,
     GatewayMailbox mailbox) {
@@ -125,17 +125,17 @@ public record SmallFilePrefetcher(
     return Result.ok(length);
   }
 
-  private static boolean isSmall(FileDescription file) {
+  private static boolean isSmall(AttributesAndLayout file) {
     long size = file.attributes().sizeBytes();
-    return size > 0 && size <= ObjectBatch.MAX_MEMBER_BYTES && !file.truncatePending();
+    return size > 0 && size <= SmallIoBatchCodec.MAX_MEMBER_BYTES && !file.truncatePending();
   }
 
   private void fetch(List<SpeculativeOpen> group) {
     timer.after(FETCH_TIMEOUT, () -> group.forEach(SpeculativeOpen::abandonFetch));
-    BatchingIo.together(
+    BatchingObjectIo.together(
         () -> {
           for (SpeculativeOpen spare : group) {
-            Optional<FileDescription> file =
+            Optional<AttributesAndLayout> file =
                 spare.current(holder).filter(SmallFilePrefetcher::isSmall);
             file.flatMap(small -> spare.beginFetch())
                 .ifPresent(
@@ -147,14 +147,14 @@ public record SmallFilePrefetcher(
   }
 
   /** Discards the data if the OSD reports a newer truncate epoch than the description has. */
-  private CompletionStage<Optional<MemorySegment>> fetch(FileDescription file) {
+  private CompletionStage<Optional<MemorySegment>> fetch(AttributesAndLayout file) {
     Attributes a = file.attributes();
     MemorySegment content = MemorySegment.ofArray(new byte[(int) a.sizeBytes()]);
     AtomicBoolean isTruncated = new AtomicBoolean();
     StripedIo.PartObserver partObserver =
         (osd, request, memory) ->
             answer -> {
-              if (answer instanceof Result.Ok<TransferResult>(TransferResult t)
+              if (answer instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)
                   && t.end() > a.truncateEpoch()) {
                 isTruncated.set(true);
               }

@@ -1,14 +1,14 @@
 package io.troupe.gateway.opens;
 
-import static io.troupe.actors.access.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.map;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.delegation.Holder;
-import io.troupe.gateway.delegation.ListedOpen;
-import io.troupe.gateway.delegation.Unopened;
+import io.troupe.gateway.delegation.DelegationClient;
+import io.troupe.gateway.delegation.ListedFileOpenEvent;
+import io.troupe.gateway.delegation.PrefetchCandidates;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ public final class SpeculativeFileOpener {
 
   private final FileOpener opener;
   private final OpenFileTable openFileTable;
-  private final Holder holder;
+  private final DelegationClient holder;
   private final Timer timer;
   private final BooleanSupplier isSupported;
 
@@ -72,7 +72,7 @@ public final class SpeculativeFileOpener {
   public SpeculativeFileOpener(
       FileOpener opener,
       OpenFileTable openFileTable,
-      Holder holder,
+      DelegationClient holder,
       Timer timer,
       BooleanSupplier isSupported) {
     this.opener = opener;
@@ -117,7 +117,7 @@ public final class SpeculativeFileOpener {
 
   /** Takes the spare open of a file; or plans a new group, of which the file is the first. */
   private Optional<SpeculativeOpen> takeOrPlan(long inode, List<SpeculativeOpenBatch> planned) {
-    Optional<ListedOpen> listed = holder.noteOpen(inode);
+    Optional<ListedFileOpenEvent> listed = holder.noteOpen(inode);
     Optional<SpeculativeOpen> spare = Optional.ofNullable(byInode.remove(inode));
     if (spare.isPresent()) {
       budget.hit();
@@ -133,7 +133,7 @@ public final class SpeculativeFileOpener {
   }
 
   private Optional<SpeculativeOpen> planSiblings(
-      long inode, ListedOpen open, List<SpeculativeOpenBatch> planned) {
+      long inode, ListedFileOpenEvent open, List<SpeculativeOpenBatch> planned) {
     int limit =
         Math.min(
             budget.miss(open.openedInPass()),
@@ -141,7 +141,7 @@ public final class SpeculativeFileOpener {
     if (limit <= 0) {
       return Optional.empty();
     }
-    Unopened rest = holder.unopened(open.directory(), open.cookie());
+    PrefetchCandidates rest = holder.unopened(open.directory(), open.cookie());
     List<Long> files = new ArrayList<>(List.of(inode));
     closed(rest).filter(other -> other != inode).limit(limit).forEach(files::add);
     if (files.size() == 1) {
@@ -165,7 +165,7 @@ public final class SpeculativeFileOpener {
     if (limit <= 0) {
       return List.of();
     }
-    Unopened rest = holder.unopened(directory, 0);
+    PrefetchCandidates rest = holder.unopened(directory, 0);
     List<Long> files = closed(rest).limit(limit).toList();
     if (!files.isEmpty()) {
       planned.add(register(new SpeculativeOpenBatch(directory, files, rest.directories()), 0));
@@ -177,7 +177,7 @@ public final class SpeculativeFileOpener {
     return MAX_SPARES - byInode.size() - byHandle.size();
   }
 
-  private Stream<Long> closed(Unopened entries) {
+  private Stream<Long> closed(PrefetchCandidates entries) {
     return entries.files().stream()
         .filter(file -> !byInode.containsKey(file) && openFileTable.ofInode(file) == null);
   }
@@ -198,9 +198,9 @@ public final class SpeculativeFileOpener {
             .thenAccept(result -> onReply(group, result));
   }
 
-  private void onReply(SpeculativeOpenBatch group, Result<List<FileDescription>> result) {
-    Map<Long, FileDescription> files = new HashMap<>();
-    if (result instanceof Result.Ok<List<FileDescription>>(var described)) {
+  private void onReply(SpeculativeOpenBatch group, Result<List<AttributesAndLayout>> result) {
+    Map<Long, AttributesAndLayout> files = new HashMap<>();
+    if (result instanceof Result.Ok<List<AttributesAndLayout>>(var described)) {
       described.forEach(d -> files.put(d.attributes().inode(), d));
     } else {
       expire(group);

@@ -2,8 +2,8 @@ package io.troupe.gateway.opens;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.gateway.delegation.Holder;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.gateway.delegation.DelegationClient;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +20,8 @@ final class SpeculativeOpen {
   final SpeculativeOpenBatch group;
 
   /** The MRC's answer; empty if it has not counted the open. */
-  final CompletableFuture<Result<Optional<FileDescription>>> counted = new CompletableFuture<>();
+  final CompletableFuture<Result<Optional<AttributesAndLayout>>> counted =
+      new CompletableFuture<>();
 
   private @Nullable CompletableFuture<Optional<MemorySegment>> fetch;
   private boolean isRetired;
@@ -31,8 +32,8 @@ final class SpeculativeOpen {
   }
 
   /** Empty until the MRC has counted the open. */
-  Optional<FileDescription> description() {
-    return counted.isDone() && counted.join() instanceof Result.Ok<Optional<FileDescription>> ok
+  Optional<AttributesAndLayout> description() {
+    return counted.isDone() && counted.join() instanceof Result.Ok<Optional<AttributesAndLayout>> ok
         ? ok.orThrow()
         : Optional.empty();
   }
@@ -42,14 +43,14 @@ final class SpeculativeOpen {
    * since it was described. Every write by another client recalls those attributes, and every
    * reported write changes the times.
    */
-  Optional<FileDescription> current(Holder holder) {
+  Optional<AttributesAndLayout> current(DelegationClient holder) {
     return description()
         .flatMap(
             d ->
                 holder
                     .attributes(inode)
                     .filter(now -> isSameVersion(now, d.attributes()))
-                    .map(now -> new FileDescription(now, d.xlocs(), d.pendingCut())));
+                    .map(now -> new AttributesAndLayout(now, d.xlocs(), d.pendingCut())));
   }
 
   private static boolean isSameVersion(Attributes a, Attributes b) {

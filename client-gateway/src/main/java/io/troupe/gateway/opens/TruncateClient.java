@@ -4,12 +4,12 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.WriteDrainReason;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.ports.MrcSyncedClock;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.WriteDrainReason;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.MrcSyncedClock;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -21,8 +21,12 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param opens supplies the session that owns the opens
  */
 record TruncateClient(
-    Mrc mrc, MrcSyncedClock clock, OpenFileTable openFileTable, OpenCountReporter opens) {
-  CompletionStage<Result<FileDescription>> truncate(FileId file, long sizeBytes, Memo memo) {
+    MetadataRpcClient mrc,
+    MrcSyncedClock clock,
+    OpenFileTable openFileTable,
+    OpenCountReporter opens) {
+  CompletionStage<Result<AttributesAndLayout>> truncate(
+      FileId file, long sizeBytes, IdempotencyRecord memo) {
     OpenInode open = openFileTable.ofInode(file.inode());
     if (open == null) {
       return truncate(file, sizeBytes, Optional.empty(), 0, memo);
@@ -37,21 +41,21 @@ record TruncateClient(
         .whenComplete((result, failure) -> open.content().endTruncate());
   }
 
-  private CompletionStage<Result<FileDescription>> truncate(
+  private CompletionStage<Result<AttributesAndLayout>> truncate(
       FileId file,
       long sizeBytes,
       Optional<ActorRef<SessionEvent>> writer,
       long writtenBytes,
-      Memo memo) {
+      IdempotencyRecord memo) {
     Instant asked = clock.localInstant();
-    CompletionStage<Result<FileDescription>> reply =
+    CompletionStage<Result<AttributesAndLayout>> reply =
         mrc.once(
             file,
             memo,
             (attempt, r) -> new FileCommand.Truncate(attempt, sizeBytes, writer, writtenBytes, r));
     return reply.thenApply(
         result -> {
-          if (result instanceof Result.Ok<FileDescription>(FileDescription d)) {
+          if (result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)) {
             clock.onReply(asked, d.attributes().ctime());
           }
           return result;

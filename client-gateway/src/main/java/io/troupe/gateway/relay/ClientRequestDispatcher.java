@@ -45,22 +45,24 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
      *
      * @param eventSink sends unsolicited session events to the client
      */
-    ConnectionHandler ofUntrusted(CertificateSubject client, Consumer<SessionNews> eventSink);
+    ConnectionHandler ofUntrusted(
+        CertificateSubject client, Consumer<SessionEventEnvelope> eventSink);
 
     /**
      * Creates the handler for a connection of a client whose key has no grant, or that needs no
      * key.
      */
-    ConnectionHandler ofTrusted(ActorRef<RelayCommand> gateway, Consumer<SessionNews> eventSink);
+    ConnectionHandler ofTrusted(
+        ActorRef<ClientRequestEnvelope> gateway, Consumer<SessionEventEnvelope> eventSink);
   }
 
   /** Handles the requests of one client connection. */
   public interface ConnectionHandler extends ProxyActorResolver {
     /** Dispatches or refuses a request. The reply goes to the given actor. */
-    void handle(RelayCommand command, ActorRef<Object> asker);
+    void handle(ClientRequestEnvelope command, ActorRef<Object> asker);
 
     /** Returns the reply as the client may see it. */
-    Object filterReply(RelayCommand command, Object answer);
+    Object filterReply(ClientRequestEnvelope command, Object answer);
 
     /** Called for a message that is not a valid request. */
     void onMalformedRequest();
@@ -68,14 +70,14 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
 
   private final ActorSystem<?> system;
   private final Entities entities;
-  private final ActorRef<RelayCommand> gateway;
+  private final ActorRef<ClientRequestEnvelope> gateway;
   private final KryoSerializer serializer;
   private final ConnectionHandlerFactory handlerFactory;
 
   private ClientRequestDispatcher(
       ActorSystem<?> system,
       Entities entities,
-      ActorRef<RelayCommand> gateway,
+      ActorRef<ClientRequestEnvelope> gateway,
       ConnectionHandlerFactory handlerFactory) {
     this.handlerFactory = handlerFactory;
     this.system = system;
@@ -92,7 +94,7 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
       ActorSystem<?> system,
       NodeId self,
       Entities entities,
-      ActorRef<RelayCommand> gateway,
+      ActorRef<ClientRequestEnvelope> gateway,
       ConnectionHandlerFactory handlerFactory) {
     Config config = system.settings().config();
     if (!ArteryTlsProvider.allowsLinks(system)) {
@@ -123,14 +125,16 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
   /** For a trusted client of release 0.2, whose sessions are remote actors. */
   @Override
   public void handle(byte[] request, Duration limit, Consumer<byte[]> answer) {
-    AtomicReference<Optional<RelayCommand>> asked = new AtomicReference<>(Optional.empty());
+    AtomicReference<Optional<ClientRequestEnvelope>> asked =
+        new AtomicReference<>(Optional.empty());
     CompletableFuture<Object> answered;
     try {
       answered =
           InlineAskPattern.ask(
               gateway,
               replyTo -> {
-                RelayCommand command = (RelayCommand) serializer.fromBinary(request, replyTo);
+                ClientRequestEnvelope command =
+                    (ClientRequestEnvelope) serializer.fromBinary(request, replyTo);
                 asked.setPlain(Optional.of(command));
                 return command;
               },
@@ -172,7 +176,7 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
             asker::complete,
             Duration.ofMillis(Math.clamp(limit.toMillis(), 1, MAX_REQUEST_TIMEOUT.toMillis())),
             system);
-    Optional<RelayCommand> asked = read(connection, request, asker.join());
+    Optional<ClientRequestEnvelope> asked = read(connection, request, asker.join());
     var unused =
         answered.thenAccept(
             a ->
@@ -188,10 +192,11 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
     }
   }
 
-  private Optional<RelayCommand> read(
+  private Optional<ClientRequestEnvelope> read(
       ConnectionHandler connection, byte[] request, ActorRef<Object> asker) {
     try {
-      return serializer.fromBinary(request, asker, connection) instanceof RelayCommand command
+      return serializer.fromBinary(request, asker, connection)
+              instanceof ClientRequestEnvelope command
           ? Optional.of(command)
           : Optional.empty();
     } catch (SerializationException e) {
@@ -200,22 +205,23 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
     }
   }
 
-  private void sendReply(Object reply, Optional<RelayCommand> asked, Consumer<byte[]> to) {
+  private void sendReply(Object reply, Optional<ClientRequestEnvelope> asked, Consumer<byte[]> to) {
     try {
-      to.accept(serializer.toBinary(new DirectAnswer(reply, asked.flatMap(this::servingNode))));
+      to.accept(
+          serializer.toBinary(new ClientReplyEnvelope(reply, asked.flatMap(this::servingNode))));
     } catch (SerializationException e) {
       LOG.error("event=answer-not-sent", e);
     }
   }
 
-  private Optional<NodeId> servingNode(RelayCommand command) {
+  private Optional<NodeId> servingNode(ClientRequestEnvelope command) {
     return switch (command) {
-      case RelayCommand.ToVolume c -> entities.masterOf(c.partition());
-      case RelayCommand.ToMember c -> Optional.of(c.node());
-      case RelayCommand.ToFile c -> entities.masterOf(c.file().partition());
-      case RelayCommand.ToReplica c -> entities.nodeOf(c.osd());
-      case RelayCommand.Use c -> entities.masterOf(c.file().partition());
-      case RelayCommand.ToDirectory _, RelayCommand.Stay _ -> Optional.empty();
+      case ClientRequestEnvelope.ToVolume c -> entities.masterOf(c.partition());
+      case ClientRequestEnvelope.ToMember c -> Optional.of(c.node());
+      case ClientRequestEnvelope.ToFile c -> entities.masterOf(c.file().partition());
+      case ClientRequestEnvelope.ToReplica c -> entities.nodeOf(c.osd());
+      case ClientRequestEnvelope.Use c -> entities.masterOf(c.file().partition());
+      case ClientRequestEnvelope.ToDirectory _, ClientRequestEnvelope.Stay _ -> Optional.empty();
     };
   }
 }

@@ -1,24 +1,24 @@
 package io.troupe.gateway.session;
 
-import static io.troupe.actors.access.AsyncResults.failed;
-import static io.troupe.actors.access.AsyncResults.ok;
-import static io.troupe.actors.access.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.then;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.NodeProcess;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.io.BackgroundTaskGuard;
+import io.troupe.gateway.io.BackgroundExceptionHandler;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.MrcSyncedClock;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.MrcSyncedClock;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Instant;
@@ -64,7 +64,7 @@ public final class SessionLeaseRenewer {
     /** See {@link SessionLease#isLate}. */
     void mayHaveBeenClosed(PartitionId partition);
 
-    void report(PartitionId partition, Incarnation incarnation);
+    void report(PartitionId partition, PartitionServerIncarnation incarnation);
 
     boolean hasReported(PartitionId partition);
   }
@@ -84,7 +84,7 @@ public final class SessionLeaseRenewer {
     boolean isUsed;
     boolean wasIdle = true;
     int renewalsLeft;
-    Optional<CompletableFuture<Result<Incarnation>>> inFlight = Optional.empty();
+    Optional<CompletableFuture<Result<PartitionServerIncarnation>>> inFlight = Optional.empty();
 
     Partition(PartitionId id) {
       this.id = id;
@@ -92,7 +92,7 @@ public final class SessionLeaseRenewer {
   }
 
   private final VolumeId volume;
-  private final ClusterPort cluster;
+  private final ClusterRpcClient cluster;
   private final Timer timer;
   private final Clock clock;
   private final MrcSyncedClock mrcSyncedClock;
@@ -108,7 +108,7 @@ public final class SessionLeaseRenewer {
 
   public SessionLeaseRenewer(
       VolumeId volume,
-      ClusterPort cluster,
+      ClusterRpcClient cluster,
       Timer timer,
       Clock clock,
       MrcSyncedClock mrcSyncedClock,
@@ -130,7 +130,7 @@ public final class SessionLeaseRenewer {
 
   /** False while a node runs an earlier release; the session then ends with its actor. */
   public boolean isDurable() {
-    if (!isDurable && cluster.view().protocol() >= Protocol.RESILIENCE) {
+    if (!isDurable && cluster.view().protocol() >= ProtocolVersions.RESILIENCE) {
       isDurable = true;
     }
     return isDurable;
@@ -250,21 +250,21 @@ public final class SessionLeaseRenewer {
   }
 
   /** One attempt, or the one in flight; EAGAIN if it is not answered. */
-  public CompletionStage<Result<Incarnation>> renew(PartitionId partition) {
+  public CompletionStage<Result<PartitionServerIncarnation>> renew(PartitionId partition) {
     Partition p = of(partition.number());
     p.isUsed = true;
     p.renewalsLeft = IDLE_RENEWALS;
     return renew(p);
   }
 
-  private CompletionStage<Result<Incarnation>> renew(Partition p) {
-    CompletableFuture<Result<Incarnation>> done = new CompletableFuture<>();
+  private CompletionStage<Result<PartitionServerIncarnation>> renew(Partition p) {
+    CompletableFuture<Result<PartitionServerIncarnation>> done = new CompletableFuture<>();
     if (p.inFlight.isPresent()) {
       return p.inFlight.get();
     }
     p.inFlight = Optional.of(done);
     var unused =
-        BackgroundTaskGuard.ask(() -> exchange(p))
+        BackgroundExceptionHandler.ask(() -> exchange(p))
             .thenAccept(
                 result -> {
                   finished(p, result);

@@ -3,8 +3,8 @@ package io.troupe.gateway.succession;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Adds the requesting user to a {@link Memo}; see {@link Memo#by}. */
-record UserIdempotencyRecord(Memo delegate, int user) implements Memo {
+/** Adds the requesting user to an {@link IdempotencyRecord}; see {@link IdempotencyRecord#by}. */
+record UserIdempotencyRecord(IdempotencyRecord delegate, int user) implements IdempotencyRecord {
   @Override
   public OptionalInt uid() {
     return OptionalInt.of(user);

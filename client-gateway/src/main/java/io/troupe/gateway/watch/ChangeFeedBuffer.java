@@ -26,7 +26,7 @@ final class ChangeFeedBuffer {
   /** A watch that falls further behind is restarted. */
   private static final int MAX_NOTICES = 1_000_000;
 
-  private final Source source;
+  private final ChangeFeedSource source;
   private final String root;
   private final List<Deque<Notice>> queues = new ArrayList<>();
 
@@ -42,7 +42,7 @@ final class ChangeFeedBuffer {
    * @param cursor the start position; empty for the current end of the feeds
    * @throws FsException EINVAL if it is not a cursor of this volume
    */
-  ChangeFeedBuffer(Source source, long root, Optional<String> cursor) {
+  ChangeFeedBuffer(ChangeFeedSource source, long root, Optional<String> cursor) {
     this.root = Long.toUnsignedString(root, Character.MAX_RADIX);
     this.source = source;
     this.positions = new long[source.partitions()];

@@ -35,7 +35,7 @@ public final class DirectoryTreeWatcher {
   /** Exceeds the clock skew between MRCs that leases tolerate. */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofMillis(500);
 
-  private final Source source;
+  private final ChangeFeedSource source;
   private final long root;
   private ChangeFeedBuffer notices;
   private WatchedPathIndex tree;
@@ -46,7 +46,7 @@ public final class DirectoryTreeWatcher {
    *
    * @param cursor that of the last processed change; empty to start now
    */
-  public DirectoryTreeWatcher(Source source, long root, Optional<String> cursor) {
+  public DirectoryTreeWatcher(ChangeFeedSource source, long root, Optional<String> cursor) {
     this.source = source;
     this.root = root;
     this.notices = new ChangeFeedBuffer(source, root, cursor);

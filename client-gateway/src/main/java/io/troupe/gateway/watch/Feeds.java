@@ -1,8 +1,8 @@
 package io.troupe.gateway.watch;
 
-import static io.troupe.actors.access.AsyncResults.recover;
+import static io.troupe.actors.ask.AsyncResults.recover;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -11,12 +11,13 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.notice.Notices;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.util.concurrent.CompletionStage;
 
 /** Fetches the change feeds of a volume's partitions from the MRCs. */
-public record Feeds(VolumeId volume, ClusterPort cluster, Mrc mrc) implements Source {
+public record Feeds(VolumeId volume, ClusterRpcClient cluster, MetadataRpcClient mrc)
+    implements ChangeFeedSource {
   @Override
   public String name() {
     return volume.toString().substring(0, 8);
@@ -24,7 +25,7 @@ public record Feeds(VolumeId volume, ClusterPort cluster, Mrc mrc) implements So
 
   @Override
   public int partitions() {
-    if (cluster.view().protocol() < Protocol.DELEGATIONS) {
+    if (cluster.view().protocol() < ProtocolVersions.DELEGATIONS) {
       throw new FsException(Errno.EOPNOTSUPP, "watching requires all nodes to be upgraded");
     }
     return cluster

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.carry.CallerRunsThread;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,7 +106,8 @@ final class VolumeGatewayActorTest {
 
   @Test
   void aCallCarriesItsOwnIdempotencyRecord() {
-    OptionalInt within = Memo.NONE.by(7).during(() -> gateway.await(() -> gateway.memo().uid()));
+    OptionalInt within =
+        IdempotencyRecord.NONE.by(7).during(() -> gateway.await(() -> gateway.memo().uid()));
 
     assertThat(within).hasValue(7);
     assertThat(gateway.await(() -> gateway.memo().uid())).isEmpty();

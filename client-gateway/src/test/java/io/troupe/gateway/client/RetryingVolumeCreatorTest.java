@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -72,7 +72,7 @@ final class RetryingVolumeCreatorTest {
                 ConfigFactory.parseString(setting).atPath("troupe.volume")));
     VolumePolicy policy =
         (chosen == 0 ? POLICY : POLICY.withReplicas(chosen)).with(MetadataDurability.ALWAYS);
-    DirectoryView view = cluster(5, hosts, online, Protocol.NEWEST);
+    DirectoryView view = cluster(5, hosts, online, ProtocolVersions.NEWEST);
 
     assertThat(defaults.dataReplicas(policy, view)).isEqualTo(data);
     assertThat(defaults.metadataReplicas(policy, view)).isEqualTo(metadata);
@@ -104,7 +104,7 @@ final class RetryingVolumeCreatorTest {
 
   @Test
   void repeatsOneRequestUntilTheAnswerIsFinal() {
-    List<Long> ids = requests(Protocol.NEWEST, Errno.EIO, Errno.EAGAIN, Errno.EEXIST);
+    List<Long> ids = requests(ProtocolVersions.NEWEST, Errno.EIO, Errno.EAGAIN, Errno.EEXIST);
 
     assertThat(ids).hasSize(3).containsOnly(ids.getFirst()).doesNotContain(0L);
   }
@@ -117,7 +117,7 @@ final class RetryingVolumeCreatorTest {
         Result.failed(Errno.EIO, "no answer; the volume may still be created: see troupe lsvol");
     var creator =
         new RetryingVolumeCreator(
-            () -> CompletableFuture.completedFuture(cluster(1, 1, 1, Protocol.NEWEST)),
+            () -> CompletableFuture.completedFuture(cluster(1, 1, 1, ProtocolVersions.NEWEST)),
             (view, id) -> {
               nanos.set(Duration.ofMinutes(1).toNanos()); // past the deadline
               return CompletableFuture.completedFuture(unanswered);
@@ -131,6 +131,6 @@ final class RetryingVolumeCreatorTest {
 
   @Test
   void asksAnOlderDirOnlyOnce() {
-    assertThat(requests(Protocol.RESILIENCE - 1, Errno.EIO)).hasSize(1);
+    assertThat(requests(ProtocolVersions.RESILIENCE - 1, Errno.EIO)).hasSize(1);
   }
 }

@@ -2,15 +2,15 @@ package io.troupe.gateway.delegation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.IdMap;
-import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -24,9 +24,10 @@ import scala.runtime.BoxedUnit;
 
 /** A mount whose key maps its users and groups 1001 and 1002 to 2001 and 2002. */
 final class LocalPermissionCheckerTest {
-  private static final IdMap MAP = IdMap.parse("1001-1002=2001");
-  private static final Grant GRANT =
-      new Grant(true, Optional.empty(), Optional.of(new Grant.Users(MAP, MAP)), false);
+  private static final UidGidMap MAP = UidGidMap.parse("1001-1002=2001");
+  private static final KeyPermissions GRANT =
+      new KeyPermissions(
+          true, Optional.empty(), Optional.of(new KeyPermissions.Users(MAP, MAP)), false);
   private static final int DIRECTORY = FileType.DIRECTORY.bits();
   private static final int FILE = FileType.REGULAR.bits();
   private static final Caller ALICE = new Caller(1001, 1001);
@@ -55,7 +56,7 @@ final class LocalPermissionCheckerTest {
 
   private boolean defersCreate(Attributes directory, Caller caller) {
     return rights.allow(
-        new Deferred.Make(
+        new BufferedMetadataChange.Make(
             FileTime.EPOCH,
             directory.inode(),
             Name.of("n"),
@@ -70,28 +71,30 @@ final class LocalPermissionCheckerTest {
 
   private boolean defers(Attributes file, AttributeChange change) {
     return rights.allow(
-        new Deferred.SetAttributes(FileTime.EPOCH, file.inode(), change, OptionalInt.of(1001)),
+        new BufferedMetadataChange.SetAttributes(
+            FileTime.EPOCH, file.inode(), change, OptionalInt.of(1001)),
         NOBODY);
   }
 
   @Test
   void defersACreateOnlyIfTheMrcIsCertainToAllowIt() {
     assertThat(defersCreate(claimed(DIRECTORY | 0700, 1001, 1001), ALICE)).isTrue();
-    assertThat(defersCreate(claimed(DIRECTORY | 0777, IdMap.NOBODY, IdMap.NOBODY), ALICE)).isTrue();
+    assertThat(defersCreate(claimed(DIRECTORY | 0777, UidGidMap.NOBODY, UidGidMap.NOBODY), ALICE))
+        .isTrue();
     assertThat(defersCreate(claimed(DIRECTORY | 0770, 1002, 1001), ALICE))
         .as("an ACL may deny it")
         .isFalse();
     assertThat(defersCreate(claimed(DIRECTORY | 0755, 1001, 1001), Caller.ROOT))
         .as("squashed root")
         .isFalse();
-    assertThat(defersCreate(claimed(DIRECTORY | 0755, IdMap.NOBODY, 1001), Caller.ROOT))
+    assertThat(defersCreate(claimed(DIRECTORY | 0755, UidGidMap.NOBODY, 1001), Caller.ROOT))
         .as("the owner may be any unmapped user")
         .isFalse();
   }
 
   @Test
   void leavesAChangeThatTheMrcWouldAlterOrRefuseToTheGate() {
-    Attributes own = claimed(FILE | 0644, 1001, IdMap.NOBODY);
+    Attributes own = claimed(FILE | 0644, 1001, UidGidMap.NOBODY);
 
     assertThat(defers(own, AttributeChange.NONE.withMode(0755))).isTrue();
     assertThat(defers(own, AttributeChange.NONE.withGid(1002))).isTrue();
@@ -103,8 +106,9 @@ final class LocalPermissionCheckerTest {
   void knowsTheAccountsOfANewFileUnlessItInheritsAnUnmappedGroup() {
     assertThat(rights.ownerOfNew(claimed(DIRECTORY | 02777, 1002, 1002), ALICE))
         .isEqualTo(new Caller(2001, 2002));
-    assertThat(rights.ownerOfNew(claimed(DIRECTORY | 02777, 1002, IdMap.NOBODY), ALICE).gid())
+    assertThat(rights.ownerOfNew(claimed(DIRECTORY | 02777, 1002, UidGidMap.NOBODY), ALICE).gid())
         .isEqualTo(LocalPermissionChecker.UNKNOWN);
-    assertThat(rights.visibleOwner(Caller.ROOT)).isEqualTo(new Caller(IdMap.NOBODY, IdMap.NOBODY));
+    assertThat(rights.visibleOwner(Caller.ROOT))
+        .isEqualTo(new Caller(UidGidMap.NOBODY, UidGidMap.NOBODY));
   }
 }

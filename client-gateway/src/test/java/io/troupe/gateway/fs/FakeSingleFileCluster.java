@@ -8,35 +8,35 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.fs.VolumeUsage;
-import io.troupe.actors.fs.XLocSet;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.stream.AppendOffsetAllocator;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Tail;
-import io.troupe.actors.stream.TransferResult;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
-import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.PendingTruncate;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.ObjectIo;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.ports.StubClusterRpcClient;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.StubClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
 
   final SimTimer sim;
   final List<Osd> osds = new ArrayList<>();
-  XLocSet xlocs;
+  ReplicaLocationList xlocs;
 
   /** How far the MRC's clock is ahead of the client's. */
   Duration clockAhead = Duration.ZERO;
@@ -121,7 +121,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
 
   private long round;
   private FileTime mtime = CREATION_TIME;
-  private Optional<PendingCut> pending = Optional.empty();
+  private Optional<PendingTruncate> pending = Optional.empty();
 
   /** Whether truncates at the OSDs wait in {@link #heldTruncates} until the test runs them. */
   boolean holdsTruncates;
@@ -135,7 +135,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
   private final Set<OperationId> truncated = new HashSet<>();
 
   /** The File entity does one truncate at a time. */
-  private CompletionStage<Result<FileDescription>> truncating;
+  private CompletionStage<Result<AttributesAndLayout>> truncating;
 
   /** One file's objects on one OSD. */
   static final class Osd {
@@ -145,7 +145,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
     int epoch;
     long incarnation = 1;
 
-    private Tail tail = new Tail(0);
+    private AppendOffsetAllocator tail = new AppendOffsetAllocator(0);
 
     /** All requests fail. */
     boolean broken;
@@ -162,20 +162,20 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
     void restart() {
       objects = copyOf(durable);
       incarnation++;
-      tail = new Tail(epoch);
+      tail = new AppendOffsetAllocator(epoch);
     }
 
     /** Syncs and drops the in-memory state, as an idle replica does. */
     void passivate() {
       sync();
-      tail = new Tail(epoch);
+      tail = new AppendOffsetAllocator(epoch);
     }
 
     private long append(ObjectRequest r, ObjectRequest.Append a, byte[] object, MemorySegment m) {
       return tail.append(
           r,
           a,
-          new Tail.Target<RuntimeException>() {
+          new AppendOffsetAllocator.Target<RuntimeException>() {
             @Override
             public int contentEnd(int from) {
               int end = object.length;
@@ -209,7 +209,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
         return;
       }
       epoch = newEpoch;
-      tail = new Tail(epoch);
+      tail = new AppendOffsetAllocator(epoch);
       objects.replaceAll(
           (object, bytes) -> {
             long keep = sizeBytes - object * STRIPING.objectSizeBytes();
@@ -240,16 +240,16 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
       ids.add(new OsdId(new UUID(1, i)));
       osds.add(new Osd(ids.getLast()));
     }
-    xlocs = new XLocSet(1, List.of(new ReplicaLocation(STRIPING, ids)));
+    xlocs = new ReplicaLocationList(1, List.of(new ReplicaLocation(STRIPING, ids)));
     truncating = CompletableFuture.completedFuture(Result.ok(description()));
   }
 
   /** One more client, with a session of its own. */
-  VolumeFileSystem client(Retry retry, MetadataDurability durability) {
+  VolumeFileSystem client(RetryExecutor retry, MetadataDurability durability) {
     return new VolumeFileSystem(
         new VolumeId(new UUID(0, 1)),
         this,
-        new Mrc(this, retry, durability),
+        new MetadataRpcClient(this, retry, durability),
         new StripedIo(new ThrottledObjectIo(this, retry)),
         retry,
         TestInbox.<SessionEvent>create().getRef(),
@@ -273,8 +273,8 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
     return new Attributes(INODE, mode, 1, 0, 0, 0, size, epoch, CREATION_TIME, mtime, mtime);
   }
 
-  private FileDescription description() {
-    return new FileDescription(attributes(), Optional.of(xlocs), pending);
+  private AttributesAndLayout description() {
+    return new AttributesAndLayout(attributes(), Optional.of(xlocs), pending);
   }
 
   long durableSize() {
@@ -358,7 +358,8 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
   public <T> CompletionStage<Result<T>> askVolume(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
     VolumeCommand c = command.apply(nobody());
-    if (c instanceof VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable r)) {
+    if (c
+        instanceof VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable r)) {
       requests.add(r);
       CompletionStage<Result<T>> answer =
           later(Errno.EAGAIN, () -> as(once(attempt.operation(), r)));
@@ -403,7 +404,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
     return switch (command) {
       case VolumeCommand.CreateFile c -> {
         opens++;
-        yield now(Result.ok(new CreatedFile(description(), false)));
+        yield now(Result.ok(new CreateFileReply(description(), false)));
       }
       case VolumeCommand.OpenFile o -> {
         opens++;
@@ -424,7 +425,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
       case VolumeCommand.GetIncarnation g ->
           now(
               Result.ok(
-                  new Incarnation(new Epoch(1), incarnation)
+                  new PartitionServerIncarnation(new MasterEpoch(1), incarnation)
                       .toldAt(sim.instant().plus(clockAhead))));
       case VolumeCommand.Reopen r -> {
         if (r.incarnation().number() != incarnation) {
@@ -503,21 +504,21 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
   }
 
   /** Truncates on behalf of another client. */
-  CompletionStage<Result<FileDescription>> truncate(long sizeBytes) {
+  CompletionStage<Result<AttributesAndLayout>> truncate(long sizeBytes) {
     return truncate(Optional.empty(), sizeBytes, Long.MAX_VALUE);
   }
 
   /**
    * Like the real truncate, begins once despite retries, and is durable before the OSDs apply it.
    */
-  private CompletionStage<Result<FileDescription>> truncate(
+  private CompletionStage<Result<AttributesAndLayout>> truncate(
       Optional<OperationId> operation, long sizeBytes, long writtenBytes) {
     truncating =
         truncating
             .thenCompose(before -> finishTruncate())
             .thenCompose(
                 finished -> {
-                  if (finished instanceof Result.Failed<FileDescription>
+                  if (finished instanceof Result.Failed<AttributesAndLayout>
                       || !operation.map(truncated::add).orElse(true)) {
                     return now(finished);
                   }
@@ -525,17 +526,17 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
                   long cutAt = Math.min(sizeBytes, Math.max(size, writtenBytes));
                   size = sizeBytes;
                   sizeOnDisk = sizeBytes;
-                  pending = Optional.of(new PendingCut(epoch, cutAt));
+                  pending = Optional.of(new PendingTruncate(epoch, cutAt));
                   return finishTruncate();
                 });
     return truncating;
   }
 
-  private CompletionStage<Result<FileDescription>> finishTruncate() {
+  private CompletionStage<Result<AttributesAndLayout>> finishTruncate() {
     if (pending.isEmpty()) {
       return now(Result.ok(description()));
     }
-    PendingCut cut = pending.get();
+    PendingTruncate cut = pending.get();
     List<CompletableFuture<Result<Done>>> cuts = new ArrayList<>();
     for (Osd osd : osds) {
       CompletableFuture<Result<Done>> done = new CompletableFuture<>();
@@ -564,7 +565,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
             });
   }
 
-  CompletionStage<Result<Done>> applyTruncate(Osd osd, PendingCut cut) {
+  CompletionStage<Result<Done>> applyTruncate(Osd osd, PendingTruncate cut) {
     osd.applyTruncate(cut.truncateEpoch(), cut.sizeBytes());
     return now(Result.ok(Done.DONE));
   }
@@ -623,15 +624,15 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
           if (!(c instanceof ReplicaCommand.Sync sync && sync.soon())) {
             osd.sync();
           }
-          return as(now(Result.ok(new Synced(osd.incarnation, osd.incarnation))));
+          return as(now(Result.ok(new DataSyncReply(osd.incarnation, osd.incarnation))));
         });
   }
 
   @Override
-  public CompletionStage<Result<TransferResult>> transfer(
+  public CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId id, ObjectRequest r, MemorySegment memory, Duration timeout) {
     if (areDisksStalled()) {
-      CompletableFuture<Result<TransferResult>> answer = new CompletableFuture<>();
+      CompletableFuture<Result<ObjectIoResult>> answer = new CompletableFuture<>();
       sim.after(
           remainingStall(timeout),
           () -> {
@@ -660,19 +661,19 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
               MemorySegment.ofArray(object).asSlice(r.offsetInObject(), r.lengthBytes());
           if (r.kind() == ObjectRequest.Kind.READ) {
             memory.copyFrom(range);
-            return now(Result.ok(new TransferResult(r.lengthBytes(), osd.incarnation, osd.epoch)));
+            return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, osd.epoch)));
           } else if (r.truncateEpoch() < osd.epoch) {
             return now(Result.failed(Errno.EAGAIN, "epoch " + osd.epoch));
           } else if (r.append().isPresent()) {
             long end = osd.append(r, r.append().get(), object, memory);
-            return now(Result.ok(new TransferResult(r.lengthBytes(), osd.incarnation, end)));
+            return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, end)));
           } else {
             range.copyFrom(memory);
             if (r.kind() == ObjectRequest.Kind.WRITE) {
               osd.tail.written(r.object(), r.offsetInObject(), r.lengthBytes());
             }
           }
-          return now(Result.ok(new TransferResult(r.lengthBytes(), osd.incarnation)));
+          return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation)));
         });
   }
 }

@@ -5,20 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.Synced;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;
@@ -58,12 +58,12 @@ final class MigratedOpenFileTest {
       return osd.equals(former) && !former.equals(NEXT);
     }
 
-    private CompletionStage<Result<TransferResult>> nothing(ObjectRequest r, MemorySegment memory) {
+    private CompletionStage<Result<ObjectIoResult>> nothing(ObjectRequest r, MemorySegment memory) {
       if (r.kind() == ObjectRequest.Kind.READ) {
         memory.fill((byte) 0);
       }
       return CompletableFuture.completedFuture(
-          Result.ok(new TransferResult(r.lengthBytes(), lastIncarnation)));
+          Result.ok(new ObjectIoResult(r.lengthBytes(), lastIncarnation)));
     }
 
     private <T> CompletionStage<Result<T>> noAnswer() {
@@ -80,7 +80,7 @@ final class MigratedOpenFileTest {
     }
 
     @Override
-    public CompletionStage<Result<TransferResult>> transfer(
+    public CompletionStage<Result<ObjectIoResult>> transfer(
         OsdId osd, ObjectRequest r, MemorySegment memory, Duration patience) {
       return isGone(osd)
           ? hasForgotten ? nothing(r, memory) : noAnswer()
@@ -103,7 +103,7 @@ final class MigratedOpenFileTest {
       ReplicaCommand asked = command.apply(TestInbox.<Result<T>>create().getRef());
       if (asked instanceof ReplicaCommand.SyncOf s) {
         boolean knows = osd.equals(NEXT) && s.former().equals(former);
-        Synced last = knows ? new Synced(lastIncarnation, 1) : Synced.UNKNOWN;
+        DataSyncReply last = knows ? new DataSyncReply(lastIncarnation, 1) : DataSyncReply.UNKNOWN;
         return CompletableFuture.completedFuture((Result<T>) Result.ok(last));
       }
       return super.askReplica(osd.equals(NEXT) ? former : osd, file, command);
@@ -112,17 +112,19 @@ final class MigratedOpenFileTest {
 
   private final SimTimer sim = new SimTimer(1);
   private final Cluster cluster = new Cluster(sim);
-  private final Retry retry = new Retry(sim, TIMEOUT);
+  private final RetryExecutor retry = new RetryExecutor(sim, TIMEOUT);
   private final VolumeFileSystem fs =
       new VolumeFileSystem(
           new VolumeId(new UUID(0, 1)),
           cluster,
-          new Mrc(cluster, retry, MetadataDurability.ALWAYS),
+          new MetadataRpcClient(cluster, retry, MetadataDurability.ALWAYS),
           new StripedIo(
               new ThrottledObjectIo(
                   cluster,
                   retry,
-                  file -> CompletableFuture.completedFuture(Result.<XLocSet>ok(cluster.xlocs)))),
+                  file ->
+                      CompletableFuture.completedFuture(
+                          Result.<ReplicaLocationList>ok(cluster.xlocs)))),
           retry,
           TestInbox.<SessionEvent>create().getRef(),
           sim);

@@ -10,7 +10,7 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,7 @@ final class ReopenedFileLocksTest {
 
   private final SimTimer sim = new SimTimer(1);
   private final Cluster cluster = new Cluster(sim);
-  private final Retry retry = new Retry(sim, Duration.ofSeconds(30));
+  private final RetryExecutor retry = new RetryExecutor(sim, Duration.ofSeconds(30));
   private final VolumeFileSystem fs = cluster.client(retry, MetadataDurability.ALWAYS);
 
   private long open() {

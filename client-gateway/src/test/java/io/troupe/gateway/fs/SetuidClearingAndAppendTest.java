@@ -7,7 +7,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class SetuidClearingAndAppendTest {
   private final SimTimer sim = new SimTimer(1);
   private final FakeSingleFileCluster cluster = new FakeSingleFileCluster(sim);
-  private final Retry retry = new Retry(sim, Duration.ofSeconds(5));
+  private final RetryExecutor retry = new RetryExecutor(sim, Duration.ofSeconds(5));
   private final VolumeFileSystem fs = cluster.client(retry, MetadataDurability.ALWAYS);
 
   private <T> T await(CompletionStage<Result<T>> stage) {

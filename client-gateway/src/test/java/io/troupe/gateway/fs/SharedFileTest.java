@@ -9,8 +9,8 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.io.Retry;
-import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.io.RetryExecutor;
+import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;
@@ -35,7 +35,7 @@ final class SharedFileTest {
         public <T> CompletionStage<Result<T>> askVolume(
             PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
           return isMrcOffline
-              ? ClusterPort.unreachable(Errno.EAGAIN, "the MRC is offline")
+              ? ClusterRpcClient.unreachable(Errno.EAGAIN, "the MRC is offline")
               : super.askVolume(partition, command);
         }
 
@@ -44,7 +44,7 @@ final class SharedFileTest {
             FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
           isMrcOffline |= mrcFailsOnTruncate;
           return isMrcOffline
-              ? ClusterPort.unreachable(Errno.EAGAIN, "the MRC is offline")
+              ? ClusterRpcClient.unreachable(Errno.EAGAIN, "the MRC is offline")
               : super.askFile(file, command);
         }
       };
@@ -62,7 +62,7 @@ final class SharedFileTest {
   }
 
   private VolumeFileSystem client() {
-    Retry retry = new Retry(sim, MRC_TIMEOUT, Duration.ofMinutes(10));
+    RetryExecutor retry = new RetryExecutor(sim, MRC_TIMEOUT, Duration.ofMinutes(10));
     return cluster.client(retry, MetadataDurability.ALWAYS);
   }
 

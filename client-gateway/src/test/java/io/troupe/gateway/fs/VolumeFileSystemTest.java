@@ -11,13 +11,13 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.testkit.LogbackLoggers;
 import java.lang.foreign.MemorySegment;
@@ -37,7 +37,7 @@ final class VolumeFileSystemTest {
 
   private final SimTimer sim = new SimTimer(1);
   private final FakeSingleFileCluster cluster = new FakeSingleFileCluster(sim);
-  private final Retry retry = new Retry(sim, TIMEOUT);
+  private final RetryExecutor retry = new RetryExecutor(sim, TIMEOUT);
   private final VolumeFileSystem fs = fileSystem(MetadataDurability.ALWAYS);
 
   private VolumeFileSystem fileSystem(MetadataDurability durability) {
@@ -394,13 +394,13 @@ final class VolumeFileSystemTest {
   @Test
   void aNewerXLocSetIsTakenFromADescription() {
     long handle = open();
-    cluster.xlocs = new XLocSet(2, cluster.xlocs.replicas());
+    cluster.xlocs = new ReplicaLocationList(2, cluster.xlocs.replicas());
     open();
 
     write(handle, 0, 1);
     assertThat(cluster.viewVersion).isEqualTo(2);
 
-    cluster.xlocs = new XLocSet(3, cluster.xlocs.replicas());
+    cluster.xlocs = new ReplicaLocationList(3, cluster.xlocs.replicas());
     await(fs.truncate(FakeSingleFileCluster.INODE, 0)).orThrow();
     write(handle, 0, 1);
     assertThat(cluster.viewVersion).isEqualTo(3);

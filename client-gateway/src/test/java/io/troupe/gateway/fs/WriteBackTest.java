@@ -8,28 +8,28 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.actor.GatewayMailbox;
-import io.troupe.gateway.content.DataWriteBack;
-import io.troupe.gateway.content.FileDelegationView;
-import io.troupe.gateway.content.FileFlusher;
-import io.troupe.gateway.content.FlushLevel;
-import io.troupe.gateway.content.FlushSafetyRules;
-import io.troupe.gateway.content.OpenFileIo;
-import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.content.WriteBackSafetyRule;
-import io.troupe.gateway.content.WriteDrainReason;
-import io.troupe.gateway.content.WriteMemoryBudget;
-import io.troupe.gateway.content.WriteReplayer;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.data.DataWriteBack;
+import io.troupe.gateway.data.FileDelegationView;
+import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.FlushDurabilityLevel;
+import io.troupe.gateway.data.FlushSafetyRules;
+import io.troupe.gateway.data.OpenFileIo;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.WriteBackSafetyRule;
+import io.troupe.gateway.data.WriteDrainReason;
+import io.troupe.gateway.data.WriteMemoryBudget;
+import io.troupe.gateway.data.WriteReplayer;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
 import io.troupe.gateway.journal.VolatileJournalFile;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,7 +57,8 @@ final class WriteBackTest {
 
   private final SimTimer sim = new SimTimer(1);
   private final FakeSingleFileCluster cluster = new FakeSingleFileCluster(sim);
-  private final Retry retry = new Retry(sim, Duration.ofSeconds(30), Duration.ofMinutes(10));
+  private final RetryExecutor retry =
+      new RetryExecutor(sim, Duration.ofSeconds(30), Duration.ofMinutes(10));
   private final List<Sent> sent = new ArrayList<>();
   private final Leases leases = new Leases();
   private Optional<Errno> refusal = Optional.empty();
@@ -65,7 +66,8 @@ final class WriteBackTest {
   private boolean syncsWrites;
 
   private final StripedIo io = new StripedIo(new ThrottledObjectIo(this::transfer, retry));
-  private final Mrc mrc = new Mrc(cluster, retry, MetadataDurability.INTERVAL);
+  private final MetadataRpcClient mrc =
+      new MetadataRpcClient(cluster, retry, MetadataDurability.INTERVAL);
   private final WriteMemoryBudget memory = new WriteMemoryBudget(8 << 20, retry.limit(), sim);
   private final WriteReplayer writeReplayer = new WriteReplayer(io, memory, GatewayMailbox.NONE);
   private final FileFlusher flush =
@@ -82,7 +84,7 @@ final class WriteBackTest {
   WriteBackTest() {
     sim.stepsPerTimeAdvance = Integer.MAX_VALUE; // no message is late
     writeBack.useJournal(() -> Optional.of(new VolatileJournalFile()), true);
-    CompletionStage<Result<FileDescription>> described =
+    CompletionStage<Result<AttributesAndLayout>> described =
         mrc.ask(FILE.partition(), r -> new VolumeCommand.Describe(FILE.inode(), r));
     open = flush.opened(FILE, await(described).orThrow());
   }
@@ -143,7 +145,7 @@ final class WriteBackTest {
     }
   }
 
-  private CompletionStage<Result<TransferResult>> transfer(
+  private CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment bytes, Duration timeout) {
     sent.add(new Sent(osd, request, timeout));
     return refusal.isPresent()
@@ -153,7 +155,7 @@ final class WriteBackTest {
             .thenApply(
                 r ->
                     r.map(
-                        t -> syncsWrites ? new TransferResult(t.bytes(), t.incarnation(), 1) : t));
+                        t -> syncsWrites ? new ObjectIoResult(t.bytes(), t.incarnation(), 1) : t));
   }
 
   private <T> T await(CompletionStage<T> stage) {
@@ -240,11 +242,11 @@ final class WriteBackTest {
     refusal = Optional.of(Errno.EBUSY);
     assertThat(write(0, OBJECT, 1)).isCompleted();
 
-    await(flush.flush(open, FlushLevel.REPORT));
+    await(flush.flush(open, FlushDurabilityLevel.REPORT));
     assertThat(cluster.size).isZero();
 
     refusal = Optional.empty();
-    assertThat(await(flush.flush(open, FlushLevel.FSYNC))).isEqualTo(OK);
+    assertThat(await(flush.flush(open, FlushDurabilityLevel.FSYNC))).isEqualTo(OK);
     assertThat(cluster.size).isEqualTo(OBJECT);
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 1);
   }
@@ -265,10 +267,11 @@ final class WriteBackTest {
     refusal = Optional.of(Errno.ETIMEDOUT);
     assertThat(write(0, OBJECT, 1)).isCompleted();
 
-    assertThat(errno(await(flush.flush(open, FlushLevel.FSYNC)))).isEqualTo(Errno.EIO);
+    assertThat(errno(await(flush.flush(open, FlushDurabilityLevel.FSYNC)))).isEqualTo(Errno.EIO);
     refusal = Optional.empty();
 
-    assertThat(open.withWriteError(await(flush.flush(open, FlushLevel.FSYNC)))).isEqualTo(OK);
+    assertThat(open.withWriteError(await(flush.flush(open, FlushDurabilityLevel.FSYNC))))
+        .isEqualTo(OK);
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 1);
   }
 
@@ -354,7 +357,7 @@ final class WriteBackTest {
     leases.generation++;
     refusal = Optional.empty();
 
-    assertThat(errno(open.withWriteError(await(flush.flush(open, FlushLevel.FSYNC)))))
+    assertThat(errno(open.withWriteError(await(flush.flush(open, FlushDurabilityLevel.FSYNC)))))
         .isEqualTo(Errno.EIO);
     assertThat(cluster.byteAt(0)).isEqualTo((byte) 2);
     assertThat(cluster.size).isEqualTo(10);
@@ -380,7 +383,7 @@ final class WriteBackTest {
     leases.isClaimed = true;
     refusal = Optional.of(Errno.EBUSY);
     assertThat(write(0, 100, 1)).isCompleted();
-    await(flush.flush(open, FlushLevel.REPORT));
+    await(flush.flush(open, FlushDurabilityLevel.REPORT));
     assertThat(open.drain(WriteDrainReason.PUBLISH)).isCompletedWithValue(OK);
 
     await(flush.close(open));
@@ -393,7 +396,7 @@ final class WriteBackTest {
     syncsWrites = true;
     assertThat(write(0, 100, 1)).isCompleted();
 
-    assertThat(await(flush.flush(open, FlushLevel.FSYNC))).isEqualTo(OK);
+    assertThat(await(flush.flush(open, FlushDurabilityLevel.FSYNC))).isEqualTo(OK);
 
     assertThat(sent).extracting(s -> s.request().syncs()).containsExactly(true);
     assertThat(cluster.size).isEqualTo(100);
@@ -404,7 +407,7 @@ final class WriteBackTest {
   void anOsdThatIgnoresTheSyncOfAWriteGetsASeparateOne() {
     assertThat(write(0, 100, 1)).isCompleted();
 
-    assertThat(await(flush.flush(open, FlushLevel.FSYNC))).isEqualTo(OK);
+    assertThat(await(flush.flush(open, FlushDurabilityLevel.FSYNC))).isEqualTo(OK);
 
     assertThat(cluster.durableAt(0)).isEqualTo((byte) 1);
   }

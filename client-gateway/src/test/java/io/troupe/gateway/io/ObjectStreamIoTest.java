@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -18,12 +18,12 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.StreamSettings;
-import io.troupe.actors.stream.TransferResult;
-import io.troupe.gateway.ports.StubClusterRpcClient;
+import io.troupe.gateway.rpc.StubClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -135,7 +135,7 @@ final class ObjectStreamIoTest {
                       new ServiceStatus(second, secondIsOnline, 0)),
                   List.of(),
                   Optional.empty(),
-                  Protocol.NEWEST,
+                  ProtocolVersions.NEWEST,
                   List.of(new OsdSet(SET.set(), PartitionRecord.first(members))));
             }
           };
@@ -147,7 +147,7 @@ final class ObjectStreamIoTest {
     }
   }
 
-  private static CompletableFuture<Result<TransferResult>> write(
+  private static CompletableFuture<Result<ObjectIoResult>> write(
       ObjectStreamIo io, Duration timeout) {
     var request = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 1, 0, 1);
     return io.transfer(SET, request, MemorySegment.ofArray(new byte[1]), timeout)

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -17,14 +17,14 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.Referral;
-import io.troupe.actors.stream.TransferResult;
-import io.troupe.gateway.ports.StubClusterRpcClient;
+import io.troupe.actors.stream.ReadRedirectState;
+import io.troupe.gateway.rpc.StubClusterRpcClient;
 import io.troupe.testkit.Eventually;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -59,7 +59,7 @@ final class ReplicaReadRedirectorTest {
 
   private final byte[] segment = new byte[2 << 20];
   private volatile ReplicaBehavior replicaBehavior = ReplicaBehavior.GOOD;
-  private final Queue<Referral> atMaster = new ConcurrentLinkedQueue<>();
+  private final Queue<ReadRedirectState> atMaster = new ConcurrentLinkedQueue<>();
   private final Queue<ReplicaBehavior> atReplica = new ConcurrentLinkedQueue<>();
 
   private MemorySegment bytes(long from, long length) {
@@ -79,14 +79,15 @@ final class ReplicaReadRedirectorTest {
     return new ReadRedirect(
         NEAR,
         5,
-        new TransferResult(LENGTH, 11, 12, 1),
+        new ObjectIoResult(LENGTH, 11, 12, 1),
         List.of(new ReadRedirect.BlockRun(SEGMENT, FIRST_BLOCK, checksums)));
   }
 
   private void master(ObjectRequest request, MemorySegment payload, ObjectResponder to) {
-    Referral said = request.referral().orElseThrow();
+    ReadRedirectState said = request.referral().orElseThrow();
     atMaster.add(said);
-    if (said.step() == Referral.Step.ASKS && said.about() == Referral.number(NEAR)) {
+    if (said.step() == ReadRedirectState.Step.ASKS
+        && said.about() == ReadRedirectState.number(NEAR)) {
       to.failed(Errno.EREMOTE, reference().encode());
     } else {
       to.read(bytes((long) FIRST_BLOCK * ReadRedirect.BLOCK, LENGTH), 11, 12, 1);
@@ -97,7 +98,7 @@ final class ReplicaReadRedirectorTest {
     ReplicaBehavior now = replicaBehavior;
     atReplica.add(now);
     assertThat(request.file()).isEqualTo(ReadRedirect.segment(3, SEGMENT));
-    assertThat(request.referral()).map(Referral::about).contains(5L);
+    assertThat(request.referral()).map(ReadRedirectState::about).contains(5L);
     long from = request.object() * ReadRedirect.PART + request.offsetInObject();
     switch (now) {
       case GOOD -> to.ok(bytes(from, request.lengthBytes()), 0);
@@ -129,7 +130,7 @@ final class ReplicaReadRedirectorTest {
                   osd(NEAR, near.endpoint())),
               List.of(),
               Optional.empty(),
-              Protocol.NEWEST,
+              ProtocolVersions.NEWEST,
               List.of(new OsdSet(3, PartitionRecord.first(List.of(MASTER, NEAR)))));
       StubClusterRpcClient cluster =
           new StubClusterRpcClient() {
@@ -152,14 +153,15 @@ final class ReplicaReadRedirectorTest {
 
         assertThat(atReplica).as("in two parts, and the end").containsOnly(c).hasSize(3);
         assertThat(atMaster)
-            .extracting(Referral::step)
+            .extracting(ReadRedirectState::step)
             .containsExactlyElementsOf(
                 switch (c) {
-                  case GOOD -> List.of(Referral.Step.ASKS);
-                  case BAD -> List.of(Referral.Step.ASKS, Referral.Step.DOUBTS);
-                  case BUSY, SILENT -> List.of(Referral.Step.ASKS, Referral.Step.MISSED);
+                  case GOOD -> List.of(ReadRedirectState.Step.ASKS);
+                  case BAD -> List.of(ReadRedirectState.Step.ASKS, ReadRedirectState.Step.DOUBTS);
+                  case BUSY, SILENT ->
+                      List.of(ReadRedirectState.Step.ASKS, ReadRedirectState.Step.MISSED);
                 });
-        assertThat(atMaster).allMatch(r -> r.about() == Referral.number(NEAR));
+        assertThat(atMaster).allMatch(r -> r.about() == ReadRedirectState.number(NEAR));
       }
     }
   }
@@ -171,14 +173,14 @@ final class ReplicaReadRedirectorTest {
     assertThat(read(io)).isTrue();
     boolean sendsData =
         replicaBehavior == ReplicaBehavior.GOOD || replicaBehavior == ReplicaBehavior.BAD;
-    boolean isMissed = atMaster.stream().anyMatch(r -> r.step() == Referral.Step.MISSED);
+    boolean isMissed = atMaster.stream().anyMatch(r -> r.step() == ReadRedirectState.Step.MISSED);
     return atReplica.size() == 3 && !(sendsData && isMissed);
   }
 
   /** Reads the range, and returns whether the data is correct. */
   private boolean read(ObjectStreamIo io) {
     MemorySegment memory = MemorySegment.ofArray(new byte[LENGTH]);
-    Result<TransferResult> result =
+    Result<ObjectIoResult> result =
         io.transfer(
                 SET,
                 new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, LENGTH, 0, 1),
@@ -187,7 +189,7 @@ final class ReplicaReadRedirectorTest {
             .toCompletableFuture()
             .orTimeout(60, TimeUnit.SECONDS)
             .join();
-    assertThat(result).isEqualTo(Result.ok(new TransferResult(LENGTH, 11, 12, 1)));
+    assertThat(result).isEqualTo(Result.ok(new ObjectIoResult(LENGTH, 11, 12, 1)));
     return memory.mismatch(bytes((long) FIRST_BLOCK * ReadRedirect.BLOCK, LENGTH)) < 0;
   }
 }

@@ -7,8 +7,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -21,16 +21,16 @@ import org.junit.jupiter.api.Test;
 
 final class ThrottledObjectIoTest {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
-  private static final Result<TransferResult> DONE = Result.ok(new TransferResult(1, 1));
+  private static final Result<ObjectIoResult> DONE = Result.ok(new ObjectIoResult(1, 1));
 
-  private final Queue<CompletableFuture<Result<TransferResult>>> inFlight = new ArrayDeque<>();
+  private final Queue<CompletableFuture<Result<ObjectIoResult>>> inFlight = new ArrayDeque<>();
   private final List<Runnable> timers = new ArrayList<>();
   private boolean repliesImmediately;
   private long nanos;
   private final ThrottledObjectIo io =
       new ThrottledObjectIo(
           (osd, request, memory, retry) -> {
-            CompletableFuture<Result<TransferResult>> answer = new CompletableFuture<>();
+            CompletableFuture<Result<ObjectIoResult>> answer = new CompletableFuture<>();
             if (repliesImmediately) {
               answer.complete(DONE);
             } else {
@@ -38,7 +38,7 @@ final class ThrottledObjectIoTest {
             }
             return answer;
           },
-          new Retry(
+          new RetryExecutor(
               new Timer() {
                 @Override
                 public long nanos() {
@@ -52,7 +52,7 @@ final class ThrottledObjectIoTest {
               },
               Duration.ofSeconds(5)));
 
-  private CompletableFuture<Result<TransferResult>> read(long inode) {
+  private CompletableFuture<Result<ObjectIoResult>> read(long inode) {
     FileId file = new FileId(new VolumeId(new UUID(0, 1)), inode);
     return io.transfer(
             OSD,
@@ -61,8 +61,8 @@ final class ThrottledObjectIoTest {
         .toCompletableFuture();
   }
 
-  private List<CompletableFuture<Result<TransferResult>>> reads(int n) {
-    List<CompletableFuture<Result<TransferResult>>> all = new ArrayList<>();
+  private List<CompletableFuture<Result<ObjectIoResult>>> reads(int n) {
+    List<CompletableFuture<Result<ObjectIoResult>>> all = new ArrayList<>();
     for (int i = 0; i < n; i++) {
       all.add(read(1));
     }
@@ -116,7 +116,7 @@ final class ThrottledObjectIoTest {
 
   @Test
   void aBusyOsdIsAskedAgain() {
-    CompletableFuture<Result<TransferResult>> answer = read(1);
+    CompletableFuture<Result<ObjectIoResult>> answer = read(1);
 
     inFlight.remove().complete(Result.failed(Errno.EBUSY));
     assertThat(answer).isNotDone();
@@ -128,7 +128,7 @@ final class ThrottledObjectIoTest {
 
   @Test
   void unreachableOsdIsRetried() {
-    CompletableFuture<Result<TransferResult>> answer = read(1);
+    CompletableFuture<Result<ObjectIoResult>> answer = read(1);
 
     inFlight.remove().complete(Result.failed(Errno.ETIMEDOUT, "offline"));
     assertThat(answer).isNotDone();

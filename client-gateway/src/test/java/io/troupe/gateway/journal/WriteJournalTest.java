@@ -7,7 +7,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.gateway.journal.JournalEntry.State;
+import io.troupe.gateway.journal.WriteJournalEntry.State;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -37,8 +37,8 @@ final class WriteJournalTest {
     journal = new WriteJournal(store().create(7).orElseThrow(), 12 * MIB);
   }
 
-  private JournalDirectory store() {
-    return new JournalDirectory(directory, VOLUME);
+  private WriteJournalDirectory store() {
+    return new WriteJournalDirectory(directory, VOLUME);
   }
 
   private static byte[] bytes(int length) {
@@ -52,8 +52,8 @@ final class WriteJournalTest {
         ObjectRequest.Kind.WRITE, new FileId(VOLUME, 9), 3, offset, length, 4, 5);
   }
 
-  private JournalEntry buffered(int length) {
-    JournalEntry entry = journal.allocate(length).orElseThrow();
+  private WriteJournalEntry buffered(int length) {
+    WriteJournalEntry entry = journal.allocate(length).orElseThrow();
     entry.append(MemorySegment.ofArray(bytes(length)));
     entry.setRequest(OSD, request(100, length));
     entry.setState(State.BUFFERED);
@@ -72,7 +72,7 @@ final class WriteJournalTest {
     return Files.move(file(), directory.resolve("troupe-writes-" + VOLUME + "-0-0-7"));
   }
 
-  private List<JournalEntry> recover() {
+  private List<WriteJournalEntry> recover() {
     return store().abandoned(OptionalLong.empty()).stream()
         .flatMap(file -> WriteJournal.recover(file).entries().stream())
         .toList();
@@ -85,10 +85,10 @@ final class WriteJournalTest {
     journal.allocate(10).orElseThrow().append(MemorySegment.ofArray(bytes(10)));
     abandon();
 
-    List<JournalEntry> found = recover();
+    List<WriteJournalEntry> found = recover();
 
     assertThat(found).hasSize(1);
-    JournalEntry entry = found.getFirst();
+    WriteJournalEntry entry = found.getFirst();
     assertThat(entry.state()).isEqualTo(State.ACKNOWLEDGED);
     assertThat(entry.osd()).isEqualTo(OSD);
     assertThat(entry.request(VOLUME)).isEqualTo(request(100, 5000));
@@ -104,7 +104,7 @@ final class WriteJournalTest {
     buffered(20_000).split();
     abandon();
 
-    List<JournalEntry> found = recover();
+    List<WriteJournalEntry> found = recover();
 
     assertThat(found)
         .extracting(entry -> entry.request(VOLUME))
@@ -123,7 +123,8 @@ final class WriteJournalTest {
 
   @Test
   void theJournalOfAnotherVolumeIsDeletedOnlyIfItIsEmpty() throws IOException {
-    JournalDirectory other = new JournalDirectory(directory, new VolumeId(new UUID(0, 2)));
+    WriteJournalDirectory other =
+        new WriteJournalDirectory(directory, new VolumeId(new UUID(0, 2)));
     buffered(10);
     Path file = abandon();
 
@@ -148,7 +149,7 @@ final class WriteJournalTest {
   @Test
   void doesNotGrowIntoTheReservedSpaceOfItsFileSystem() throws IOException {
     long all = Files.getFileStore(directory).getTotalSpace();
-    JournalFile file = new JournalDirectory(directory, VOLUME, all).create(8).orElseThrow();
+    JournalFile file = new WriteJournalDirectory(directory, VOLUME, all).create(8).orElseThrow();
     WriteJournal squeezed = new WriteJournal(file, 12 * MIB);
 
     assertThat(squeezed.allocate(1)).isEmpty();
@@ -158,11 +159,11 @@ final class WriteJournalTest {
 
   @Test
   void growsToItsLimitAndShrinksWhenIdle() throws IOException {
-    List<JournalEntry> entries = Stream.generate(() -> buffered(MIB)).limit(12).toList();
+    List<WriteJournalEntry> entries = Stream.generate(() -> buffered(MIB)).limit(12).toList();
     assertThat(journal.allocate(1)).isEmpty();
     long full = Files.size(file());
 
-    entries.forEach(JournalEntry::free);
+    entries.forEach(WriteJournalEntry::free);
     journal.trim();
     journal.trim();
 

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.fs.SimTimer;
 import java.time.Duration;
@@ -26,8 +26,8 @@ final class ClientLocksTest {
   private record Update(
       long inode,
       List<Lock> held,
-      List<LockWish> requested,
-      CompletableFuture<Result<LocksTold>> answer) {}
+      List<FileLockRequest> requested,
+      CompletableFuture<Result<FileLockReply>> answer) {}
 
   /** A Volume at which other clients lock one file. The test controls its replies. */
   private static final class FakeVolume implements FileLockBackend {
@@ -60,8 +60,8 @@ final class ClientLocksTest {
     }
 
     @Override
-    public CompletionStage<Result<LocksTold>> update(
-        long inode, long number, List<Lock> held, List<LockWish> requested) {
+    public CompletionStage<Result<FileLockReply>> update(
+        long inode, long number, List<Lock> held, List<FileLockRequest> requested) {
       updates.add(new Update(inode, held, requested, new CompletableFuture<>()));
       return updates.getLast().answer();
     }
@@ -71,13 +71,13 @@ final class ClientLocksTest {
       return CompletableFuture.completedFuture(Result.ok(List.of()));
     }
 
-    void reply(Result<LocksTold> answer) {
+    void reply(Result<FileLockReply> answer) {
       updates.getLast().answer().complete(answer);
     }
 
     void grantAll() {
-      List<Long> all = updates.getLast().requested().stream().map(LockWish::number).toList();
-      reply(Result.ok(new LocksTold(true, all, List.of(), List.of())));
+      List<Long> all = updates.getLast().requested().stream().map(FileLockRequest::number).toList();
+      reply(Result.ok(new FileLockReply(true, all, List.of(), List.of())));
     }
   }
 
@@ -129,12 +129,12 @@ final class ClientLocksTest {
     for (int begins = 0; begins < 5; begins++) {
       locks.tellAll();
       sim.advance(Duration.ofSeconds(12));
-      volume.reply(Result.ok(LocksTold.UNSETTLED));
+      volume.reply(Result.ok(FileLockReply.UNSETTLED));
       sim.run();
     }
     assertThat(answer).isNotCompleted();
     sim.advance(Duration.ofSeconds(30));
-    volume.reply(Result.ok(LocksTold.UNSETTLED));
+    volume.reply(Result.ok(FileLockReply.UNSETTLED));
 
     assertThat(answer).isCompletedWithValue(Result.failed(Errno.ENOLCK));
   }
@@ -173,7 +173,7 @@ final class ClientLocksTest {
     var unused = request(lock(0, 9));
 
     for (int i = 0; i < 100; i++) {
-      volume.reply(Result.ok(LocksTold.UNSETTLED));
+      volume.reply(Result.ok(FileLockReply.UNSETTLED));
       locks.heard(FILE);
     }
 
@@ -196,7 +196,7 @@ final class ClientLocksTest {
     Update update = volume.updates.getLast();
     assertThat(update.inode()).isEqualTo(own);
     assertThat(update.held()).containsExactly(lock(0, 9));
-    assertThat(update.requested()).extracting(LockWish::lock).containsExactly(other);
+    assertThat(update.requested()).extracting(FileLockRequest::lock).containsExactly(other);
     assertThat(first).isNotCompleted();
     assertThat(second).isNotCompleted();
   }
@@ -206,7 +206,7 @@ final class ClientLocksTest {
   void transientDeadlockIsRetried() {
     CompletionStage<Result<Boolean>> answer = request(lock(0, 9));
     long wish = volume.updates.getLast().requested().getFirst().number();
-    volume.reply(Result.ok(new LocksTold(true, List.of(), List.of(), List.of(wish))));
+    volume.reply(Result.ok(new FileLockReply(true, List.of(), List.of(), List.of(wish))));
 
     sim.run();
     volume.grantAll();

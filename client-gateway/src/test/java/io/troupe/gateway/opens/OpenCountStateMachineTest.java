@@ -2,9 +2,9 @@ package io.troupe.gateway.opens;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.id.Epoch;
-import io.troupe.actors.volume.Incarnation;
-import io.troupe.actors.volume.OpenCount;
+import io.troupe.actors.id.MasterEpoch;
+import io.troupe.actors.session.PartitionServerIncarnation;
+import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,8 +13,10 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 final class OpenCountStateMachineTest {
-  private static final Incarnation FIRST = new Incarnation(new Epoch(1), 7);
-  private static final Incarnation SECOND = new Incarnation(new Epoch(1), 8);
+  private static final PartitionServerIncarnation FIRST =
+      new PartitionServerIncarnation(new MasterEpoch(1), 7);
+  private static final PartitionServerIncarnation SECOND =
+      new PartitionServerIncarnation(new MasterEpoch(1), 8);
 
   private final OpenCountStateMachine opens = new OpenCountStateMachine();
 
@@ -27,12 +29,12 @@ final class OpenCountStateMachineTest {
   }
 
   /** Polls the Volume, which replies with that incarnation. */
-  private void pollReturns(Incarnation incarnation) {
+  private void pollReturns(PartitionServerIncarnation incarnation) {
     assertThat(opens.beginPoll()).isTrue();
     opens.onIncarnation(incarnation);
   }
 
-  private OpenCountStateMachine.Page page(OpenCount... files) {
+  private OpenCountStateMachine.Page page(SessionOpenCount... files) {
     OpenCountStateMachine.Page page = opens.nextPage().orElseThrow();
     assertThat(page.files()).containsExactlyInAnyOrder(files);
     return page;
@@ -53,7 +55,7 @@ final class OpenCountStateMachineTest {
     assertThat(opens.beginPoll()).isTrue();
     assertThat(opens.beginPoll()).as("while an answer is awaited").isFalse();
     opens.onIncarnation(FIRST);
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
 
     opens.onClosed(opens.close(List.of(1L)).orElseThrow());
 
@@ -64,7 +66,7 @@ final class OpenCountStateMachineTest {
   void unchangedIncarnationNeedsNoReport() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
     open(1);
 
     pollReturns(FIRST);
@@ -72,7 +74,7 @@ final class OpenCountStateMachineTest {
     assertNothingToReport();
     open(2);
     pollReturns(SECOND);
-    page(new OpenCount(1, 2), new OpenCount(2, 1));
+    page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1));
   }
 
   @Test
@@ -82,7 +84,7 @@ final class OpenCountStateMachineTest {
       open(i);
     }
     pollReturns(FIRST);
-    List<OpenCount> reported = new ArrayList<>();
+    List<SessionOpenCount> reported = new ArrayList<>();
     long round = 0;
     for (int size : List.of(VolumeCommand.MAX_REOPENED, VolumeCommand.MAX_REOPENED, 1)) {
       OpenCountStateMachine.Page page = opens.nextPage().orElseThrow();
@@ -101,10 +103,10 @@ final class OpenCountStateMachineTest {
   void unacknowledgedPageIsRepeatedInALaterRound() {
     open(1);
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new OpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
     opens.onReportFailed(page);
 
-    OpenCountStateMachine.Page again = page(new OpenCount(1, 1));
+    OpenCountStateMachine.Page again = page(new SessionOpenCount(1, 1));
 
     assertThat(again.round()).isGreaterThan(page.round());
     opens.onReported(page); // late
@@ -119,14 +121,15 @@ final class OpenCountStateMachineTest {
     open(1);
     open(2);
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new OpenCount(1, 2), new OpenCount(2, 1));
+    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1));
 
     assertThat(opens.close(List.of(1L))).isEmpty();
     assertThat(opens.hasQueuedCloses()).isTrue();
     opens.onReportFailed(page);
     assertThat(opens.close(List.of(2L))).isEmpty();
 
-    assertThat(closing(opens.onReported(page(new OpenCount(1, 2), new OpenCount(2, 1)))))
+    assertThat(
+            closing(opens.onReported(page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1)))))
         .containsExactly(1L, 2L);
     assertThat(opens.hasQueuedCloses()).isFalse();
   }
@@ -137,15 +140,15 @@ final class OpenCountStateMachineTest {
     open(1);
     open(2);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 2), new OpenCount(2, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1)));
     OpenCountStateMachine.CloseBatch closes = opens.close(List.of(1L)).orElseThrow();
     pollReturns(SECOND);
-    opens.onReported(page(new OpenCount(2, 1)));
+    opens.onReported(page(new SessionOpenCount(2, 1)));
     assertNothingToReport();
 
     opens.onClosed(closes);
 
-    page(new OpenCount(1, 1));
+    page(new SessionOpenCount(1, 1));
   }
 
   @Test
@@ -153,7 +156,7 @@ final class OpenCountStateMachineTest {
     OpenCountStateMachine.PendingOpen before = begin(1);
     pollReturns(FIRST);
     opens.opened(before, 1);
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
 
     open(1);
     assertNothingToReport();
@@ -163,18 +166,18 @@ final class OpenCountStateMachineTest {
   void openConcurrentWithAReportIsReportedAgain() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
     pollReturns(SECOND);
-    OpenCountStateMachine.Page page = page(new OpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
     OpenCountStateMachine.PendingOpen known = begin(1);
     OpenCountStateMachine.PendingOpen created = opens.begin(OptionalLong.empty());
     opens.onReported(page);
     opens.opened(known, 1);
-    OpenCountStateMachine.Page second = page(new OpenCount(1, 2));
+    OpenCountStateMachine.Page second = page(new SessionOpenCount(1, 2));
     opens.onReported(second);
     opens.opened(created, 1);
 
-    opens.onReported(page(new OpenCount(1, 3)));
+    opens.onReported(page(new SessionOpenCount(1, 3)));
 
     assertNothingToReport();
   }
@@ -183,26 +186,26 @@ final class OpenCountStateMachineTest {
   void staleIncarnationIsPolledAgain() {
     open(1);
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new OpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
     opens.onReportStale(page);
     assertNothingToReport();
 
     pollReturns(SECOND);
 
-    assertThat(page(new OpenCount(1, 1)).incarnation()).isEqualTo(SECOND);
+    assertThat(page(new SessionOpenCount(1, 1)).incarnation()).isEqualTo(SECOND);
   }
 
   @Test
   void ignoresAcknowledgementsOfAnOldIncarnation() {
     open(1);
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new OpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
     pollReturns(SECOND);
 
     assertThat(opens.close(List.of(1L))).isEmpty();
     opens.onReported(page);
 
-    assertThat(closing(opens.onReported(page(new OpenCount(1, 1))))).containsExactly(1L);
+    assertThat(closing(opens.onReported(page(new SessionOpenCount(1, 1))))).containsExactly(1L);
   }
 
   @Test
@@ -210,7 +213,7 @@ final class OpenCountStateMachineTest {
     open(1);
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 2)));
+    opens.onReported(page(new SessionOpenCount(1, 2)));
     OpenCountStateMachine.CloseBatch one = opens.close(List.of(1L)).orElseThrow();
     OpenCountStateMachine.CloseBatch other = opens.close(List.of(1L)).orElseThrow();
     assertThat(opens.takeResends()).isEmpty();
@@ -230,7 +233,7 @@ final class OpenCountStateMachineTest {
   void staleCloseIsResentToTheNewIncarnation() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
     OpenCountStateMachine.CloseBatch closes = opens.close(List.of(1L)).orElseThrow();
     opens.onCloseStale(closes);
     assertThat(opens.takeResends()).isEmpty();
@@ -246,7 +249,7 @@ final class OpenCountStateMachineTest {
   void strayCloseDoesNotCancelALaterOpen() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
     OpenCountStateMachine.CloseBatch closes = opens.close(List.of(1L)).orElseThrow();
     opens.onCloseFailed(closes);
     pollReturns(SECOND);
@@ -256,7 +259,7 @@ final class OpenCountStateMachineTest {
     assertNothingToReport();
     opens.onClosed(closes);
 
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
     open(1);
     assertNothingToReport();
   }
@@ -265,14 +268,14 @@ final class OpenCountStateMachineTest {
   void sessionResetReportsAllOpensToTheSameIncarnation() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
     assertThat(opens.isReportComplete()).isTrue();
 
     opens.resetSession();
 
     assertThat(opens.isReportComplete()).isFalse();
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new OpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
     assertThat(opens.isReportComplete()).isFalse();
     opens.onReported(page);
     assertThat(opens.isReportComplete()).isTrue();
@@ -284,7 +287,7 @@ final class OpenCountStateMachineTest {
     open(1);
     open(2);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 2), new OpenCount(2, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1)));
     OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(1);
     assertThat(opens.hasLockClaim(1)).isFalse();
     assertThat(opens.onLockClaimReply(1, true, claimContext)).isTrue();
@@ -295,11 +298,11 @@ final class OpenCountStateMachineTest {
     pollReturns(SECOND);
 
     assertThat(opens.hasLockClaim(1)).as("until this one says so").isFalse();
-    opens.onReported(page(new OpenCount(1, 1, true), new OpenCount(2, 1, false)));
+    opens.onReported(page(new SessionOpenCount(1, 1, true), new SessionOpenCount(2, 1, false)));
     opens.onClosed(opens.close(List.of(1L)).orElseThrow());
     open(1);
     pollReturns(FIRST);
-    page(new OpenCount(1, 1, false), new OpenCount(2, 1, false));
+    page(new SessionOpenCount(1, 1, false), new SessionOpenCount(2, 1, false));
   }
 
   /**
@@ -310,12 +313,12 @@ final class OpenCountStateMachineTest {
   void ungrantedLockClaimIsNotReported() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
     OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(1);
 
     pollReturns(SECOND);
 
-    opens.onReported(page(new OpenCount(1, 1, false)));
+    opens.onReported(page(new SessionOpenCount(1, 1, false)));
     assertThat(opens.onLockClaimReply(1, true, claimContext))
         .as("an answer of the one before")
         .isFalse();
@@ -329,13 +332,13 @@ final class OpenCountStateMachineTest {
   void lockClaimIsRepeatedAfterASessionReset() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new OpenCount(1, 1)));
+    opens.onReported(page(new SessionOpenCount(1, 1)));
     OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(1);
 
     opens.resetSession();
     pollReturns(FIRST);
 
-    opens.onReported(page(new OpenCount(1, 1, false)));
+    opens.onReported(page(new SessionOpenCount(1, 1, false)));
     assertThat(opens.onLockClaimReply(1, true, claimContext)).isFalse();
     assertThat(opens.hasLockClaim(1)).isFalse();
   }

@@ -1,6 +1,6 @@
 package io.troupe.fuse.cache;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.fs.Name;
 import java.util.HashMap;
 import java.util.Map;
@@ -13,7 +13,7 @@ public final class DirectoryNameIndex {
 
   record Entry(long parent, Name name, long inode) {
     long subject() {
-      return DelegationKeys.ofName(parent, name);
+      return DelegationCacheKeys.ofName(parent, name);
     }
   }
 

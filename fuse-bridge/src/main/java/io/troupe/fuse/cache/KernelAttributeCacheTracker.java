@@ -1,6 +1,6 @@
 package io.troupe.fuse.cache;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.transport.KernelNotifier;
@@ -85,7 +85,7 @@ public final class KernelAttributeCacheTracker {
   }
 
   private synchronized boolean isFirstAfterRecall(long inode) {
-    int slot = DelegationKeys.slot(inode, RECALLED_BITS);
+    int slot = DelegationCacheKeys.slot(inode, RECALLED_BITS);
     boolean isFirst = justRecalled[slot] == inode;
     if (isFirst) {
       justRecalled[slot] = 0;
@@ -124,7 +124,7 @@ public final class KernelAttributeCacheTracker {
     CacheEntry s;
     synchronized (this) {
       s = cached.remove(inode);
-      justRecalled[DelegationKeys.slot(inode, RECALLED_BITS)] = inode;
+      justRecalled[DelegationCacheKeys.slot(inode, RECALLED_BITS)] = inode;
     }
     if (s == null
         || (s.untilNanos - System.nanoTime() <= 0 && !s.hasAcl)

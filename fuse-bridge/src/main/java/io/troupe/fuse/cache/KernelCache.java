@@ -34,7 +34,7 @@ public final class KernelCache implements OuterCache {
   private final KernelPageCacheTracker pages;
   private final KernelFileSizeTracker sizes;
   private final DirectoryNameIndex directories = new DirectoryNameIndex();
-  private final RenameFollower renames;
+  private final KernelDentryRenamer renames;
 
   /**
    * Creates the trackers for an empty kernel cache.
@@ -52,7 +52,7 @@ public final class KernelCache implements OuterCache {
       BooleanSupplier expiresNames) {
     this.delegations = fs.delegations();
     this.sizes = new KernelFileSizeTracker(notifier, drops);
-    this.renames = new RenameFollower(fs, notifier, directories);
+    this.renames = new KernelDentryRenamer(fs, notifier, directories);
     this.attributes = new KernelAttributeCacheTracker(delegations, notifier, drops, inodes);
     this.names =
         new KernelDentryCacheTracker(
@@ -85,7 +85,7 @@ public final class KernelCache implements OuterCache {
     return directories;
   }
 
-  public RenameFollower renames() {
+  public KernelDentryRenamer renames() {
     return renames;
   }
 

@@ -1,8 +1,8 @@
 package io.troupe.fuse.cache;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.fs.Name;
-import io.troupe.fuse.protocol.InvalEntryOut;
+import io.troupe.fuse.protocol.FuseInvalidateEntryNotification;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.gateway.delegation.Delegations;
@@ -45,7 +45,7 @@ public final class KernelDentryCacheTracker {
   private final KernelCacheTimeout maxTimeout;
   private final BooleanSupplier expiresNames;
   private final DirectoryNameIndex directories;
-  private final RenameFollower renames;
+  private final KernelDentryRenamer renames;
   private final NegativeEntryProbe probe = new NegativeEntryProbe(System.nanoTime());
   private final Map<Long, CacheEntry> cached = new HashMap<>();
   private final long[] busyUntil = new long[1 << BUSY_BITS];
@@ -56,7 +56,7 @@ public final class KernelDentryCacheTracker {
       KernelCacheTimeout maxTimeout,
       BooleanSupplier expiresNames,
       DirectoryNameIndex directories,
-      RenameFollower renames) {
+      KernelDentryRenamer renames) {
     this.delegations = delegations;
     this.notifier = notifier;
     this.maxTimeout = maxTimeout;
@@ -81,7 +81,7 @@ public final class KernelDentryCacheTracker {
         probeWith(directory, name);
         return KernelCacheTimeout.NONE;
       }
-      probe.exists(DelegationKeys.ofName(directory, name));
+      probe.exists(DelegationCacheKeys.ofName(directory, name));
     }
     long nanos = Math.min(maxTimeout.toNanos(), delegations.validNanos(directory, name, inode));
     return nanos > 0
@@ -94,11 +94,11 @@ public final class KernelDentryCacheTracker {
 
   /** The notification needs the directory's lock, so it takes effect after the pending lookup. */
   private void probeWith(long directory, Name name) {
-    long subject = DelegationKeys.ofName(directory, name);
+    long subject = DelegationCacheKeys.ofName(directory, name);
     if (probe.begin(subject, System.nanoTime())) {
       var unused =
           notifier
-              .invalidateEntry(directory, name, InvalEntryOut.EXPIRE_ONLY)
+              .invalidateEntry(directory, name, FuseInvalidateEntryNotification.EXPIRE_ONLY)
               .thenAccept(wasFound -> probe.finish(subject, wasFound, System.nanoTime()));
     }
   }
@@ -109,7 +109,7 @@ public final class KernelDentryCacheTracker {
    * @param inode the name's current inode, or 0 if it is missing
    */
   public void resolved(long directory, Name name, long inode) {
-    long subject = DelegationKeys.ofName(directory, name);
+    long subject = DelegationCacheKeys.ofName(directory, name);
     Optional<DirectoryNameIndex.Entry> known = directories.named(subject);
     if (known.isPresent() && known.get().inode() != inode) {
       directories.take(subject).ifPresent(entry -> follow(entry.inode()));
@@ -121,13 +121,13 @@ public final class KernelDentryCacheTracker {
   }
 
   private synchronized boolean isBusy(long directory) {
-    return busyUntil[DelegationKeys.slot(directory, BUSY_BITS)] - System.nanoTime() > 0;
+    return busyUntil[DelegationCacheKeys.slot(directory, BUSY_BITS)] - System.nanoTime() > 0;
   }
 
   /** Records the name. Returns false if its cache key collides with that of another valid name. */
   private synchronized boolean track(long directory, Name name, long inode, long nanos) {
     long now = System.nanoTime();
-    long subject = DelegationKeys.ofName(directory, name);
+    long subject = DelegationCacheKeys.ofName(directory, name);
     CacheEntry before = cached.get(subject);
     long left = before == null ? 0 : before.untilNanos() - now;
     if (before != null
@@ -146,7 +146,7 @@ public final class KernelDentryCacheTracker {
   }
 
   private synchronized Optional<CacheEntry> valid(long directory, Name name) {
-    return Optional.ofNullable(cached.get(DelegationKeys.ofName(directory, name)))
+    return Optional.ofNullable(cached.get(DelegationCacheKeys.ofName(directory, name)))
         .filter(s -> s.untilNanos() - System.nanoTime() > 0);
   }
 
@@ -158,9 +158,9 @@ public final class KernelDentryCacheTracker {
    */
   public Supplier<CompletableFuture<Void>> beforeRename(
       long directory, Name name, long newDirectory, Name newName) {
-    probe.exists(DelegationKeys.ofName(newDirectory, newName));
+    probe.exists(DelegationCacheKeys.ofName(newDirectory, newName));
     Optional<DirectoryNameIndex.Entry> moved =
-        directories.named(DelegationKeys.ofName(directory, name));
+        directories.named(DelegationCacheKeys.ofName(directory, name));
     Optional<CacheEntry> old = valid(directory, name);
     long inode = old.map(CacheEntry::inode).orElse(0L);
     long until = old.map(CacheEntry::untilNanos).orElse(0L) - KernelCache.SLACK_NANOS / 2;
@@ -179,14 +179,15 @@ public final class KernelDentryCacheTracker {
         return KernelCache.completeBy(new CompletableFuture<>(), until);
       }
       var unused =
-          notifier.invalidateEntry(newDirectory, newName, expires ? InvalEntryOut.EXPIRE_ONLY : 0);
+          notifier.invalidateEntry(
+              newDirectory, newName, expires ? FuseInvalidateEntryNotification.EXPIRE_ONLY : 0);
       return DONE;
     };
   }
 
   /** Forgets a name before the reply that confirms its removal to the kernel. */
   public synchronized void removed(long directory, Name name) {
-    long subject = DelegationKeys.ofName(directory, name);
+    long subject = DelegationCacheKeys.ofName(directory, name);
     cached.remove(subject);
     var unused = directories.take(subject);
   }
@@ -246,7 +247,7 @@ public final class KernelDentryCacheTracker {
    * over.
    */
   private synchronized void forget(List<CacheEntry> dropped) {
-    dropped.forEach(s -> cached.remove(DelegationKeys.ofName(s.directory(), s.name()), s));
+    dropped.forEach(s -> cached.remove(DelegationCacheKeys.ofName(s.directory(), s.name()), s));
   }
 
   private CompletableFuture<Void> drop(CacheEntry s, long since) {
@@ -257,7 +258,7 @@ public final class KernelDentryCacheTracker {
               long now = System.nanoTime();
               if (now - since > SLOW_NANOS) {
                 synchronized (this) {
-                  busyUntil[DelegationKeys.slot(s.directory(), BUSY_BITS)] = now + BUSY_NANOS;
+                  busyUntil[DelegationCacheKeys.slot(s.directory(), BUSY_BITS)] = now + BUSY_NANOS;
                 }
               }
             });

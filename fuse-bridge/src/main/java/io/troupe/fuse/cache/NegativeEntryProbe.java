@@ -1,6 +1,6 @@
 package io.troupe.fuse.cache;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import java.time.Duration;
 import java.util.BitSet;
 
@@ -38,7 +38,7 @@ final class NegativeEntryProbe {
   void exists(long subject) {
     if (!hasPassed()) {
       synchronized (this) {
-        existing.set(DelegationKeys.slot(subject, FILTER_BITS));
+        existing.set(DelegationCacheKeys.slot(subject, FILTER_BITS));
       }
     }
   }
@@ -61,6 +61,6 @@ final class NegativeEntryProbe {
   }
 
   private boolean mayExist(long subject) {
-    return existing.get(DelegationKeys.slot(subject, FILTER_BITS));
+    return existing.get(DelegationCacheKeys.slot(subject, FILTER_BITS));
   }
 }

@@ -1,20 +1,21 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.access.AsyncResults;
+import io.troupe.actors.ask.AsyncResults;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.fuse.protocol.OpenOut;
-import io.troupe.fuse.protocol.WriteIn;
+import io.troupe.fuse.protocol.FuseOpenReply;
+import io.troupe.fuse.protocol.FuseWriteRequest;
 import io.troupe.fuse.transport.FuseRequest;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Does what the kernel omits for a write on a handle with {@link OpenOut#DIRECT_IO}: it removes
- * file capabilities, drops the stale pages of other handles, and honours O_SYNC and O_DSYNC.
+ * Does what the kernel omits for a write on a handle with {@link FuseOpenReply#DIRECT_IO}: it
+ * removes file capabilities, drops the stale pages of other handles, and honours O_SYNC and
+ * O_DSYNC.
  */
 final class DirectIoWriteHandler {
   private static final CompletionStage<Result<Done>> DONE =
@@ -29,8 +30,8 @@ final class DirectIoWriteHandler {
   /** Runs a write, which yields the offset of its data. */
   CompletionStage<Result<Long>> run(FuseRequest r, Supplier<CompletionStage<Result<Long>>> write) {
     long inode = r.nodeId();
-    long offset = WriteIn.offset(r.memory(), r.body());
-    if (WriteIn.appends(r.memory(), r.body())) {
+    long offset = FuseWriteRequest.offset(r.memory(), r.body());
+    if (FuseWriteRequest.appends(r.memory(), r.body())) {
       session.kernel().sizes().limitEntries(inode, offset);
     }
     return AsyncResults.then(removeCapabilities(inode, r.uid()), done -> write.get())
@@ -54,12 +55,12 @@ final class DirectIoWriteHandler {
   }
 
   private CompletionStage<Result<Done>> sync(FuseRequest r) {
-    if (!WriteIn.syncsData(r.memory(), r.body())) {
+    if (!FuseWriteRequest.syncsData(r.memory(), r.body())) {
       return DONE;
     }
-    long handle = WriteIn.handle(r.memory(), r.body());
-    boolean syncsAll = WriteIn.syncsAttributes(r.memory(), r.body());
-    return Memo.NONE.during(
+    long handle = FuseWriteRequest.handle(r.memory(), r.body());
+    boolean syncsAll = FuseWriteRequest.syncsAttributes(r.memory(), r.body());
+    return IdempotencyRecord.NONE.during(
         () -> syncsAll ? session.fs().fsync(handle) : session.fs().fdatasync(handle));
   }
 
@@ -71,10 +72,13 @@ final class DirectIoWriteHandler {
     // The request's idempotency record belongs to the append.
     Supplier<CompletionStage<Result<Done>>> remove =
         () -> session.fs().removeXattr(inode, RecentlyCreatedFileCache.CAPABILITIES);
-    return Memo.NONE
+    return IdempotencyRecord.NONE
         .during(() -> session.fs().getXattr(inode, RecentlyCreatedFileCache.CAPABILITIES))
         .thenCompose(
-            found -> found instanceof Result.Ok<byte[]> ? Memo.NONE.by(uid).during(remove) : DONE)
+            found ->
+                found instanceof Result.Ok<byte[]>
+                    ? IdempotencyRecord.NONE.by(uid).during(remove)
+                    : DONE)
         .thenApply(
             removed -> {
               if (removed instanceof Result.Failed<Done> f && f.errno() != Errno.ENODATA) {

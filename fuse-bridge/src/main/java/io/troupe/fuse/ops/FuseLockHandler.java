@@ -21,7 +21,7 @@ final class FuseLockHandler {
   private static final int INTERRUPT_SLOTS = 1 << 8;
 
   private final ClientLocks locks;
-  private final HandoverRecorder handoverRecorder;
+  private final HandoverStateRecorder handoverRecorder;
   private final PageCacheInvalidator pageCacheInvalidator;
 
   /** The ids of interrupted requests; an interrupt can overtake its request. Guarded by this. */
@@ -29,7 +29,7 @@ final class FuseLockHandler {
 
   FuseLockHandler(
       ClientLocks locks,
-      HandoverRecorder handoverRecorder,
+      HandoverStateRecorder handoverRecorder,
       PageCacheInvalidator pageCacheInvalidator) {
     this.handoverRecorder = handoverRecorder;
     this.locks = locks;

@@ -4,8 +4,8 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.fuse.protocol.FuseInitRequest;
 import io.troupe.fuse.protocol.FuseOpcode;
-import io.troupe.fuse.protocol.InitIn;
 import io.troupe.fuse.protocol.RootInodeMapping;
 import io.troupe.fuse.takeover.HandoverHandleTable;
 import io.troupe.fuse.takeover.HandoverState;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class FuseOperationDispatcher implements FuseRequestHandler {
   private final FuseSession session;
   private final IntConsumer staleListener;
-  private final Init init;
+  private final FuseInitHandler init;
   private final long root;
   private final KilledCallerWatchdog killed = new KilledCallerWatchdog();
   private final @Nullable FuseOperation[] table = new @Nullable FuseOperation[FuseOpcode.LIMIT];
@@ -55,48 +55,50 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
     root = fs.root();
     session.notifier().setRootInode(root);
     table[FuseOpcode.INIT] = init;
-    table[FuseOpcode.DESTROY] = new Destroy();
-    table[FuseOpcode.INTERRUPT] = new Interrupt(session);
-    table[FuseOpcode.LOOKUP] = new Lookup(session);
-    table[FuseOpcode.FORGET] = new Forget(session);
-    table[FuseOpcode.BATCH_FORGET] = new BatchForget(session);
-    table[FuseOpcode.GETATTR] = new GetAttr(session, FuseReplyWriter.AttributeFormat.STAT);
-    table[FuseOpcode.STATX] = new GetAttr(session, FuseReplyWriter.AttributeFormat.STATX);
-    table[FuseOpcode.SETATTR] = new SetAttr(session);
-    table[FuseOpcode.ACCESS] = new Access();
-    table[FuseOpcode.STATFS] = new StatFs(session);
-    table[FuseOpcode.MKNOD] = new MkNod(session);
-    table[FuseOpcode.MKDIR] = new MkDir(session);
-    table[FuseOpcode.SYMLINK] = new Symlink(session);
-    table[FuseOpcode.READLINK] = new ReadLink(session);
-    table[FuseOpcode.LINK] = new Link(session);
-    table[FuseOpcode.UNLINK] = new Unlink(session);
-    table[FuseOpcode.RMDIR] = new RmDir(session);
-    table[FuseOpcode.RENAME] = new Rename(session);
-    table[FuseOpcode.RENAME2] = new Rename2(session);
-    table[FuseOpcode.OPENDIR] = new OpenDir(session);
-    table[FuseOpcode.READDIR] = new ReadDir(session);
-    table[FuseOpcode.READDIRPLUS] = new ReadDirPlus(session);
-    table[FuseOpcode.RELEASEDIR] = new ReleaseDir();
-    table[FuseOpcode.FSYNCDIR] = new FsyncDir(session);
-    table[FuseOpcode.CREATE] = new Create(session);
-    table[FuseOpcode.TMPFILE] = new TmpFile(session);
-    table[FuseOpcode.OPEN] = new Open(session);
-    table[FuseOpcode.READ] = new Read(session);
-    table[FuseOpcode.WRITE] = new Write(session);
-    table[FuseOpcode.FLUSH] = new Flush(session);
-    table[FuseOpcode.FSYNC] = new Fsync(session);
-    table[FuseOpcode.RELEASE] = new Release(session);
-    table[FuseOpcode.GETLK] = new GetLock(session);
-    table[FuseOpcode.SETLK] = new SetLock(session, false);
-    table[FuseOpcode.SETLKW] = new SetLock(session, true);
-    table[FuseOpcode.FALLOCATE] = new Fallocate(session);
-    table[FuseOpcode.COPY_FILE_RANGE] = new CopyFileRange(session);
-    table[FuseOpcode.LSEEK] = new Seek(session);
-    table[FuseOpcode.GETXATTR] = new GetXattr(session);
-    table[FuseOpcode.LISTXATTR] = new ListXattr(session);
-    table[FuseOpcode.SETXATTR] = new SetXattr(session, init);
-    table[FuseOpcode.REMOVEXATTR] = new RemoveXattr(session);
+    table[FuseOpcode.DESTROY] = new FuseDestroyHandler();
+    table[FuseOpcode.INTERRUPT] = new FuseInterruptHandler(session);
+    table[FuseOpcode.LOOKUP] = new FuseLookupHandler(session);
+    table[FuseOpcode.FORGET] = new FuseForgetHandler(session);
+    table[FuseOpcode.BATCH_FORGET] = new FuseBatchForgetHandler(session);
+    table[FuseOpcode.GETATTR] =
+        new FuseGetAttrHandler(session, FuseReplyWriter.AttributeFormat.STAT);
+    table[FuseOpcode.STATX] =
+        new FuseGetAttrHandler(session, FuseReplyWriter.AttributeFormat.STATX);
+    table[FuseOpcode.SETATTR] = new FuseSetAttrHandler(session);
+    table[FuseOpcode.ACCESS] = new FuseAccessHandler();
+    table[FuseOpcode.STATFS] = new FuseStatFsHandler(session);
+    table[FuseOpcode.MKNOD] = new FuseMkNodHandler(session);
+    table[FuseOpcode.MKDIR] = new FuseMkDirHandler(session);
+    table[FuseOpcode.SYMLINK] = new FuseSymlinkHandler(session);
+    table[FuseOpcode.READLINK] = new FuseReadLinkHandler(session);
+    table[FuseOpcode.LINK] = new FuseLinkHandler(session);
+    table[FuseOpcode.UNLINK] = new FuseUnlinkHandler(session);
+    table[FuseOpcode.RMDIR] = new FuseRmDirHandler(session);
+    table[FuseOpcode.RENAME] = new FuseRenameHandler(session);
+    table[FuseOpcode.RENAME2] = new FuseRename2Handler(session);
+    table[FuseOpcode.OPENDIR] = new FuseOpenDirHandler(session);
+    table[FuseOpcode.READDIR] = new FuseReadDirHandler(session);
+    table[FuseOpcode.READDIRPLUS] = new FuseReadDirPlusHandler(session);
+    table[FuseOpcode.RELEASEDIR] = new FuseReleaseDirHandler();
+    table[FuseOpcode.FSYNCDIR] = new FuseFsyncDirHandler(session);
+    table[FuseOpcode.CREATE] = new FuseCreateHandler(session);
+    table[FuseOpcode.TMPFILE] = new FuseTmpFileHandler(session);
+    table[FuseOpcode.OPEN] = new FuseOpenHandler(session);
+    table[FuseOpcode.READ] = new FuseReadHandler(session);
+    table[FuseOpcode.WRITE] = new FuseWriteHandler(session);
+    table[FuseOpcode.FLUSH] = new FuseFlushHandler(session);
+    table[FuseOpcode.FSYNC] = new FuseFsyncHandler(session);
+    table[FuseOpcode.RELEASE] = new FuseReleaseHandler(session);
+    table[FuseOpcode.GETLK] = new FuseGetLockHandler(session);
+    table[FuseOpcode.SETLK] = new FuseSetLockHandler(session, false);
+    table[FuseOpcode.SETLKW] = new FuseSetLockHandler(session, true);
+    table[FuseOpcode.FALLOCATE] = new FuseFallocateHandler(session);
+    table[FuseOpcode.COPY_FILE_RANGE] = new FuseCopyFileRangeHandler(session);
+    table[FuseOpcode.LSEEK] = new FuseSeekHandler(session);
+    table[FuseOpcode.GETXATTR] = new FuseGetXattrHandler(session);
+    table[FuseOpcode.LISTXATTR] = new FuseListXattrHandler(session);
+    table[FuseOpcode.SETXATTR] = new FuseSetXattrHandler(session, init);
+    table[FuseOpcode.REMOVEXATTR] = new FuseRemoveXattrHandler(session);
   }
 
   @Override
@@ -136,7 +138,7 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
   }
 
   /** Returns the kernel's INIT offer, in the form that a takeover expects. */
-  public InitIn offer() {
+  public FuseInitRequest offer() {
     return init.offer();
   }
 

@@ -4,12 +4,12 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
-import io.troupe.fuse.protocol.AttrOut;
-import io.troupe.fuse.protocol.EntryOut;
+import io.troupe.fuse.protocol.FuseAttrReply;
+import io.troupe.fuse.protocol.FuseEntryReply;
 import io.troupe.fuse.protocol.FuseOpcode;
+import io.troupe.fuse.protocol.FuseStatxReply;
+import io.troupe.fuse.protocol.FuseXattrRequest;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
-import io.troupe.fuse.protocol.StatxOut;
-import io.troupe.fuse.protocol.XattrIn;
 import io.troupe.fuse.transport.FuseReplySender;
 import io.troupe.fuse.transport.FuseRequest;
 import java.lang.foreign.MemorySegment;
@@ -33,7 +33,7 @@ final class FuseReplyWriter {
     return (r, a) -> {
       session.names().reported(r.nodeId(), name, a);
       entry(session, r, FuseRequest.REPLY_BODY, name, a);
-      r.reply(EntryOut.BYTES);
+      r.reply(FuseEntryReply.BYTES);
     };
   }
 
@@ -51,7 +51,7 @@ final class FuseReplyWriter {
       session.kernel().directories().put(r.nodeId(), name, a.inode());
     }
     OptionalLong allocated = session.allocatedSizes().cached(a);
-    EntryOut.write(
+    FuseEntryReply.write(
         r.memory(),
         at,
         a,
@@ -60,7 +60,7 @@ final class FuseReplyWriter {
         isCurrent && allocated.isPresent()
             ? validity(session, r, found, true)
             : KernelCacheTimeout.NONE);
-    EntryOut.renumber(r.memory(), at, session.notifier().roots());
+    FuseEntryReply.renumber(r.memory(), at, session.notifier().roots());
   }
 
   /**
@@ -92,10 +92,12 @@ final class FuseReplyWriter {
 
   /** The reply format in which the kernel requests attributes. */
   record AttributeFormat(AttributeEncoder attributeEncoder, int bytes) {
-    static final AttributeFormat STAT = new AttributeFormat(AttrOut::write, AttrOut.BYTES);
+    static final AttributeFormat STAT =
+        new AttributeFormat(FuseAttrReply::write, FuseAttrReply.BYTES);
 
     /** Includes the birth time. */
-    static final AttributeFormat STATX = new AttributeFormat(StatxOut::write, StatxOut.BYTES);
+    static final AttributeFormat STATX =
+        new AttributeFormat(FuseStatxReply::write, FuseStatxReply.BYTES);
   }
 
   static FuseReplySender<Attributes> attributes(FuseSession session, AttributeFormat form) {
@@ -144,8 +146,8 @@ final class FuseReplyWriter {
     if (value.length > MAX_XATTR_BYTES) {
       r.fail(Errno.ERANGE);
     } else if (capacity == 0) {
-      XattrIn.writeSizeReply(r.memory(), FuseRequest.REPLY_BODY, value.length);
-      r.reply(XattrIn.SIZE_REPLY_BYTES);
+      FuseXattrRequest.writeSizeReply(r.memory(), FuseRequest.REPLY_BODY, value.length);
+      r.reply(FuseXattrRequest.SIZE_REPLY_BYTES);
     } else if (value.length > capacity) {
       r.fail(Errno.ERANGE);
     } else {

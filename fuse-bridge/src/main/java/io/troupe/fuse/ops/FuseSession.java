@@ -1,6 +1,6 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.access.AsyncResults;
+import io.troupe.actors.ask.AsyncResults;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -9,7 +9,7 @@ import io.troupe.fuse.cache.KernelCache;
 import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.fs.InodeFileSystem;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -41,8 +41,8 @@ final class FuseSession {
   private final PageCacheInvalidator pageInvalidator = new PageCacheInvalidator(notifier);
   private final KernelCache kernel;
   private final FuseLockHandler locking;
-  private final Init init;
-  private final HandoverRecorder handover;
+  private final FuseInitHandler init;
+  private final HandoverStateRecorder handover;
   private final RecentlyCreatedFileCache createdFiles;
   private final NegativeAclCache negativeAcls;
 
@@ -53,8 +53,8 @@ final class FuseSession {
       boolean setsAccessTimes) {
     this.fs = fs;
     this.cachePolicy = cachePolicy;
-    this.handover = new HandoverRecorder(fs);
-    this.init = new Init(cachePolicy);
+    this.handover = new HandoverStateRecorder(fs);
+    this.init = new FuseInitHandler(cachePolicy);
     this.clock = clock;
     this.kernel =
         new KernelCache(
@@ -77,11 +77,11 @@ final class FuseSession {
     return fs;
   }
 
-  HandoverRecorder handover() {
+  HandoverStateRecorder handover() {
     return handover;
   }
 
-  Init init() {
+  FuseInitHandler init() {
     return init;
   }
 
@@ -166,7 +166,7 @@ final class FuseSession {
    * leaves the request's idempotency record to the main operation.
    */
   CompletionStage<Result<Attributes>> setAttributesAs(int uid, long inode, AttributeChange change) {
-    return Memo.NONE.by(uid).during(() -> fs.setAttributes(inode, change));
+    return IdempotencyRecord.NONE.by(uid).during(() -> fs.setAttributes(inode, change));
   }
 
   AppendSequencer appends() {

@@ -6,8 +6,8 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
-import io.troupe.fuse.protocol.AttrOut;
-import io.troupe.fuse.protocol.EntryOut;
+import io.troupe.fuse.protocol.FuseAttrReply;
+import io.troupe.fuse.protocol.FuseEntryReply;
 import io.troupe.fuse.protocol.FuseOpcode;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.protocol.RootInodeMapping;
@@ -37,8 +37,9 @@ final class HiddenRootHandler implements FuseOperation {
   public void handle(FuseRequest r) {
     switch (r.opcode()) {
       case FuseOpcode.GETATTR -> {
-        AttrOut.write(r.memory(), FuseRequest.REPLY_BODY, DIRECTORY, 0, KernelCacheTimeout.NONE);
-        r.reply(AttrOut.BYTES);
+        FuseAttrReply.write(
+            r.memory(), FuseRequest.REPLY_BODY, DIRECTORY, 0, KernelCacheTimeout.NONE);
+        r.reply(FuseAttrReply.BYTES);
       }
       case FuseOpcode.LOOKUP -> lookup(r);
       case FuseOpcode.GETXATTR -> r.fail(Errno.ENODATA);
@@ -52,14 +53,14 @@ final class HiddenRootHandler implements FuseOperation {
       r.fail(Errno.ENOENT);
       return;
     }
-    EntryOut.write(
+    FuseEntryReply.write(
         r.memory(),
         FuseRequest.REPLY_BODY,
         DIRECTORY,
         0,
         KernelCacheTimeout.of(Duration.ofDays(1)),
         KernelCacheTimeout.NONE);
-    EntryOut.renumber(r.memory(), FuseRequest.REPLY_BODY, RootInodeMapping.TWO);
-    r.reply(EntryOut.BYTES);
+    FuseEntryReply.renumber(r.memory(), FuseRequest.REPLY_BODY, RootInodeMapping.TWO);
+    r.reply(FuseEntryReply.BYTES);
   }
 }

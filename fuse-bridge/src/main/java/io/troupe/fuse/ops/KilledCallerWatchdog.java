@@ -2,7 +2,7 @@ package io.troupe.fuse.ops;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.fuse.protocol.FuseOpcode;
-import io.troupe.fuse.protocol.OpenIn;
+import io.troupe.fuse.protocol.FuseOpenRequest;
 import io.troupe.fuse.transport.DeferredFuseReply;
 import io.troupe.fuse.transport.FuseRequest;
 import java.io.IOException;
@@ -59,7 +59,8 @@ final class KilledCallerWatchdog {
           FuseOpcode.FSYNC,
           FuseOpcode.FSYNCDIR ->
           true;
-      case FuseOpcode.OPEN -> !OpenIn.truncates(OpenIn.flags(r.memory(), r.body()));
+      case FuseOpcode.OPEN ->
+          !FuseOpenRequest.truncates(FuseOpenRequest.flags(r.memory(), r.body()));
       default -> false;
     };
   }

@@ -1,9 +1,9 @@
 package io.troupe.fuse.takeover;
 
 import io.troupe.actors.errors.Done;
-import io.troupe.actors.locks.FileLocks;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
+import io.troupe.actors.locks.PerFileLockQueue;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -25,9 +25,9 @@ public final class HandoverLockTable {
   private static final int EXCLUSIVE = 1;
   private static final int FLOCK = 2;
 
-  private record LockedFile(FileLocks<Done> locks, Map<Lock, Integer> slots) {
+  private record LockedFile(PerFileLockQueue<Done> locks, Map<Lock, Integer> slots) {
     LockedFile() {
-      this(new FileLocks<>(), new HashMap<>());
+      this(new PerFileLockQueue<>(), new HashMap<>());
     }
   }
 
@@ -70,7 +70,7 @@ public final class HandoverLockTable {
     change(inode, locks -> locks.removeByHandle(handle));
   }
 
-  private void change(long inode, Consumer<FileLocks<Done>> how) {
+  private void change(long inode, Consumer<PerFileLockQueue<Done>> how) {
     LockedFile file = files.get(inode);
     if (file == null) {
       return;

@@ -1,6 +1,6 @@
 package io.troupe.fuse.takeover;
 
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Stores the {@link Memo} of each unanswered request. Thread-safe.
+ * Stores the {@link IdempotencyRecord} of each unanswered request. Thread-safe.
  *
  * <pre>
  *   | 3 | request | version | a | b | c | d |
@@ -46,9 +46,9 @@ public final class HandoverRequestTable {
   }
 
   /** The record of one request. */
-  public final class PendingRequest implements Memo {
+  public final class PendingRequest implements IdempotencyRecord {
     private final long request;
-    private final Optional<Memo.Note> before;
+    private final Optional<IdempotencyRecord.Note> before;
     private final List<Runnable> afterwards = new ArrayList<>(1);
     private Optional<Integer> slot;
     private boolean isAnswered;
@@ -59,7 +59,7 @@ public final class HandoverRequestTable {
       this.before =
           slot.map(
               s ->
-                  new Memo.Note(
+                  new IdempotencyRecord.Note(
                       sharedMemorySlotTable.word(s, 2),
                       sharedMemorySlotTable.word(s, 3),
                       sharedMemorySlotTable.word(s, 4),
@@ -67,12 +67,12 @@ public final class HandoverRequestTable {
     }
 
     @Override
-    public Optional<Memo.Note> before() {
+    public Optional<IdempotencyRecord.Note> before() {
       return before;
     }
 
     @Override
-    public synchronized void note(Memo.Note note) {
+    public synchronized void note(IdempotencyRecord.Note note) {
       long count = slot.map(s -> sharedMemorySlotTable.word(s, 1) + 1).orElse(0L);
       int next =
           sharedMemorySlotTable.add(KIND, request, count, note.a(), note.b(), note.c(), note.d());

@@ -13,7 +13,7 @@ import java.util.Map;
  * @param variables additions to the environment of this process
  * @param files files that the next process inherits after a crash
  * @param timeout time for the process to start, connect and take over
- * @param keepsSpare whether to start the process in advance, as a {@link SpareProcess}
+ * @param keepsSpare whether to start the process in advance, as a {@link SpareMountProcess}
  */
 public record MountRestartCommand(
     List<String> command,
@@ -32,9 +32,9 @@ public record MountRestartCommand(
     List.of(
             HandoverDescriptors.VARIABLE,
             RemountStandby.VARIABLE,
-            TakeoverAttempt.VARIABLE,
+            MountRestartAttempt.VARIABLE,
             MountSupervisor.VARIABLE)
         .forEach(all::remove);
-    return new MountPathFilter(mount).removeFrom(all);
+    return new MountSelfAccessGuard(mount).removeFrom(all);
   }
 }

@@ -19,12 +19,13 @@ import org.slf4j.LoggerFactory;
  * {@link MountRestartCommand}. That gets an {@link HandoverDescriptors}, and kills the shell when
  * it serves.
  *
- * <p>A {@link SpareProcess} gets the first chance, under the same time limit.
+ * <p>A {@link SpareMountProcess} gets the first chance, under the same time limit.
  *
  * <p>An attempt that exceeds its time limit is killed, and the next gets twice as long. The shell
- * retries indefinitely after a kill or a {@link TakeoverAttempt#TEMPORARY_FAILURE}, and gives up
- * after 30 other failures in a row, which outlasts a package upgrade. It then aborts the connection
- * if the dead process still holds it: a thread that notifies the kernel may wait there for ever.
+ * retries indefinitely after a kill or a {@link MountRestartAttempt#TEMPORARY_FAILURE}, and gives
+ * up after 30 other failures in a row, which outlasts a package upgrade. It then aborts the
+ * connection if the dead process still holds it: a thread that notifies the kernel may wait there
+ * for ever.
  *
  * <p>While this process lives, the shell ignores signals to the process group, such as Ctrl-C.
  */
@@ -102,7 +103,8 @@ public final class MountSupervisor implements AutoCloseable {
   private final MemoryFile handover = MemoryFile.of("troupe-handover", new byte[0]);
 
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final SpareProcess spare = new SpareProcess(handover, () -> launch(RemountStandby.SPARE));
+  private final SpareMountProcess spare =
+      new SpareMountProcess(handover, () -> launch(RemountStandby.SPARE));
   private ParentWatchingProcess shell;
   private boolean isRemounting;
 

@@ -21,7 +21,7 @@ import java.util.Optional;
  * The standby and the supervisor both read the line after the old process has died. So they agree
  * on which of them provides the next process, whenever it dies.
  *
- * <p>A {@link SpareProcess} is promoted as soon as it starts, and never writes the line.
+ * <p>A {@link SpareMountProcess} is promoted as soon as it starts, and never writes the line.
  *
  * @param inherited as {@link HandoverDescriptors#VARIABLE}, which would make an earlier version
  *     take over at once
@@ -30,7 +30,7 @@ import java.util.Optional;
 public record RemountStandby(MemoryFile handover, String inherited, String request) {
   static final String VARIABLE = "TROUPE_STANDBY";
 
-  /** The request id of a {@link SpareProcess}, which no remount can have. */
+  /** The request id of a {@link SpareMountProcess}, which no remount can have. */
   static final String SPARE = "";
 
   private static final String READY = "ready ";
@@ -76,7 +76,7 @@ public record RemountStandby(MemoryFile handover, String inherited, String reque
 
   /** Waits as a spare for the old process to die. Returns whether to take over. */
   public boolean awaitCrash() throws IOException, InterruptedException {
-    InstalledClassPath running = InstalledClassPath.current();
+    ClassPathFingerprint running = ClassPathFingerprint.current();
     return awaitExit()
         // After an upgrade, the supervisor starts the installed version instead.
         && running.isUnchanged()

@@ -7,13 +7,13 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.fuse.libc.ErrnoBuffer;
 import io.troupe.fuse.libc.MmapAllocator;
+import io.troupe.fuse.protocol.FuseCacheStoreNotification;
+import io.troupe.fuse.protocol.FuseInvalidateInodeNotification;
 import io.troupe.fuse.protocol.FuseOpcode;
 import io.troupe.fuse.protocol.FuseReplyHeader;
 import io.troupe.fuse.protocol.FuseRequestHeader;
-import io.troupe.fuse.protocol.InvalInodeOut;
+import io.troupe.fuse.protocol.FuseWriteRequest;
 import io.troupe.fuse.protocol.RootInodeMapping;
-import io.troupe.fuse.protocol.StoreOut;
-import io.troupe.fuse.protocol.WriteIn;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
@@ -53,7 +53,7 @@ public final class FuseRequest {
 
   static final int MEMORY_BYTES = MmapAllocator.PAGE_BYTES + MAX_PAYLOAD_BYTES;
 
-  private static final int START = REPLY_BODY - FuseRequestHeader.BYTES - WriteIn.BYTES;
+  private static final int START = REPLY_BODY - FuseRequestHeader.BYTES - FuseWriteRequest.BYTES;
   private static final int REPLY = REPLY_BODY - FuseReplyHeader.BYTES;
 
   /** Includes the header. Large enough to write most small files in one request. */
@@ -208,8 +208,10 @@ public final class FuseRequest {
    * because the kernel would block on one that it is evicting.
    */
   public void invalidateAttributes(long inode) {
-    InvalInodeOut.writeAttributesOnly(memory, REPLY_BODY, inode);
-    boolean unused = sendNotification(InvalInodeOut.CODE, InvalInodeOut.BYTES);
+    FuseInvalidateInodeNotification.writeAttributesOnly(memory, REPLY_BODY, inode);
+    boolean unused =
+        sendNotification(
+            FuseInvalidateInodeNotification.CODE, FuseInvalidateInodeNotification.BYTES);
   }
 
   /**
@@ -219,8 +221,10 @@ public final class FuseRequest {
    * @return whether the kernel has taken all of it
    */
   public boolean storePages(long inode, MemorySegment content) {
-    StoreOut.write(memory, REPLY_BODY, inode, content);
-    return sendNotification(StoreOut.CODE, StoreOut.BYTES + (int) content.byteSize());
+    FuseCacheStoreNotification.write(memory, REPLY_BODY, inode, content);
+    return sendNotification(
+        FuseCacheStoreNotification.CODE,
+        FuseCacheStoreNotification.BYTES + (int) content.byteSize());
   }
 
   private boolean sendNotification(int code, int bodyBytes) {

@@ -4,11 +4,11 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.fuse.libc.ErrnoBuffer;
 import io.troupe.fuse.libc.MmapAllocator;
+import io.troupe.fuse.protocol.FuseCacheStoreNotification;
+import io.troupe.fuse.protocol.FuseInvalidateEntryNotification;
+import io.troupe.fuse.protocol.FuseInvalidateInodeNotification;
 import io.troupe.fuse.protocol.FuseReplyHeader;
-import io.troupe.fuse.protocol.InvalEntryOut;
-import io.troupe.fuse.protocol.InvalInodeOut;
 import io.troupe.fuse.protocol.RootInodeMapping;
-import io.troupe.fuse.protocol.StoreOut;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -93,25 +93,27 @@ public final class KernelNotifier {
    */
   public boolean invalidateAttributes(long inode) {
     return send(
-            InvalInodeOut.CODE,
-            InvalInodeOut.BYTES,
-            (m, at) -> InvalInodeOut.writeAttributesOnly(m, at, nodeOf(inode)))
+            FuseInvalidateInodeNotification.CODE,
+            FuseInvalidateInodeNotification.BYTES,
+            (m, at) -> FuseInvalidateInodeNotification.writeAttributesOnly(m, at, nodeOf(inode)))
         == 0;
   }
 
   /**
    * Invalidates a name.
    *
-   * @param flags see {@link InvalEntryOut}
+   * @param flags see {@link FuseInvalidateEntryNotification}
    * @return whether the kernel has found the name
    */
   public CompletableFuture<Boolean> invalidateEntry(long directory, Name name, int flags) {
     return CompletableFuture.supplyAsync(
         () ->
             send(
-                    InvalEntryOut.CODE,
-                    InvalEntryOut.bytes(name),
-                    (m, at) -> InvalEntryOut.write(m, at, nodeOf(directory), name, flags))
+                    FuseInvalidateEntryNotification.CODE,
+                    FuseInvalidateEntryNotification.bytes(name),
+                    (m, at) ->
+                        FuseInvalidateEntryNotification.write(
+                            m, at, nodeOf(directory), name, flags))
                 == 0,
         parallelExecutor);
   }
@@ -133,10 +135,10 @@ public final class KernelNotifier {
             return;
           }
           try (Arena arena = Arena.ofConfined()) {
-            int headers = FuseReplyHeader.BYTES + StoreOut.BYTES;
+            int headers = FuseReplyHeader.BYTES + FuseCacheStoreNotification.BYTES;
             MemorySegment m = MmapAllocator.mapBeforeGuard(headers, arena);
-            FuseReplyHeader.write(m, 0, headers + 1, StoreOut.CODE, 0);
-            StoreOut.writeHeader(m, FuseReplyHeader.BYTES, inode, size - 1, 1);
+            FuseReplyHeader.write(m, 0, headers + 1, FuseCacheStoreNotification.CODE, 0);
+            FuseCacheStoreNotification.writeHeader(m, FuseReplyHeader.BYTES, inode, size - 1, 1);
             int unused = transmit(m, headers + 1, arena);
           }
         },
@@ -153,9 +155,9 @@ public final class KernelNotifier {
         () -> {
           int unused =
               send(
-                  InvalInodeOut.CODE,
-                  InvalInodeOut.BYTES,
-                  (m, at) -> InvalInodeOut.write(m, at, inode, from.getAsLong()));
+                  FuseInvalidateInodeNotification.CODE,
+                  FuseInvalidateInodeNotification.BYTES,
+                  (m, at) -> FuseInvalidateInodeNotification.write(m, at, inode, from.getAsLong()));
         },
         parallelExecutor);
   }

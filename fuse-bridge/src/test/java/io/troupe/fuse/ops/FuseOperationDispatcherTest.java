@@ -2,7 +2,7 @@ package io.troupe.fuse.ops;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.access.AsyncResults;
+import io.troupe.actors.ask.AsyncResults;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -14,18 +14,18 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.fuse.FileSystemInterceptor;
 import io.troupe.fuse.memory.MemoryFileSystem;
-import io.troupe.fuse.protocol.AttrOut;
-import io.troupe.fuse.protocol.Dirent;
-import io.troupe.fuse.protocol.EntryOut;
+import io.troupe.fuse.protocol.FuseAttrReply;
+import io.troupe.fuse.protocol.FuseDirent;
+import io.troupe.fuse.protocol.FuseEntryReply;
+import io.troupe.fuse.protocol.FuseInitFlags;
+import io.troupe.fuse.protocol.FuseInitReply;
+import io.troupe.fuse.protocol.FuseInvalidateInodeNotification;
 import io.troupe.fuse.protocol.FuseOpcode;
-import io.troupe.fuse.protocol.InitFlags;
-import io.troupe.fuse.protocol.InitOut;
-import io.troupe.fuse.protocol.InvalInodeOut;
+import io.troupe.fuse.protocol.FuseOpenReply;
+import io.troupe.fuse.protocol.FuseSetAttrRequest;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
-import io.troupe.fuse.protocol.OpenOut;
-import io.troupe.fuse.protocol.SetAttrIn;
 import io.troupe.fuse.transport.FuseRequestHandler;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -126,12 +126,13 @@ class FuseOperationDispatcherTest {
 
   @Test
   void negotiatesOnlyOfferedFlags() {
-    FakeFuseKernel.Reply r = init(7, 45, InitFlags.INIT_EXT | InitFlags.PARALLEL_DIROPS | 1L << 33);
+    FakeFuseKernel.Reply r =
+        init(7, 45, FuseInitFlags.INIT_EXT | FuseInitFlags.PARALLEL_DIROPS | 1L << 33);
 
-    InitOut out = InitOut.read(r.body(), 0);
+    FuseInitReply out = FuseInitReply.read(r.body(), 0);
     assertThat(r.error()).isZero();
     assertThat(out.major()).isEqualTo(7);
-    assertThat(out.flags()).isEqualTo(InitFlags.INIT_EXT | InitFlags.PARALLEL_DIROPS);
+    assertThat(out.flags()).isEqualTo(FuseInitFlags.INIT_EXT | FuseInitFlags.PARALLEL_DIROPS);
     assertThat(out.maxWriteBytes()).isEqualTo(1 << 20);
     assertThat(out.maxPages()).isEqualTo(256);
     assertThat(fuseOperationDispatcher.isReady()).isTrue();
@@ -139,7 +140,7 @@ class FuseOperationDispatcherTest {
 
   @Test
   void offersItsVersionToANewerKernel() {
-    assertThat(InitOut.read(init(8, 1, 0).body(), 0).major()).isEqualTo(7);
+    assertThat(FuseInitReply.read(init(8, 1, 0).body(), 0).major()).isEqualTo(7);
     assertThat(fuseOperationDispatcher.isReady()).isFalse();
 
     init(7, 99, 0);
@@ -166,7 +167,7 @@ class FuseOperationDispatcherTest {
     FakeFuseKernel.Reply second = kernel.call(FuseOpcode.GETATTR, 77, new byte[16]);
 
     assertThat(first.error()).isZero();
-    assertThat(AttrOut.attributes(first.body(), 0).inode()).isEqualTo(1);
+    assertThat(FuseAttrReply.attributes(first.body(), 0).inode()).isEqualTo(1);
     assertThat(second.unique()).isEqualTo(first.unique() + 1);
     assertThat(second.error()).isEqualTo(-Errno.ESTALE.code());
   }
@@ -195,8 +196,8 @@ class FuseOperationDispatcherTest {
     FakeFuseKernel.Reply present = kernel.call(FuseOpcode.LOOKUP, 1, "there");
 
     assertThat(absent.error()).isZero();
-    assertThat(EntryOut.nodeId(absent.body(), 0)).isZero();
-    assertThat(EntryOut.nodeId(present.body(), 0)).isNotZero();
+    assertThat(FuseEntryReply.nodeId(absent.body(), 0)).isZero();
+    assertThat(FuseEntryReply.nodeId(present.body(), 0)).isNotZero();
     assertThat(kernel.call(FuseOpcode.LOOKUP, 99, "none").error()).isEqualTo(-Errno.ESTALE.code());
   }
 
@@ -212,7 +213,7 @@ class FuseOperationDispatcherTest {
   void takesTheCallerFromTheHeader() {
     FakeFuseKernel.Reply r = kernel.call(FuseOpcode.MKDIR, 1, 0755, 022, "d");
 
-    Attributes a = EntryOut.attributes(r.body(), 0);
+    Attributes a = FuseEntryReply.attributes(r.body(), 0);
     assertThat(a.uid()).isEqualTo(1000);
     assertThat(a.gid()).isEqualTo(2000);
     assertThat(a.mode()).isEqualTo(0040755);
@@ -245,12 +246,14 @@ class FuseOperationDispatcherTest {
     long inode = file("f", 0644).inode();
 
     Attributes given =
-        AttrOut.attributes(setAttr(inode, SetAttrIn.ATIME | SetAttrIn.MTIME, 0).body(), 0);
+        FuseAttrReply.attributes(
+            setAttr(inode, FuseSetAttrRequest.ATIME | FuseSetAttrRequest.MTIME, 0).body(), 0);
     assertThat(given.atime()).isEqualTo(new FileTime(11, 1));
     assertThat(given.mtime()).isEqualTo(new FileTime(12, 2));
 
     Attributes now =
-        AttrOut.attributes(setAttr(inode, SetAttrIn.MTIME | SetAttrIn.MTIME_NOW, 0).body(), 0);
+        FuseAttrReply.attributes(
+            setAttr(inode, FuseSetAttrRequest.MTIME | FuseSetAttrRequest.MTIME_NOW, 0).body(), 0);
     assertThat(now.atime()).isEqualTo(new FileTime(11, 1));
     assertThat(now.mtime()).isEqualTo(FileTime.of(NOW));
   }
@@ -260,8 +263,14 @@ class FuseOperationDispatcherTest {
     long inode = file("f", 0644).inode();
 
     Attributes a =
-        AttrOut.attributes(
-            setAttr(inode, SetAttrIn.SIZE | SetAttrIn.MODE | SetAttrIn.UID | SetAttrIn.GID, 99)
+        FuseAttrReply.attributes(
+            setAttr(
+                    inode,
+                    FuseSetAttrRequest.SIZE
+                        | FuseSetAttrRequest.MODE
+                        | FuseSetAttrRequest.UID
+                        | FuseSetAttrRequest.GID,
+                    99)
                 .body(),
             0);
 
@@ -276,11 +285,12 @@ class FuseOperationDispatcherTest {
     long plain = file("plain", 0755).inode();
     long privileged = file("privileged", 06755).inode();
 
-    setAttr(plain, SetAttrIn.SIZE | SetAttrIn.KILL_SUIDGID, 0);
+    setAttr(plain, FuseSetAttrRequest.SIZE | FuseSetAttrRequest.KILL_SUIDGID, 0);
     assertThat(calls.calls("setAttributes")).isZero();
 
-    FakeFuseKernel.Reply r = setAttr(privileged, SetAttrIn.SIZE | SetAttrIn.KILL_SUIDGID, 0);
-    assertThat(AttrOut.attributes(r.body(), 0).mode()).isEqualTo(0100755);
+    FakeFuseKernel.Reply r =
+        setAttr(privileged, FuseSetAttrRequest.SIZE | FuseSetAttrRequest.KILL_SUIDGID, 0);
+    assertThat(FuseAttrReply.attributes(r.body(), 0).mode()).isEqualTo(0100755);
   }
 
   /** The caller is in group 2000, and its supplementary groups are unknown. */
@@ -290,19 +300,20 @@ class FuseOperationDispatcherTest {
       int left = group == 2000 ? 0102644 : 0100644;
       long inode = file("cut " + group, 02644).inode();
       memory.setAttributes(inode, AttributeChange.NONE.withGid(group).withMode(02644));
-      FakeFuseKernel.Reply truncated = setAttr(inode, SetAttrIn.SIZE | SetAttrIn.KILL_SUIDGID, 0);
-      assertThat(AttrOut.attributes(truncated.body(), 0).mode()).isEqualTo(left);
+      FakeFuseKernel.Reply truncated =
+          setAttr(inode, FuseSetAttrRequest.SIZE | FuseSetAttrRequest.KILL_SUIDGID, 0);
+      assertThat(FuseAttrReply.attributes(truncated.body(), 0).mode()).isEqualTo(left);
 
       memory.setAttributes(inode, AttributeChange.NONE.withMode(02644));
       kernel.call(FuseOpcode.GETATTR, inode, new byte[16]);
       long handle = memory.open(inode, false).toCompletableFuture().join().orThrow().handle();
       kernel.send(FuseOpcode.WRITE, inode, handle, 0L, 1, KILL_SUIDGID, 0L, 0, 0, new byte[1]);
       if (group == 6) {
-        assertThat(kernel.reply().error()).isEqualTo(InvalInodeOut.CODE);
+        assertThat(kernel.reply().error()).isEqualTo(FuseInvalidateInodeNotification.CODE);
       }
       assertThat(kernel.reply().error()).isZero();
       FakeFuseKernel.Reply written = kernel.call(FuseOpcode.GETATTR, inode, new byte[16]);
-      assertThat(AttrOut.attributes(written.body(), 0).mode()).isEqualTo(left);
+      assertThat(FuseAttrReply.attributes(written.body(), 0).mode()).isEqualTo(left);
     }
   }
 
@@ -317,7 +328,7 @@ class FuseOperationDispatcherTest {
             memory,
             (method, a) -> {
               if (method.equals("setAttributes") || method.equals("truncate")) {
-                changes.add(method + " by " + Memo.ofCall().uid().orElse(-1));
+                changes.add(method + " by " + IdempotencyRecord.ofCall().uid().orElse(-1));
               }
               return switch (method) {
                 case "truncate" -> delayed(memory.truncate((Long) a[0], (Long) a[1]));
@@ -350,17 +361,18 @@ class FuseOperationDispatcherTest {
 
     kernel.send(FuseOpcode.WRITE, inode, handle, 0L, 1, KILL_SUIDGID, 0L, flags, 0, new byte[1]);
 
-    assertThat(kernel.reply().error()).isEqualTo(InvalInodeOut.CODE);
+    assertThat(kernel.reply().error()).isEqualTo(FuseInvalidateInodeNotification.CODE);
     assertThat(kernel.reply().error()).isZero();
     assertThat(changes).containsExactly("setAttributes by 1000");
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {SetAttrIn.KILL_SUIDGID, SetAttrIn.MODE})
+  @ValueSource(ints = {FuseSetAttrRequest.KILL_SUIDGID, FuseSetAttrRequest.MODE})
   void truncateChangesTheModeAsTheCaller(int change) {
     List<String> changes = recordChanges();
 
-    assertThat(setAttr(file("f", 04777).inode(), SetAttrIn.SIZE | change, 0).error()).isZero();
+    assertThat(setAttr(file("f", 04777).inode(), FuseSetAttrRequest.SIZE | change, 0).error())
+        .isZero();
 
     assertThat(changes).containsExactly("truncate by 1000", "setAttributes by 1000");
   }
@@ -380,7 +392,7 @@ class FuseOperationDispatcherTest {
   @Test
   void settingAnAclClearsSetGidAsTheCaller() {
     List<String> changes = recordChanges();
-    init(7, 45, InitFlags.SETXATTR_EXT);
+    init(7, 45, FuseInitFlags.SETXATTR_EXT);
     long inode = file("f", 02755).inode();
 
     FakeFuseKernel.Reply r =
@@ -396,11 +408,11 @@ class FuseOperationDispatcherTest {
     long privileged = file("privileged", 04755).inode();
 
     kernel.send(FuseOpcode.OPEN, privileged, 01 | 01000, 1);
-    assertThat(kernel.reply().error()).isEqualTo(InvalInodeOut.CODE);
+    assertThat(kernel.reply().error()).isEqualTo(FuseInvalidateInodeNotification.CODE);
     assertThat(kernel.reply().error()).isZero();
 
     FakeFuseKernel.Reply r = kernel.call(FuseOpcode.GETATTR, privileged, new byte[16]);
-    assertThat(AttrOut.attributes(r.body(), 0).mode()).isEqualTo(0100755);
+    assertThat(FuseAttrReply.attributes(r.body(), 0).mode()).isEqualTo(0100755);
     assertThat(changes).containsExactly("truncate by 1000", "setAttributes by 1000");
   }
 
@@ -426,7 +438,7 @@ class FuseOperationDispatcherTest {
 
     FakeFuseKernel.Reply announcement = kernel.call(FuseOpcode.OPEN, inode, 0, 0);
     assertThat(announcement.unique()).isZero();
-    assertThat(announcement.error()).isEqualTo(InvalInodeOut.CODE);
+    assertThat(announcement.error()).isEqualTo(FuseInvalidateInodeNotification.CODE);
     assertThat(kernel.reply().unique()).isNotZero();
   }
 
@@ -437,15 +449,16 @@ class FuseOperationDispatcherTest {
 
     FakeFuseKernel.Reply first = kernel.call(FuseOpcode.OPEN, inode, 0, 0);
     FakeFuseKernel.Reply second = kernel.call(FuseOpcode.OPEN, inode, 0, 0);
-    kernel.call(FuseOpcode.RELEASE, inode, OpenOut.handle(first.body(), 0), new byte[16]);
+    kernel.call(FuseOpcode.RELEASE, inode, FuseOpenReply.handle(first.body(), 0), new byte[16]);
     FakeFuseKernel.Reply third = kernel.call(FuseOpcode.OPEN, inode, 0, 0);
     kernel.send(FuseOpcode.FORGET, inode, 1L);
     FakeFuseKernel.Reply fourth = kernel.call(FuseOpcode.OPEN, inode, 0, 0);
 
-    assertThat(OpenOut.flags(first.body(), 0)).isEqualTo(OpenOut.NO_FLUSH);
-    assertThat(OpenOut.flags(second.body(), 0)).isEqualTo(OpenOut.NO_FLUSH);
-    assertThat(OpenOut.flags(third.body(), 0)).isEqualTo(OpenOut.NO_FLUSH | OpenOut.KEEP_CACHE);
-    assertThat(OpenOut.flags(fourth.body(), 0)).isEqualTo(OpenOut.NO_FLUSH);
+    assertThat(FuseOpenReply.flags(first.body(), 0)).isEqualTo(FuseOpenReply.NO_FLUSH);
+    assertThat(FuseOpenReply.flags(second.body(), 0)).isEqualTo(FuseOpenReply.NO_FLUSH);
+    assertThat(FuseOpenReply.flags(third.body(), 0))
+        .isEqualTo(FuseOpenReply.NO_FLUSH | FuseOpenReply.KEEP_CACHE);
+    assertThat(FuseOpenReply.flags(fourth.body(), 0)).isEqualTo(FuseOpenReply.NO_FLUSH);
   }
 
   private record Listed(String name, long inode, long offset, long lookedUp) {}
@@ -460,17 +473,17 @@ class FuseOperationDispatcherTest {
     while (at < m.byteSize()) {
       long node = -1;
       if (opcode == FuseOpcode.READDIRPLUS) {
-        node = EntryOut.nodeId(m, at);
-        at += EntryOut.BYTES;
+        node = FuseEntryReply.nodeId(m, at);
+        at += FuseEntryReply.BYTES;
       }
-      byte[] name = Dirent.name(m, at);
+      byte[] name = FuseDirent.name(m, at);
       all.add(
           new Listed(
               new String(name, StandardCharsets.UTF_8),
-              Dirent.inode(m, at),
-              Dirent.offset(m, at),
+              FuseDirent.inode(m, at),
+              FuseDirent.offset(m, at),
               node));
-      at += Dirent.bytes(name.length);
+      at += FuseDirent.bytes(name.length);
     }
     return all;
   }
@@ -601,7 +614,7 @@ class FuseOperationDispatcherTest {
   void setsXattrsInBothLayouts() {
     assertThat(kernel.call(FuseOpcode.SETXATTR, 1, 2, 0, "user.k", new byte[] {1, 2}).error())
         .isZero();
-    init(7, 45, InitFlags.SETXATTR_EXT);
+    init(7, 45, FuseInitFlags.SETXATTR_EXT);
     assertThat(kernel.call(FuseOpcode.SETXATTR, 1, 1, 2, 0, 0, "user.k", new byte[] {3}).error())
         .isZero();
 

@@ -6,9 +6,9 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.FileSystemInterceptor;
 import io.troupe.fuse.memory.MemoryFileSystem;
+import io.troupe.fuse.protocol.FuseInitFlags;
+import io.troupe.fuse.protocol.FuseInvalidateEntryNotification;
 import io.troupe.fuse.protocol.FuseOpcode;
-import io.troupe.fuse.protocol.InitFlags;
-import io.troupe.fuse.protocol.InvalEntryOut;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.gateway.delegation.Delegations;
 import java.time.InstantSource;
@@ -61,7 +61,7 @@ final class KernelVersionsTest {
 
     for (int i = 0; i < 20; i++) {
       FakeFuseKernel.Reply reply = kernel.call(FuseOpcode.LOOKUP, 1, "held");
-      while (reply.error() == InvalEntryOut.CODE) {
+      while (reply.error() == FuseInvalidateEntryNotification.CODE) {
         reply = kernel.reply();
       }
       assertThat(reply.error()).isEqualTo(-Errno.ENOENT.code());
@@ -84,12 +84,12 @@ final class KernelVersionsTest {
   @Test
   void aTakeoverKnowsWhetherDirectHandlesCanBeMapped() {
     boot(LINUX_6_19);
-    Init successor = new Init(CACHING);
+    FuseInitHandler successor = new FuseInitHandler(CACHING);
 
     successor.restore(LINUX_6_19, fuseOperationDispatcher.offer().flags());
-    assertThat(successor.hasNegotiated(InitFlags.DIRECT_IO_ALLOW_MMAP)).isTrue();
+    assertThat(successor.hasNegotiated(FuseInitFlags.DIRECT_IO_ALLOW_MMAP)).isTrue();
 
-    successor.restore(LINUX_6_19, InitFlags.DIRECT_IO_ALLOW_MMAP);
-    assertThat(successor.hasNegotiated(InitFlags.DIRECT_IO_ALLOW_MMAP)).isFalse();
+    successor.restore(LINUX_6_19, FuseInitFlags.DIRECT_IO_ALLOW_MMAP);
+    assertThat(successor.hasNegotiated(FuseInitFlags.DIRECT_IO_ALLOW_MMAP)).isFalse();
   }
 }

@@ -8,10 +8,10 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.FileSystemInterceptor;
 import io.troupe.fuse.memory.MemoryFileSystem;
+import io.troupe.fuse.protocol.FuseInvalidateInodeNotification;
 import io.troupe.fuse.protocol.FuseOpcode;
-import io.troupe.fuse.protocol.InvalInodeOut;
+import io.troupe.fuse.protocol.FuseSetAttrRequest;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
-import io.troupe.fuse.protocol.SetAttrIn;
 import io.troupe.testkit.Eventually;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,8 +56,10 @@ class StaleInodesTest {
   @Test
   void missingInodeGivesEstale() {
     assertThat(errorOf(FuseOpcode.GETATTR, new byte[16])).isEqualTo(ESTALE);
-    assertThat(errorOf(FuseOpcode.SETATTR, SetAttrIn.MODE, new byte[84])).isEqualTo(ESTALE);
-    assertThat(errorOf(FuseOpcode.SETATTR, SetAttrIn.SIZE, new byte[84])).isEqualTo(ESTALE);
+    assertThat(errorOf(FuseOpcode.SETATTR, FuseSetAttrRequest.MODE, new byte[84]))
+        .isEqualTo(ESTALE);
+    assertThat(errorOf(FuseOpcode.SETATTR, FuseSetAttrRequest.SIZE, new byte[84]))
+        .isEqualTo(ESTALE);
     assertThat(errorOf(FuseOpcode.OPEN, 0, 0)).isEqualTo(ESTALE);
     assertThat(errorOf(FuseOpcode.OPEN, 01001, 0)).isEqualTo(ESTALE);
     assertThat(errorOf(FuseOpcode.READLINK)).isEqualTo(ESTALE);
@@ -114,7 +116,7 @@ class StaleInodesTest {
 
     FakeFuseKernel.Reply first = kernel.call(FuseOpcode.OPEN, file, 0, 0);
 
-    assertThat(first.error()).isEqualTo(InvalInodeOut.CODE);
+    assertThat(first.error()).isEqualTo(FuseInvalidateInodeNotification.CODE);
     assertThat(kernel.reply().error()).isZero();
     return cluster.calls("open") - before;
   }

@@ -80,7 +80,7 @@ class FuseReplyLayoutTest {
 
   @Test
   void entry() {
-    EntryOut.write(
+    FuseEntryReply.write(
         s,
         AT,
         SAMPLE,
@@ -95,13 +95,13 @@ class FuseReplyLayoutTest {
     assertThat(i(32)).isEqualTo(500_000_000);
     assertThat(i(36)).isEqualTo(250_000_000);
     assertAttr(40);
-    assertThat(EntryOut.BYTES).isEqualTo(128);
+    assertThat(FuseEntryReply.BYTES).isEqualTo(128);
     assertThat(s.get(JAVA_BYTE, AT + 128)).isEqualTo((byte) 0xee);
   }
 
   @Test
   void absentEntryHasNodeZeroAndAValidity() {
-    EntryOut.writeNegative(s, AT, KernelCacheTimeout.of(Duration.ofSeconds(2)));
+    FuseEntryReply.writeNegative(s, AT, KernelCacheTimeout.of(Duration.ofSeconds(2)));
 
     assertThat(l(0)).isZero();
     assertThat(l(16)).isEqualTo(2);
@@ -110,20 +110,20 @@ class FuseReplyLayoutTest {
 
   @Test
   void attributes() {
-    AttrOut.write(
+    FuseAttrReply.write(
         s, AT, SAMPLE, SAMPLE.sizeBytes(), KernelCacheTimeout.of(Duration.ofMillis(1250)));
 
     assertThat(l(0)).isEqualTo(1);
     assertThat(i(8)).isEqualTo(250_000_000);
     assertThat(i(12)).isZero();
     assertAttr(16);
-    assertThat(AttrOut.BYTES).isEqualTo(104);
+    assertThat(FuseAttrReply.BYTES).isEqualTo(104);
   }
 
   @Test
   void statxIncludesBirthTime() {
     Attributes device = SAMPLE.madeAt(new FileTime(4, 3));
-    StatxOut.write(s, AT, device, 512, KernelCacheTimeout.of(Duration.ofMillis(1250)));
+    FuseStatxReply.write(s, AT, device, 512, KernelCacheTimeout.of(Duration.ofMillis(1250)));
 
     assertThat(l(0)).isEqualTo(1);
     assertThat(i(8)).isEqualTo(250_000_000);
@@ -146,26 +146,27 @@ class FuseReplyLayoutTest {
     assertThat(l(144)).as("mtime").isEqualTo(6);
     assertThat(i(160)).as("major").isEqualTo(8);
     assertThat(i(164)).as("minor").isEqualTo(1);
-    assertThat(StatxOut.BYTES).isEqualTo(288);
-    assertThat(StatxOut.btime(s, AT)).contains(new FileTime(4, 3));
+    assertThat(FuseStatxReply.BYTES).isEqualTo(288);
+    assertThat(FuseStatxReply.btime(s, AT)).contains(new FileTime(4, 3));
 
-    StatxOut.write(s, AT, SAMPLE, 512, KernelCacheTimeout.NONE);
+    FuseStatxReply.write(s, AT, SAMPLE, 512, KernelCacheTimeout.NONE);
     assertThat(i(32)).isEqualTo(0x7ff);
-    assertThat(StatxOut.btime(s, AT)).isEmpty();
+    assertThat(FuseStatxReply.btime(s, AT)).isEmpty();
   }
 
   @Test
   void opened() {
-    OpenOut.write(s, AT, 77, OpenOut.KEEP_CACHE | OpenOut.NO_FLUSH);
+    FuseOpenReply.write(s, AT, 77, FuseOpenReply.KEEP_CACHE | FuseOpenReply.NO_FLUSH);
 
     assertThat(l(0)).isEqualTo(77);
     assertThat(i(8)).isEqualTo(0x22);
-    assertThat(OpenOut.BYTES).isEqualTo(16);
+    assertThat(FuseOpenReply.BYTES).isEqualTo(16);
   }
 
   @Test
   void init() {
-    InitOut out = new InitOut(7, 38, 1 << 20, (1L << 40) | 0x9000_0001L, 64, 48, 1 << 20, 256);
+    FuseInitReply out =
+        new FuseInitReply(7, 38, 1 << 20, (1L << 40) | 0x9000_0001L, 64, 48, 1 << 20, 256);
 
     out.write(s, AT);
 
@@ -179,12 +180,12 @@ class FuseReplyLayoutTest {
     assertThat(i(24)).isEqualTo(1);
     assertThat(s.get(JAVA_SHORT_UNALIGNED, AT + 28)).isEqualTo((short) 256);
     assertThat(i(32)).isEqualTo(1 << 8);
-    assertThat(InitOut.read(s, AT)).isEqualTo(out);
+    assertThat(FuseInitReply.read(s, AT)).isEqualTo(out);
   }
 
   @Test
   void statFs() {
-    StatFsOut.write(s, AT, 40960, 8192, 7, 5);
+    FuseStatFsReply.write(s, AT, 40960, 8192, 7, 5);
 
     assertThat(l(0)).isEqualTo(10);
     assertThat(l(8)).isEqualTo(2);
@@ -199,7 +200,7 @@ class FuseReplyLayoutTest {
 
   @Test
   void notificationOfAttributes() {
-    InvalInodeOut.writeAttributesOnly(s, AT, 5);
+    FuseInvalidateInodeNotification.writeAttributesOnly(s, AT, 5);
 
     assertThat(l(0)).isEqualTo(5);
     assertThat(l(8)).isNegative();
@@ -208,7 +209,7 @@ class FuseReplyLayoutTest {
 
   @Test
   void dirent() {
-    Dirent.write(s, AT, 9, 17, 8, "abc".getBytes(StandardCharsets.UTF_8));
+    FuseDirent.write(s, AT, 9, 17, 8, "abc".getBytes(StandardCharsets.UTF_8));
 
     assertThat(l(0)).isEqualTo(9);
     assertThat(l(8)).isEqualTo(17);
@@ -216,9 +217,9 @@ class FuseReplyLayoutTest {
     assertThat(i(20)).isEqualTo(8);
     assertThat(s.asSlice(AT + 24, 8).toArray(JAVA_BYTE))
         .containsExactly('a', 'b', 'c', 0, 0, 0, 0, 0);
-    assertThat(Dirent.bytes(3)).isEqualTo(32);
-    assertThat(Dirent.bytes(8)).isEqualTo(32);
-    assertThat(Dirent.bytes(9)).isEqualTo(40);
+    assertThat(FuseDirent.bytes(3)).isEqualTo(32);
+    assertThat(FuseDirent.bytes(8)).isEqualTo(32);
+    assertThat(FuseDirent.bytes(9)).isEqualTo(40);
     assertThat(s.get(JAVA_BYTE, AT + 32)).isEqualTo((byte) 0xee);
   }
 
@@ -230,16 +231,16 @@ class FuseReplyLayoutTest {
       @ForAll @Size(min = 1, max = 255) byte[] name) {
     MemorySegment m = dirty(300);
 
-    Dirent.write(m, 0, inode, offset, type, name);
+    FuseDirent.write(m, 0, inode, offset, type, name);
 
-    assertThat(Dirent.inode(m, 0)).isEqualTo(inode);
-    assertThat(Dirent.offset(m, 0)).isEqualTo(offset);
-    assertThat(Dirent.type(m, 0)).isEqualTo(type);
-    assertThat(Dirent.name(m, 0)).isEqualTo(name);
-    for (int k = 24 + name.length; k < Dirent.bytes(name.length); k++) {
+    assertThat(FuseDirent.inode(m, 0)).isEqualTo(inode);
+    assertThat(FuseDirent.offset(m, 0)).isEqualTo(offset);
+    assertThat(FuseDirent.type(m, 0)).isEqualTo(type);
+    assertThat(FuseDirent.name(m, 0)).isEqualTo(name);
+    for (int k = 24 + name.length; k < FuseDirent.bytes(name.length); k++) {
       assertThat(m.get(JAVA_BYTE, k)).isZero();
     }
-    assertThat(m.get(JAVA_BYTE, Dirent.bytes(name.length))).isEqualTo((byte) 0xee);
+    assertThat(m.get(JAVA_BYTE, FuseDirent.bytes(name.length))).isEqualTo((byte) 0xee);
   }
 
   @Property
@@ -252,10 +253,10 @@ class FuseReplyLayoutTest {
       @ForAll @IntRange(max = 999_999_999) int nanos) {
     FileTime t = new FileTime(seconds, nanos);
     Attributes a = new Attributes(inode, mode, ids, ids, ~ids, ids, size, 0, t, t, t);
-    MemorySegment m = dirty(Attr.BYTES);
+    MemorySegment m = dirty(FuseAttr.BYTES);
 
-    Attr.write(m, 0, a, a.sizeBytes());
+    FuseAttr.write(m, 0, a, a.sizeBytes());
 
-    assertThat(Attr.read(m, 0)).isEqualTo(a);
+    assertThat(FuseAttr.read(m, 0)).isEqualTo(a);
   }
 }

@@ -54,20 +54,20 @@ class FuseRequestLayoutTest {
     i(0, 7);
     i(4, 45);
     i(8, 131072);
-    i(12, (int) InitFlags.INIT_EXT | 1);
+    i(12, (int) FuseInitFlags.INIT_EXT | 1);
     i(16, 0x80);
 
-    assertThat(InitIn.read(s, AT, 64))
-        .isEqualTo(new InitIn(7, 45, 131072, (0x80L << 32) | InitFlags.INIT_EXT | 1));
-    assertThat(InitIn.read(s, AT, 16).flags()).isEqualTo(InitFlags.INIT_EXT | 1);
+    assertThat(FuseInitRequest.read(s, AT, 64))
+        .isEqualTo(new FuseInitRequest(7, 45, 131072, (0x80L << 32) | FuseInitFlags.INIT_EXT | 1));
+    assertThat(FuseInitRequest.read(s, AT, 16).flags()).isEqualTo(FuseInitFlags.INIT_EXT | 1);
 
     i(12, 0x80000001);
-    assertThat(InitIn.read(s, AT, 64).flags()).isEqualTo(0x80000001L);
+    assertThat(FuseInitRequest.read(s, AT, 64).flags()).isEqualTo(0x80000001L);
   }
 
   @Test
   void setAttr() {
-    i(0, SetAttrIn.MODE | SetAttrIn.KILL_SUIDGID);
+    i(0, FuseSetAttrRequest.MODE | FuseSetAttrRequest.KILL_SUIDGID);
     l(16, 1L << 40);
     l(32, -1);
     l(40, 2);
@@ -79,36 +79,36 @@ class FuseRequestLayoutTest {
     i(76, 1000);
     i(80, -1);
 
-    assertThat(SetAttrIn.valid(s, AT)).isEqualTo(0x801);
-    assertThat(SetAttrIn.size(s, AT)).isEqualTo(1L << 40);
-    assertThat(SetAttrIn.atimeSeconds(s, AT)).isEqualTo(-1);
-    assertThat(SetAttrIn.mtimeSeconds(s, AT)).isEqualTo(2);
-    assertThat(SetAttrIn.ctimeSeconds(s, AT)).isEqualTo(3);
-    assertThat(SetAttrIn.atimeNanos(s, AT)).isEqualTo(4);
-    assertThat(SetAttrIn.mtimeNanos(s, AT)).isEqualTo(5);
-    assertThat(SetAttrIn.ctimeNanos(s, AT)).isEqualTo(6);
-    assertThat(SetAttrIn.mode(s, AT)).isEqualTo(0100755);
-    assertThat(SetAttrIn.uid(s, AT)).isEqualTo(1000);
-    assertThat(SetAttrIn.gid(s, AT)).isEqualTo(-1);
+    assertThat(FuseSetAttrRequest.valid(s, AT)).isEqualTo(0x801);
+    assertThat(FuseSetAttrRequest.size(s, AT)).isEqualTo(1L << 40);
+    assertThat(FuseSetAttrRequest.atimeSeconds(s, AT)).isEqualTo(-1);
+    assertThat(FuseSetAttrRequest.mtimeSeconds(s, AT)).isEqualTo(2);
+    assertThat(FuseSetAttrRequest.ctimeSeconds(s, AT)).isEqualTo(3);
+    assertThat(FuseSetAttrRequest.atimeNanos(s, AT)).isEqualTo(4);
+    assertThat(FuseSetAttrRequest.mtimeNanos(s, AT)).isEqualTo(5);
+    assertThat(FuseSetAttrRequest.ctimeNanos(s, AT)).isEqualTo(6);
+    assertThat(FuseSetAttrRequest.mode(s, AT)).isEqualTo(0100755);
+    assertThat(FuseSetAttrRequest.uid(s, AT)).isEqualTo(1000);
+    assertThat(FuseSetAttrRequest.gid(s, AT)).isEqualTo(-1);
   }
 
   @Test
   void openAndCreate() {
     i(0, 01 | 0200 | 01000);
     i(4, 1);
-    assertThat(OpenIn.isReadOnly(OpenIn.flags(s, AT))).isFalse();
-    assertThat(OpenIn.isReadOnly(0)).isTrue();
-    assertThat(OpenIn.isExclusive(OpenIn.flags(s, AT))).isTrue();
-    assertThat(OpenIn.truncates(OpenIn.flags(s, AT))).isTrue();
-    assertThat(OpenIn.killsPrivileges(s, AT)).isTrue();
+    assertThat(FuseOpenRequest.isReadOnly(FuseOpenRequest.flags(s, AT))).isFalse();
+    assertThat(FuseOpenRequest.isReadOnly(0)).isTrue();
+    assertThat(FuseOpenRequest.isExclusive(FuseOpenRequest.flags(s, AT))).isTrue();
+    assertThat(FuseOpenRequest.truncates(FuseOpenRequest.flags(s, AT))).isTrue();
+    assertThat(FuseOpenRequest.killsPrivileges(s, AT)).isTrue();
 
     i(4, 0100600);
     i(12, 1);
-    assertThat(CreateIn.mode(s, AT)).isEqualTo(0100600);
-    assertThat(CreateIn.killsPrivileges(s, AT)).isTrue();
+    assertThat(FuseCreateRequest.mode(s, AT)).isEqualTo(0100600);
+    assertThat(FuseCreateRequest.killsPrivileges(s, AT)).isTrue();
     i(12, 0);
-    assertThat(CreateIn.killsPrivileges(s, AT)).isFalse();
-    assertThat(CreateIn.BYTES).isEqualTo(16);
+    assertThat(FuseCreateRequest.killsPrivileges(s, AT)).isFalse();
+    assertThat(FuseCreateRequest.BYTES).isEqualTo(16);
   }
 
   @Test
@@ -118,28 +118,28 @@ class FuseRequestLayoutTest {
     i(16, 23);
     i(20, 1 << 2);
 
-    assertThat(ReadIn.handle(s, AT)).isEqualTo(21);
-    assertThat(ReadIn.offset(s, AT)).isEqualTo(22);
-    assertThat(ReadIn.size(s, AT)).isEqualTo(23);
-    assertThat(ReadIn.BYTES).isEqualTo(40);
-    assertThat(WriteIn.handle(s, AT)).isEqualTo(21);
-    assertThat(WriteIn.offset(s, AT)).isEqualTo(22);
-    assertThat(WriteIn.size(s, AT)).isEqualTo(23);
-    assertThat(WriteIn.killsPrivileges(s, AT)).isTrue();
-    assertThat(WriteIn.BYTES).isEqualTo(40);
-    assertThat(HandleIn.handle(s, AT)).isEqualTo(21);
+    assertThat(FuseReadRequest.handle(s, AT)).isEqualTo(21);
+    assertThat(FuseReadRequest.offset(s, AT)).isEqualTo(22);
+    assertThat(FuseReadRequest.size(s, AT)).isEqualTo(23);
+    assertThat(FuseReadRequest.BYTES).isEqualTo(40);
+    assertThat(FuseWriteRequest.handle(s, AT)).isEqualTo(21);
+    assertThat(FuseWriteRequest.offset(s, AT)).isEqualTo(22);
+    assertThat(FuseWriteRequest.size(s, AT)).isEqualTo(23);
+    assertThat(FuseWriteRequest.killsPrivileges(s, AT)).isTrue();
+    assertThat(FuseWriteRequest.BYTES).isEqualTo(40);
+    assertThat(FuseFileHandleRequest.handle(s, AT)).isEqualTo(21);
   }
 
   @Test
   void namesFollowTheFixedParts() {
     l(0, 99);
-    i(8, RenameIn.EXCHANGE);
+    i(8, FuseRenameRequest.EXCHANGE);
     text(16, "old\0new\0");
 
-    assertThat(RenameIn.newDirectory(s, AT)).isEqualTo(99);
-    assertThat(RenameIn.flags(s, AT)).isEqualTo(2);
-    assertThat(LinkIn.inode(s, AT)).isEqualTo(99);
-    long names = AT + RenameIn.BYTES_WITH_FLAGS;
+    assertThat(FuseRenameRequest.newDirectory(s, AT)).isEqualTo(99);
+    assertThat(FuseRenameRequest.flags(s, AT)).isEqualTo(2);
+    assertThat(FuseLinkRequest.inode(s, AT)).isEqualTo(99);
+    long names = AT + FuseRenameRequest.BYTES_WITH_FLAGS;
     assertThat(CStringReader.read(s, names, 250)).asString().isEqualTo("old");
     assertThat(CStringReader.read(s, names + 4, 250)).asString().isEqualTo("new");
     assertThat(CStringReader.read(s, names, names + 2)).as("no NUL").asString().isEqualTo("ol");
@@ -151,22 +151,22 @@ class FuseRequestLayoutTest {
     i(0, 0060600);
     i(4, 0x0801);
 
-    assertThat(MknodIn.mode(s, AT)).isEqualTo(0060600);
-    assertThat(MknodIn.rdev(s, AT)).isEqualTo(0x0801);
-    assertThat(MknodIn.BYTES).isEqualTo(16);
-    assertThat(MkdirIn.mode(s, AT)).isEqualTo(0060600);
-    assertThat(MkdirIn.BYTES).isEqualTo(8);
+    assertThat(FuseMknodRequest.mode(s, AT)).isEqualTo(0060600);
+    assertThat(FuseMknodRequest.rdev(s, AT)).isEqualTo(0x0801);
+    assertThat(FuseMknodRequest.BYTES).isEqualTo(16);
+    assertThat(FuseMkdirRequest.mode(s, AT)).isEqualTo(0060600);
+    assertThat(FuseMkdirRequest.BYTES).isEqualTo(8);
   }
 
   @Test
   void extendedAttributes() {
     i(0, 12);
-    i(4, XattrIn.REPLACE);
+    i(4, FuseXattrRequest.REPLACE);
 
-    assertThat(XattrIn.size(s, AT)).isEqualTo(12);
-    assertThat(XattrIn.flags(s, AT)).isEqualTo(2);
-    assertThat(XattrIn.SET_BYTES).isEqualTo(16);
-    assertThat(XattrIn.GET_BYTES).isEqualTo(8);
+    assertThat(FuseXattrRequest.size(s, AT)).isEqualTo(12);
+    assertThat(FuseXattrRequest.flags(s, AT)).isEqualTo(2);
+    assertThat(FuseXattrRequest.SET_BYTES).isEqualTo(16);
+    assertThat(FuseXattrRequest.GET_BYTES).isEqualTo(8);
   }
 
   @Test
@@ -174,12 +174,12 @@ class FuseRequestLayoutTest {
     l(0, 7);
     l(8, 4096);
     l(16, 100);
-    i(24, FallocateIn.KEEP_SIZE);
+    i(24, FuseFallocateRequest.KEEP_SIZE);
 
-    assertThat(FallocateIn.handle(s, AT)).isEqualTo(7);
-    assertThat(FallocateIn.offset(s, AT)).isEqualTo(4096);
-    assertThat(FallocateIn.length(s, AT)).isEqualTo(100);
-    assertThat(FallocateIn.mode(s, AT)).isEqualTo(1);
+    assertThat(FuseFallocateRequest.handle(s, AT)).isEqualTo(7);
+    assertThat(FuseFallocateRequest.offset(s, AT)).isEqualTo(4096);
+    assertThat(FuseFallocateRequest.length(s, AT)).isEqualTo(100);
+    assertThat(FuseFallocateRequest.mode(s, AT)).isEqualTo(1);
   }
 
   @Test
@@ -190,8 +190,8 @@ class FuseRequestLayoutTest {
     l(24, 32);
     l(32, 5);
 
-    assertThat(ForgetIn.count(s, AT)).isEqualTo(2);
-    assertThat(ForgetIn.nodeId(s, AT, 0)).isEqualTo(31);
-    assertThat(ForgetIn.nodeId(s, AT, 1)).isEqualTo(32);
+    assertThat(FuseForgetRequest.count(s, AT)).isEqualTo(2);
+    assertThat(FuseForgetRequest.nodeId(s, AT, 0)).isEqualTo(31);
+    assertThat(FuseForgetRequest.nodeId(s, AT, 1)).isEqualTo(32);
   }
 }

@@ -8,7 +8,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.fuse.protocol.RootInodeMapping;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.succession.UnsyncedLog;
 import java.lang.foreign.Arena;
@@ -168,14 +168,14 @@ final class HandoverStateTest {
     HandoverRequestTable.PendingRequest answered = first.requests().of(2);
     HandoverRequestTable.PendingRequest open = first.requests().of(4);
     AtomicBoolean isFree = new AtomicBoolean();
-    answered.note(new Memo.Note(1, 1, 1, 1));
-    open.note(new Memo.Note(2, 2, 2, 2));
-    open.note(new Memo.Note(3, 4, 5, 6));
+    answered.note(new IdempotencyRecord.Note(1, 1, 1, 1));
+    open.note(new IdempotencyRecord.Note(2, 2, 2, 2));
+    open.note(new IdempotencyRecord.Note(3, 4, 5, 6));
     open.afterwards(() -> isFree.set(true));
     answered.answered();
 
     assertThat(next().requests().of(2).before()).isEmpty();
-    assertThat(next().requests().of(4).before()).contains(new Memo.Note(3, 4, 5, 6));
+    assertThat(next().requests().of(4).before()).contains(new IdempotencyRecord.Note(3, 4, 5, 6));
     assertThat(isFree).isFalse();
   }
 }

@@ -1,11 +1,11 @@
 package io.troupe.lease.flease;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.Ballot;
 import io.troupe.actors.lease.Lease;
 import io.troupe.actors.lease.LeaseMessage;
+import io.troupe.actors.lease.PaxosBallot;
 import io.troupe.lease.flease.LeaseSafetyRules.Rule;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
  * muteUntil}.
  */
 final class LeaseAcceptor {
-  private final CellId cell;
+  private final LeasedResourceId cell;
   private final LeaseTiming timing;
   private final LeaseSafetyRules rules;
   private final LeaseExpiry expiry;
   private final long muteUntil;
   private long view;
-  private Ballot promised = Ballot.NONE;
-  private Ballot votedIn = Ballot.NONE;
+  private PaxosBallot promised = PaxosBallot.NONE;
+  private PaxosBallot votedIn = PaxosBallot.NONE;
   private @Nullable Lease vote;
 
   /** A lease that this participant knows a majority has voted for. */
   private @Nullable Lease chosen;
 
-  private Epoch epoch;
+  private MasterEpoch epoch;
   private long touched;
 
   /**
@@ -39,7 +39,13 @@ final class LeaseAcceptor {
    * @param muteUntil rounds that began earlier get no reply
    * @param epoch the highest known lease epoch
    */
-  LeaseAcceptor(CellId cell, LeaseExpiry expiry, long view, Epoch epoch, long muteUntil, long now) {
+  LeaseAcceptor(
+      LeasedResourceId cell,
+      LeaseExpiry expiry,
+      long view,
+      MasterEpoch epoch,
+      long muteUntil,
+      long now) {
     this.cell = cell;
     this.timing = expiry.timing();
     this.rules = expiry.rules();
@@ -106,7 +112,7 @@ final class LeaseAcceptor {
     return answer;
   }
 
-  private Optional<LeaseMessage> vote(Ballot ballot, Lease lease, long now) {
+  private Optional<LeaseMessage> vote(PaxosBallot ballot, Lease lease, long now) {
     Lease before = vote;
     if (isReleased(lease)) {
       // A late message: the holder has already released this lease.
@@ -161,7 +167,7 @@ final class LeaseAcceptor {
   /**
    * Handles a release by the holder, after which no node acts under that lease, whatever the votes.
    */
-  void onReleased(NodeId holder, Epoch ended) {
+  void onReleased(NodeId holder, MasterEpoch ended) {
     if (vote != null && vote.epoch().equals(ended) && vote.holder().equals(holder)) {
       vote = vote.released();
     }
@@ -181,7 +187,7 @@ final class LeaseAcceptor {
                     || !rules.isEnabled(Rule.EXIT_ENDS_ONLY_OWN_LEASES));
   }
 
-  private void raiseEpoch(Epoch seen) {
+  private void raiseEpoch(MasterEpoch seen) {
     if (seen.compareTo(epoch) > 0) {
       epoch = seen;
     }
@@ -194,7 +200,7 @@ final class LeaseAcceptor {
     return proposerView < view && rules.isEnabled(Rule.VIEW);
   }
 
-  private Optional<LeaseMessage> wrongView(Ballot ballot) {
+  private Optional<LeaseMessage> wrongView(PaxosBallot ballot) {
     return Optional.of(new LeaseMessage.WrongView(cell, ballot, view));
   }
 
@@ -214,7 +220,7 @@ final class LeaseAcceptor {
     return view;
   }
 
-  Epoch epoch() {
+  MasterEpoch epoch() {
     return epoch;
   }
 

@@ -1,7 +1,7 @@
 package io.troupe.lease.flease;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 
 /**
@@ -14,25 +14,25 @@ public sealed interface LeaseEvent {
    *
    * @param until the time after which the node must not act
    */
-  record Granted(CellId cell, Epoch epoch, long until) implements LeaseEvent {}
+  record Granted(LeasedResourceId cell, MasterEpoch epoch, long until) implements LeaseEvent {}
 
   /**
    * An acquire request failed. A request with automatic renewal stays active, and may be granted
    * later.
    */
-  record Refused(CellId cell, String reason, long retryAt) implements LeaseEvent {}
+  record Refused(LeasedResourceId cell, String reason, long retryAt) implements LeaseEvent {}
 
   /** The view in which the lease was requested is closed, so the request is not retried. */
-  record Outdated(CellId cell, long newest) implements LeaseEvent {}
+  record Outdated(LeasedResourceId cell, long newest) implements LeaseEvent {}
 
   /** The lease has ended, or its view was closed. */
-  record Lost(CellId cell, Epoch epoch) implements LeaseEvent {}
+  record Lost(LeasedResourceId cell, MasterEpoch epoch) implements LeaseEvent {}
 
   /**
    * A message arrived for a cell that is not open here; the node should call {@link
    * LeaseStateMachine#open}.
    */
-  record Unopened(CellId cell) implements LeaseEvent {}
+  record Unopened(LeasedResourceId cell) implements LeaseEvent {}
 
   /**
    * This node's clock was set back by more than the drift allows. The node has dropped its promises

@@ -1,12 +1,12 @@
 package io.troupe.lease.flease;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.Ballot;
-import io.troupe.actors.lease.CellView;
 import io.troupe.actors.lease.Lease;
 import io.troupe.actors.lease.LeaseMessage;
+import io.troupe.actors.lease.LeaseParticipantView;
+import io.troupe.actors.lease.PaxosBallot;
 import io.troupe.lease.flease.LeaseSafetyRules.Rule;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +22,7 @@ final class LeaseProposer {
   static final int MAX_MEMBERS = 63;
   private static final long NEVER = Long.MAX_VALUE;
 
-  private final CellId cell;
+  private final LeasedResourceId cell;
   private final NodeId self;
   private final long incarnation;
   private final LeaseTiming timing;
@@ -30,14 +30,14 @@ final class LeaseProposer {
   private final LeaseExpiry expiry;
   private final LeaseAcceptor acceptor;
   private final LeaseEffects effects;
-  private final CellView view;
+  private final LeaseParticipantView view;
   private final List<NodeId> members;
   private final int quorum;
 
   private long lastNumber = Long.MIN_VALUE + 1;
-  private @Nullable LeaseRound round;
+  private @Nullable LeasePaxosRound round;
   private @Nullable Lease held;
-  private Ballot heldIn = Ballot.NONE;
+  private PaxosBallot heldIn = PaxosBallot.NONE;
 
   /** Whether the next renewal must be a full round, as when a participant has lost its vote. */
   private boolean needsFullRound;
@@ -59,12 +59,12 @@ final class LeaseProposer {
   private long nextTry = NEVER;
 
   LeaseProposer(
-      CellId cell,
+      LeasedResourceId cell,
       NodeId self,
       long incarnation,
       LeaseExpiry expiry,
       LeaseAcceptor acceptor,
-      CellView view,
+      LeaseParticipantView view,
       LeaseEffects effects) {
     this.cell = cell;
     this.self = self;
@@ -84,14 +84,14 @@ final class LeaseProposer {
   }
 
   /** Whether the view is valid and includes the node. */
-  static boolean isMember(NodeId self, CellView view) {
+  static boolean isMember(NodeId self, LeaseParticipantView view) {
     return view.members().isEmpty()
         || (view.members().contains(self)
             && view.members().size() <= MAX_MEMBERS
             && view.members().stream().distinct().count() == view.members().size());
   }
 
-  CellView view() {
+  LeaseParticipantView view() {
     return view;
   }
 
@@ -158,7 +158,7 @@ final class LeaseProposer {
    * Releases the lease and cancels the request. Does nothing unless the lease of the given epoch is
    * held.
    */
-  void release(Epoch granted, Optional<NodeId> successor) {
+  void release(MasterEpoch granted, Optional<NodeId> successor) {
     if (held != null && held.epoch().equals(granted)) {
       withdraw(successor);
     }
@@ -170,7 +170,7 @@ final class LeaseProposer {
     awaitingConfirmation = false;
     replyPending = false;
     nextTry = NEVER;
-    LeaseRound r = round;
+    LeasePaxosRound r = round;
     round = null;
     Lease lease = held;
     if (lease == null && r != null) {
@@ -198,10 +198,10 @@ final class LeaseProposer {
     if (lease != null && held(now).isEmpty()) {
       lose(lease, now);
     }
-    LeaseRound r = round;
+    LeasePaxosRound r = round;
     if (r != null && now >= r.deadline()) {
       round = null;
-      if (r.phase() == LeaseRound.Phase.RENEW) {
+      if (r.phase() == LeasePaxosRound.Phase.RENEW) {
         startFullRound(now);
       } else {
         failed(now);
@@ -219,7 +219,7 @@ final class LeaseProposer {
 
   private void lose(Lease lease, long now) {
     held = null;
-    LeaseRound r = round;
+    LeasePaxosRound r = round;
     if (r != null && r.proposal().filter(lease::isSameAs).isPresent()) {
       // The epoch ended with the lease, and this round must not revive it.
       round = null;
@@ -248,8 +248,9 @@ final class LeaseProposer {
 
   private void renew(Lease lease, long now) {
     Lease longer = new Lease(self, lease.epoch(), Math.max(lease.until(), now + duration));
-    LeaseRound r =
-        LeaseRound.renewal(heldIn, now, members.size(), quorum, now + timing.timeout(), longer);
+    LeasePaxosRound r =
+        LeasePaxosRound.renewal(
+            heldIn, now, members.size(), quorum, now + timing.timeout(), longer);
     round = r;
     LeaseMessage.Renew message = new LeaseMessage.Renew(cell, view.version(), r.ballot, longer);
     broadcast(message);
@@ -260,17 +261,17 @@ final class LeaseProposer {
     needsFullRound = true; // its promises make the old ballot useless, even if it fails
     long number = rules.countBallots() ? lastNumber + 1 : Math.max(now, lastNumber + 1);
     lastNumber = number;
-    Ballot ballot =
+    PaxosBallot ballot =
         rules.isEnabled(Rule.OWN_BALLOTS)
-            ? new Ballot(number, self, incarnation)
-            : new Ballot(number, Ballot.NONE.node(), 0);
-    round = LeaseRound.full(ballot, now, members.size(), quorum, now + timing.timeout());
+            ? new PaxosBallot(number, self, incarnation)
+            : new PaxosBallot(number, PaxosBallot.NONE.node(), 0);
+    round = LeasePaxosRound.full(ballot, now, members.size(), quorum, now + timing.timeout());
     LeaseMessage.Prepare message = new LeaseMessage.Prepare(cell, view.version(), ballot, now);
     broadcast(message);
     handleOwn(acceptor.prepare(self, message, isAlone(), now), now);
   }
 
-  private void choose(LeaseRound r, long now) {
+  private void choose(LeasePaxosRound r, long now) {
     Optional<Lease> existing =
         r.highestUnexpiredLease(l -> expiry.isExpired(l, now) || !expiry.isPlausible(l, now));
     if (existing.isPresent()
@@ -288,7 +289,7 @@ final class LeaseProposer {
       return;
     }
     Optional<Lease> mine = held(now);
-    Epoch epoch = mine.isPresent() ? mine.get().epoch() : nextEpoch(r, now);
+    MasterEpoch epoch = mine.isPresent() ? mine.get().epoch() : nextEpoch(r, now);
     propose(r, new Lease(self, epoch, r.began + duration), now);
   }
 
@@ -296,14 +297,15 @@ final class LeaseProposer {
    * Returns an epoch above all that a majority remembers. It is at least the current time, and so
    * also above all forgotten epochs.
    */
-  private Epoch nextEpoch(LeaseRound r, long now) {
+  private MasterEpoch nextEpoch(LeasePaxosRound r, long now) {
     if (!rules.isEnabled(Rule.RAISE_EPOCH)) {
-      return new Epoch(Math.max(r.epoch().number(), 1));
+      return new MasterEpoch(Math.max(r.epoch().number(), 1));
     }
-    return new Epoch(Math.max(Math.max(r.epoch().number(), acceptor.epoch().number()) + 1, now));
+    return new MasterEpoch(
+        Math.max(Math.max(r.epoch().number(), acceptor.epoch().number()) + 1, now));
   }
 
-  private void propose(LeaseRound r, Lease lease, long now) {
+  private void propose(LeasePaxosRound r, Lease lease, long now) {
     r.propose(lease, now + timing.timeout());
     LeaseMessage.Accept message =
         new LeaseMessage.Accept(cell, view.version(), r.ballot, r.began, lease);
@@ -311,7 +313,7 @@ final class LeaseProposer {
     handleOwn(acceptor.accept(message, isAlone(), now), now);
   }
 
-  private void won(LeaseRound r, Lease lease, long now) {
+  private void won(LeasePaxosRound r, Lease lease, long now) {
     round = null;
     if (!lease.holder().equals(self)) {
       acceptor.learn(lease, now);
@@ -326,7 +328,7 @@ final class LeaseProposer {
     boolean isNewLease = held == null || !held.isSameAs(lease);
     held = lease;
     heldIn = r.ballot;
-    needsFullRound &= r.phase() == LeaseRound.Phase.RENEW;
+    needsFullRound &= r.phase() == LeasePaxosRound.Phase.RENEW;
     attempt = 0;
     if (isNewLease) {
       acceptor.learn(lease, now);
@@ -386,7 +388,7 @@ final class LeaseProposer {
   }
 
   void handle(NodeId from, LeaseMessage reply, long now) {
-    LeaseRound r = round;
+    LeasePaxosRound r = round;
     int member = members.indexOf(from);
     // Also after the round was won: a participant without the vote could not use a crash notice.
     needsFullRound |=
@@ -397,7 +399,7 @@ final class LeaseProposer {
     }
     switch (reply) {
       case LeaseMessage.Promise m -> {
-        if (r.phase() == LeaseRound.Phase.PREPARE
+        if (r.phase() == LeasePaxosRound.Phase.PREPARE
             && m.ballot().equals(r.ballot)
             && r.recordPromise(member, m)) {
           choose(r, now);
@@ -419,14 +421,14 @@ final class LeaseProposer {
         }
       }
       case LeaseMessage.Forgotten m -> {
-        if (r.phase() == LeaseRound.Phase.RENEW
+        if (r.phase() == LeasePaxosRound.Phase.RENEW
             && m.ballot().equals(r.ballot)
             && r.recordRejection(member)) {
           declined(r, now);
         }
       }
       case LeaseMessage.Held m -> {
-        if (r.phase() == LeaseRound.Phase.PREPARE && m.ballot().equals(r.ballot)) {
+        if (r.phase() == LeasePaxosRound.Phase.PREPARE && m.ballot().equals(r.ballot)) {
           acceptor.learn(m.lease(), now);
           round = null;
           if (autoRenew && acceptor.isReleased(m.lease())) {
@@ -451,9 +453,9 @@ final class LeaseProposer {
     }
   }
 
-  private void declined(LeaseRound r, long now) {
+  private void declined(LeasePaxosRound r, long now) {
     round = null;
-    if (r.phase() == LeaseRound.Phase.RENEW) {
+    if (r.phase() == LeasePaxosRound.Phase.RENEW) {
       startFullRound(now);
     } else {
       failed(now);

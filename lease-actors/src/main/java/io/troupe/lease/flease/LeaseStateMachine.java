@@ -1,11 +1,11 @@
 package io.troupe.lease.flease;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
 import io.troupe.actors.lease.Lease;
 import io.troupe.actors.lease.LeaseMessage;
+import io.troupe.actors.lease.LeaseParticipantView;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -38,8 +38,8 @@ public final class LeaseStateMachine {
   private final LeaseEffects effects;
   private final SplittableRandom random;
   private TimerWheel wheel;
-  private final Map<CellId, LeaseCell> cells = new HashMap<>();
-  private final LinkedHashMap<CellId, BufferedMessage> unopened = new LinkedHashMap<>();
+  private final Map<LeasedResourceId, LeaseParticipantState> cells = new HashMap<>();
+  private final LinkedHashMap<LeasedResourceId, BufferedMessage> unopened = new LinkedHashMap<>();
 
   /**
    * The mute watermark for newly opened cells. State lost by a restart or eviction cannot affect
@@ -117,7 +117,7 @@ public final class LeaseStateMachine {
    * @param epoch the highest epoch that this node has persisted for the cell
    * @return false if too many cells are open
    */
-  public boolean open(CellId id, long view, Epoch epoch, long at) {
+  public boolean open(LeasedResourceId id, long view, MasterEpoch epoch, long at) {
     advanceTo(at);
     if (cells.containsKey(id)) {
       return true;
@@ -125,7 +125,8 @@ public final class LeaseStateMachine {
     if (cells.size() >= limits.cells()) {
       return false;
     }
-    LeaseCell cell = new LeaseCell(id, new LeaseAcceptor(id, expiry, view, epoch, muteUntil, now));
+    LeaseParticipantState cell =
+        new LeaseParticipantState(id, new LeaseAcceptor(id, expiry, view, epoch, muteUntil, now));
     cells.put(id, cell);
     BufferedMessage first = unopened.remove(id);
     if (first != null) {
@@ -142,9 +143,10 @@ public final class LeaseStateMachine {
    * @param autoRenew whether to acquire the lease when it is free and renew it until {@link
    *     #release}
    */
-  public void acquire(CellId id, CellView view, long duration, boolean autoRenew, long at) {
+  public void acquire(
+      LeasedResourceId id, LeaseParticipantView view, long duration, boolean autoRenew, long at) {
     advanceTo(at);
-    LeaseCell cell = cells.get(id);
+    LeaseParticipantState cell = cells.get(id);
     if (cell == null) {
       effects.emit(new LeaseEvent.Refused(id, "the cell is not open", now));
       return;
@@ -175,9 +177,9 @@ public final class LeaseStateMachine {
    *
    * @return false if this node knows of no request with automatic renewal
    */
-  public boolean confirm(CellId id, long at) {
+  public boolean confirm(LeasedResourceId id, long at) {
     advanceTo(at);
-    LeaseCell cell = cells.get(id);
+    LeaseParticipantState cell = cells.get(id);
     if (cell == null || cell.proposer == null || !cell.proposer.isAutoRenewing()) {
       return false;
     }
@@ -187,9 +189,9 @@ public final class LeaseStateMachine {
   }
 
   /** Releases the lease of the given epoch immediately. The successor may try first. */
-  public void release(CellId id, Epoch epoch, Optional<NodeId> successor, long at) {
+  public void release(LeasedResourceId id, MasterEpoch epoch, Optional<NodeId> successor, long at) {
     advanceTo(at);
-    LeaseCell cell = cells.get(id);
+    LeaseParticipantState cell = cells.get(id);
     if (cell != null && cell.proposer != null) {
       cell.proposer.release(epoch, successor);
       schedule(cell);
@@ -197,9 +199,9 @@ public final class LeaseStateMachine {
   }
 
   /** Releases the lease if it is held, and cancels the request for it. */
-  public void withdraw(CellId id, long at) {
+  public void withdraw(LeasedResourceId id, long at) {
     advanceTo(at);
-    LeaseCell cell = cells.get(id);
+    LeaseParticipantState cell = cells.get(id);
     if (cell != null && cell.proposer != null) {
       cell.proposer.withdraw(Optional.empty());
       schedule(cell);
@@ -214,9 +216,9 @@ public final class LeaseStateMachine {
    *     clock-based epochs exceed theirs. A coordinator may start the next view once no majority of
    *     the old one remains open and the latest of these times has passed
    */
-  public long close(CellId id, long view, long at) {
+  public long close(LeasedResourceId id, long view, long at) {
     advanceTo(at);
-    LeaseCell cell = cells.get(id);
+    LeaseParticipantState cell = cells.get(id);
     // An epoch may be one drift ahead, the next proposer's clock one behind, the coordinator's own
     // one ahead, and this one behind.
     long epochsPassed = now + 4 * timing.drift();
@@ -234,8 +236,8 @@ public final class LeaseStateMachine {
   }
 
   /** The lease if this node holds it by its clock. */
-  public Optional<Lease> held(CellId id, long at) {
-    LeaseCell cell = cells.get(id);
+  public Optional<Lease> held(LeasedResourceId id, long at) {
+    LeaseParticipantState cell = cells.get(id);
     return cell == null || cell.proposer == null
         ? Optional.empty()
         : cell.proposer.held(Math.max(now, at));
@@ -247,7 +249,7 @@ public final class LeaseStateMachine {
   public void receive(NodeId from, List<LeaseMessage> messages, long at) {
     advanceTo(at);
     for (LeaseMessage m : messages) {
-      LeaseCell cell = cells.get(m.cell());
+      LeaseParticipantState cell = cells.get(m.cell());
       if (cell != null) {
         receive(cell, from, m);
         schedule(cell);
@@ -266,7 +268,7 @@ public final class LeaseStateMachine {
   public Optional<NodeId> onProcessExited(long exited, long at) {
     advanceTo(at);
     Optional<NodeId> node = Optional.empty();
-    for (LeaseCell cell : cells.values()) {
+    for (LeaseParticipantState cell : cells.values()) {
       Lease lease = cell.acceptor.voteFor(exited).orElse(null);
       if (lease != null) {
         node = Optional.of(lease.holder());
@@ -284,7 +286,7 @@ public final class LeaseStateMachine {
   /** Advances time and runs the timers that are due. */
   public void tick(long at) {
     advanceTo(at);
-    wheel.advance(now, timer -> wake((LeaseCell) timer));
+    wheel.advance(now, timer -> wake((LeaseParticipantState) timer));
     Iterator<BufferedMessage> old = unopened.values().iterator();
     while (old.hasNext() && old.next().since() < now - 2 * timing.timeout()) {
       old.remove();
@@ -328,7 +330,7 @@ public final class LeaseStateMachine {
     }
   }
 
-  private void receive(LeaseCell cell, NodeId from, LeaseMessage message) {
+  private void receive(LeaseParticipantState cell, NodeId from, LeaseMessage message) {
     LeaseAcceptor acceptor = cell.acceptor;
     long known = acceptor.view();
     switch (message) {
@@ -367,7 +369,7 @@ public final class LeaseStateMachine {
     }
   }
 
-  private void deliverToProposer(LeaseCell cell, NodeId from, LeaseMessage reply) {
+  private void deliverToProposer(LeaseParticipantState cell, NodeId from, LeaseMessage reply) {
     if (cell.proposer != null) {
       cell.proposer.handle(from, reply, now);
     }
@@ -385,7 +387,7 @@ public final class LeaseStateMachine {
     return !ahead;
   }
 
-  private void wake(LeaseCell cell) {
+  private void wake(LeaseParticipantState cell) {
     LeaseProposer p = cell.proposer;
     if (p != null && !p.isIdle()) {
       p.tick(now);
@@ -396,7 +398,7 @@ public final class LeaseStateMachine {
     schedule(cell);
   }
 
-  private void evict(LeaseCell cell) {
+  private void evict(LeaseParticipantState cell) {
     cells.remove(cell.id);
     wheel.cancel(cell);
     if (rules.isEnabled(LeaseSafetyRules.Rule.FORGET_LATE)) {
@@ -404,12 +406,12 @@ public final class LeaseStateMachine {
     }
   }
 
-  private void schedule(LeaseCell cell) {
+  private void schedule(LeaseParticipantState cell) {
     LeaseProposer p = cell.proposer;
     wheel.schedule(cell, p == null || p.isIdle() ? evictAt(cell) : p.wakeAt());
   }
 
-  private long evictAt(LeaseCell cell) {
+  private long evictAt(LeaseParticipantState cell) {
     return cell.acceptor.touched()
         + (rules.isEnabled(LeaseSafetyRules.Rule.FORGET_LATE)
             ? timing.evictAfter()
@@ -431,11 +433,11 @@ public final class LeaseStateMachine {
     muteUntil = at + timing.mutePeriod();
     wheel = new TimerWheel(TICK, SLOTS, at);
     unopened.clear();
-    for (LeaseCell old : List.copyOf(cells.values())) {
+    for (LeaseParticipantState old : List.copyOf(cells.values())) {
       LeaseAcceptor acceptor =
           new LeaseAcceptor(
               old.id, expiry, old.acceptor.view(), old.acceptor.epoch(), muteUntil, now);
-      LeaseCell cell = new LeaseCell(old.id, acceptor);
+      LeaseParticipantState cell = new LeaseParticipantState(old.id, acceptor);
       cells.put(old.id, cell);
       LeaseProposer before = old.proposer;
       if (before != null) {

@@ -1,11 +1,11 @@
 package io.troupe.lease.flease;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
 import io.troupe.actors.lease.Lease;
 import io.troupe.actors.lease.LeaseMessage;
+import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.testkit.SimEventLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ final class LeaseSim {
   static final LeaseTiming TIMING = new LeaseTiming(800_000, 60_000, 60_000, 3);
   private static final LeaseResourceLimits LIMITS = new LeaseResourceLimits(10, 10, 100, 8);
   private static final long HOUR = 3_600_000_000L;
-  private static final CellId CELL = new CellId("file/7");
+  private static final LeasedResourceId CELL = new LeasedResourceId("file/7");
 
   /** A violation of a protocol invariant. */
   static final class Violation extends AssertionError {
@@ -44,7 +44,6 @@ final class LeaseSim {
       return what.contains("two holders") || what.contains("after Lease");
     }
   }
-
 
   /** One node across its restarts. */
   private final class Node {
@@ -62,12 +61,12 @@ final class LeaseSim {
     long viewOnDisk;
 
     /** The last epoch granted while this node was the only participant. */
-    Epoch epochOnDisk = Epoch.NONE;
+    MasterEpoch epochOnDisk = MasterEpoch.NONE;
 
     /** The view that the node knows, which may be stale. */
-    CellView view;
+    LeaseParticipantView view;
 
-    Node(int index, CellView view) {
+    Node(int index, LeaseParticipantView view) {
       this.view = view;
       this.index = index;
       this.id = new NodeId(new UUID(0, index));
@@ -135,13 +134,13 @@ final class LeaseSim {
   private boolean quiet;
 
   // The current view, and the progress of a view change.
-  private CellView view;
+  private LeaseParticipantView view;
   private boolean changing;
   private final List<NodeId> closers = new ArrayList<>();
   private long freeAt;
 
   // Observed history.
-  private Lease last = new Lease(new NodeId(new UUID(9, 9)), Epoch.NONE, 0);
+  private Lease last = new Lease(new NodeId(new UUID(9, 9)), MasterEpoch.NONE, 0);
   private long holders;
   private long lastHeld;
 
@@ -154,15 +153,15 @@ final class LeaseSim {
   LeaseSim(long seed, LeaseSafetyRules rules, boolean jumps) {
     this.jumps = jumps;
     this.random = new SplittableRandom(seed);
- this.events = new SimEventLoop(random);
+    this.events = new SimEventLoop(random);
     this.rules = rules;
     int count = 3 + random.nextInt(3);
     this.partitioned = new boolean[count][count];
-    view = new CellView(1, List.of(new NodeId(new UUID(0, 0))));
+    view = new LeaseParticipantView(1, List.of(new NodeId(new UUID(0, 0))));
     for (int i = 0; i < count; i++) {
       nodes.add(new Node(i, view));
     }
-    view = new CellView(1, randomMembers());
+    view = new LeaseParticipantView(1, randomMembers());
     for (Node n : nodes) {
       n.offset = drift();
       n.view = view;
@@ -196,7 +195,9 @@ final class LeaseSim {
 
   private void check() {
     if (jumps) {
-      nodes.stream().filter(n -> n.held().isPresent()).forEach(n -> lastHeld = events.epochMicros());
+      nodes.stream()
+          .filter(n -> n.held().isPresent())
+          .forEach(n -> lastHeld = events.epochMicros());
       return;
     }
     Lease holding = null;
@@ -222,7 +223,6 @@ final class LeaseSim {
     }
   }
 
-
   private boolean chance(int percent) {
     return random.nextInt(100) < percent;
   }
@@ -234,7 +234,6 @@ final class LeaseSim {
       default -> random.nextLong(-TIMING.drift(), TIMING.drift() + 1);
     };
   }
-
 
   private List<NodeId> randomMembers() {
     List<NodeId> members = new ArrayList<>();
@@ -257,7 +256,8 @@ final class LeaseSim {
               List<LeaseMessage> copy = List.copyOf(batch);
               transmit(from, to, copy);
               if (adoptsAnothersLease(from, copy) && !stable && chance(30)) {
-                events.afterMicros(0, () -> crash(from)); // too rare a moment for the random crashes
+                events.afterMicros(
+                    0, () -> crash(from)); // too rare a moment for the random crashes
               }
               if (!stable && chance(repeatPercent)) {
                 transmit(from, to, copy);
@@ -328,7 +328,8 @@ final class LeaseSim {
   private void jump() {
     List<Node> wrong = chance(50) ? nodes : List.of(events.oneOf(nodes));
     wrong.forEach(n -> n.ahead = HOUR);
-    events.afterMicros(random.nextLong(5 * TIMING.maxLease()), () -> wrong.forEach(n -> n.ahead = 0));
+    events.afterMicros(
+        random.nextLong(5 * TIMING.maxLease()), () -> wrong.forEach(n -> n.ahead = 0));
   }
 
   // ---- fault phase
@@ -469,7 +470,8 @@ final class LeaseSim {
   private void handOver(Node n) {
     Optional<Lease> held = n.held();
     if (held.isPresent()) {
-      Optional<NodeId> successor = chance(50) ? Optional.of(events.oneOf(nodes).id) : Optional.empty();
+      Optional<NodeId> successor =
+          chance(50) ? Optional.of(events.oneOf(nodes).id) : Optional.empty();
       n.running().release(CELL, held.get().epoch(), successor, n.clock());
       if (chance(70)) {
         requestLease(n, true);
@@ -495,7 +497,7 @@ final class LeaseSim {
         flush(n);
       }
     } else if (events.epochMicros() + drift() > freeAt) {
-      view = new CellView(view.version() + 1, randomMembers());
+      view = new LeaseParticipantView(view.version() + 1, randomMembers());
       changing = false;
     }
   }

@@ -2,11 +2,11 @@ package io.troupe.lease.flease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
 import io.troupe.actors.lease.LeaseMessage;
+import io.troupe.actors.lease.LeaseParticipantView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,14 +27,14 @@ final class LeaseStateMachineTest {
   private static final NodeId A = new NodeId(new UUID(0, 1));
   private static final NodeId B = new NodeId(new UUID(0, 2));
   private static final NodeId C = new NodeId(new UUID(0, 3));
-  private static final CellView VIEW = new CellView(1, List.of(A, B, C));
+  private static final LeaseParticipantView VIEW = new LeaseParticipantView(1, List.of(A, B, C));
   private static final long START = 1_000_000_000_000L;
 
   private final Map<NodeId, LeaseStateMachine> nodes = new HashMap<>();
   private final Map<NodeId, List<LeaseEvent>> events = new HashMap<>();
   private final List<Integer> batches = new ArrayList<>();
   private final Set<NodeId> hanging = new HashSet<>();
-  private final Map<NodeId, List<CellId>> unconfirmed = new HashMap<>();
+  private final Map<NodeId, List<LeasedResourceId>> unconfirmed = new HashMap<>();
   private final Map<NodeId, Long> offsets = new HashMap<>();
   private long now = START;
   private boolean isNetworkDown;
@@ -48,7 +48,7 @@ final class LeaseStateMachineTest {
 
   private void start(NodeId n, LeaseResourceLimits limits) {
     List<LeaseEvent> received = new ArrayList<>();
-    List<CellId> cells = new ArrayList<>();
+    List<LeasedResourceId> cells = new ArrayList<>();
     events.put(n, received);
     unconfirmed.put(n, cells);
     nodes.put(
@@ -60,7 +60,7 @@ final class LeaseStateMachineTest {
             limits,
             e -> {
               if (e instanceof LeaseEvent.Unopened u) {
-                node(n).open(u.cell(), 0, Epoch.NONE, clock(n));
+                node(n).open(u.cell(), 0, MasterEpoch.NONE, clock(n));
               } else {
                 received.add(e);
                 if (e instanceof LeaseEvent.Granted granted) {
@@ -85,8 +85,8 @@ final class LeaseStateMachineTest {
     return java.util.Objects.requireNonNull(events.get(n));
   }
 
-  private static CellId cell(int i) {
-    return new CellId("file/" + i);
+  private static LeasedResourceId cell(int i) {
+    return new LeasedResourceId("file/" + i);
   }
 
   private void deliver() {
@@ -119,14 +119,14 @@ final class LeaseStateMachineTest {
   }
 
   private void hold(NodeId n, int i) {
-    node(n).open(cell(i), 0, Epoch.NONE, clock(n));
+    node(n).open(cell(i), 0, MasterEpoch.NONE, clock(n));
     node(n).acquire(cell(i), VIEW, TIMING.maxLease(), true, clock(n));
   }
 
   /** Confirms the node's leases, unless it is hung. */
   private void confirm(NodeId n) {
     if (!hanging.contains(n)) {
-      List<CellId> cells = java.util.Objects.requireNonNull(unconfirmed.get(n));
+      List<LeasedResourceId> cells = java.util.Objects.requireNonNull(unconfirmed.get(n));
       List.copyOf(cells).forEach(c -> node(n).confirm(c, clock(n)));
       cells.clear();
     }
@@ -171,7 +171,7 @@ final class LeaseStateMachineTest {
   @Test
   void idleCellIsEvictedButHeldCellIsNot() {
     hold(A, 1);
-    node(A).open(cell(2), 0, Epoch.NONE, now);
+    node(A).open(cell(2), 0, MasterEpoch.NONE, now);
     node(A).acquire(cell(2), VIEW, TIMING.maxLease(), false, now);
     deliver();
     assertThat(node(B).openCells()).isEqualTo(2);
@@ -196,7 +196,7 @@ final class LeaseStateMachineTest {
     hold(C, 1);
     deliver();
     advance(1_000_000);
-    Epoch first = node(A).held(cell(1), now).orElseThrow().epoch();
+    MasterEpoch first = node(A).held(cell(1), now).orElseThrow().epoch();
 
     node(A).release(cell(1), first, Optional.of(C), now);
     assertThat(node(A).held(cell(1), now)).isEmpty();
@@ -211,7 +211,7 @@ final class LeaseStateMachineTest {
   void refusalNamesHolderAndRetryTime() {
     hold(A, 1);
     deliver();
-    node(B).open(cell(1), 0, Epoch.NONE, now);
+    node(B).open(cell(1), 0, MasterEpoch.NONE, now);
     node(B).acquire(cell(1), VIEW, TIMING.maxLease(), false, now);
     deliver();
 
@@ -244,8 +244,8 @@ final class LeaseStateMachineTest {
   void soleParticipantSkipsMutePeriod() {
     for (int life = 0; life < 2; life++) {
       start(A, LIMITS);
-      node(A).open(cell(1), 0, new Epoch(7), now);
-      node(A).acquire(cell(1), CellView.ALONE, TIMING.maxLease(), false, now);
+      node(A).open(cell(1), 0, new MasterEpoch(7), now);
+      node(A).acquire(cell(1), LeaseParticipantView.ALONE, TIMING.maxLease(), false, now);
 
       assertThat(eventsOf(A)).hasSize(1).first().isInstanceOf(LeaseEvent.Granted.class);
       assertThat(node(A).hasOutgoing()).isFalse();
@@ -264,7 +264,7 @@ final class LeaseStateMachineTest {
     hold(C, 1);
     deliver();
     assertThat(eventsOf(C)).last().isInstanceOf(LeaseEvent.Refused.class);
-    CellView next = new CellView(2, List.of(C, B));
+    LeaseParticipantView next = new LeaseParticipantView(2, List.of(C, B));
     node(C).acquire(cell(1), next, TIMING.maxLease(), true, now);
     deliver();
     assertThat(node(C).held(cell(1), now)).isPresent();
@@ -278,7 +278,7 @@ final class LeaseStateMachineTest {
     }
     deliver();
     assertThat(node(B).openCells()).isEqualTo(10);
-    assertThat(node(B).open(cell(99), 0, Epoch.NONE, now)).isFalse();
+    assertThat(node(B).open(cell(99), 0, MasterEpoch.NONE, now)).isFalse();
 
     start(A, new LeaseResourceLimits(1000, 5, 20, 4));
     for (int i = 0; i < 100; i++) {
@@ -292,9 +292,9 @@ final class LeaseStateMachineTest {
   void clockSkewIsReported() {
     hold(A, 1);
     deliver();
-    node(B).open(cell(2), 0, Epoch.NONE, now);
+    node(B).open(cell(2), 0, MasterEpoch.NONE, now);
     now += 1_100_000;
-    node(A).open(cell(2), 0, Epoch.NONE, now);
+    node(A).open(cell(2), 0, MasterEpoch.NONE, now);
     node(A).acquire(cell(2), VIEW, TIMING.maxLease(), true, now);
     node(A).flush((to, batch) -> node(to).receive(A, List.copyOf(batch), now - 1_100_000));
 
@@ -349,7 +349,7 @@ final class LeaseStateMachineTest {
   @Test
   void theExitOfItsHolderEndsALeaseBeforeItExpires() {
     for (NodeId n : List.of(A, B)) {
-      node(n).open(cell(1), 0, Epoch.NONE, now);
+      node(n).open(cell(1), 0, MasterEpoch.NONE, now);
       node(n).acquire(cell(1), VIEW, TIMING.maxLease(), true, now);
       advance(TIMING.timeout());
     }
@@ -368,7 +368,7 @@ final class LeaseStateMachineTest {
 
   @Test
   void aRestartedParticipantRegainsItsVoteAlthoughItAnswersLast() {
-    node(A).open(cell(1), 0, Epoch.NONE, now);
+    node(A).open(cell(1), 0, MasterEpoch.NONE, now);
     node(A).acquire(cell(1), VIEW, TIMING.maxLease(), true, now);
     advance(TIMING.timeout());
     start(C, LIMITS);

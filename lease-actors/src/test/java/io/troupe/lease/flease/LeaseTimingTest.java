@@ -3,7 +3,7 @@ package io.troupe.lease.flease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.Lease;
 import java.util.UUID;
@@ -24,7 +24,7 @@ final class LeaseTimingTest {
   void gracePeriodLiesBetweenValidAndExpired() {
     LeaseExpiry leaseExpiry =
         new LeaseExpiry(new LeaseTiming(1_300_000, 100_000, 100_000, 0), LeaseSafetyRules.ALL);
-    Lease lease = new Lease(new NodeId(new UUID(0, 1)), new Epoch(1), 5_000_000);
+    Lease lease = new Lease(new NodeId(new UUID(0, 1)), new MasterEpoch(1), 5_000_000);
 
     assertThat(leaseExpiry.isValid(lease, 4_899_999)).isTrue();
     assertThat(leaseExpiry.isValid(lease, 4_900_000)).isFalse();

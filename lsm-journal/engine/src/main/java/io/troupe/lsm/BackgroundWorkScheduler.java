@@ -12,7 +12,7 @@ interface BackgroundWorkScheduler {
   void prepare();
 
   /** Returns the thread that inserts large groups into the memtable during the log sync. */
-  default MemtableInsertHelper secondThread() {
-    return MemtableInsertHelper.inline();
+  default SyncOverlapExecutor secondThread() {
+    return SyncOverlapExecutor.inline();
   }
 }

@@ -1,6 +1,6 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -16,9 +16,9 @@ final class BatchKeyIndex {
   private final Map<Key, Integer> last = new HashMap<>();
 
   /** Indexes the operations that the batch already contains. */
-  BatchKeyIndex(Operations operations) {
+  BatchKeyIndex(WriteBatchCodec operations) {
     while (operations.next()) {
-      if (operations.kind() != Operations.DELETE_RANGE) {
+      if (operations.kind() != WriteBatchCodec.DELETE_RANGE) {
         byte[] key = new byte[operations.keyLength()];
         System.arraycopy(operations.array(), operations.keyAt(), key, 0, key.length);
         last.put(new Key(operations.index(), ByteBuffer.wrap(key)), operations.start());

@@ -1,11 +1,11 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.entry.Found;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.entry.PointLookupResult;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SkipList;
-import io.troupe.lsm.range.GrowingTombstones;
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.range.MemtableRangeTombstones;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ final class BatchPreconditionChecker {
       return new Key(index.id(), ByteBuffer.wrap(key));
     }
 
-    static Key of(Operations operation) {
+    static Key of(WriteBatchCodec operation) {
       return new Key(
           operation.index(),
           ByteBuffer.wrap(operation.array(), operation.keyAt(), operation.keyLength()));
@@ -93,12 +93,13 @@ final class BatchPreconditionChecker {
           continue;
         }
         long sequence = first + met.size();
-        Operations operations = commit.batch().operations();
+        WriteBatchCodec operations = commit.batch().operations();
         while (operations.next()) {
-          if (operations.kind() == Operations.DELETE_RANGE) {
+          if (operations.kind() == WriteBatchCodec.DELETE_RANGE) {
             groupOverlay.deleteRange(operations, sequence);
           } else {
-            groupOverlay.put(Key.of(operations), operations.kind() == Kind.DELETE ? 0 : sequence);
+            groupOverlay.put(
+                Key.of(operations), operations.kind() == LsmEntryType.DELETE ? 0 : sequence);
           }
         }
         met.add(commit);
@@ -164,10 +165,10 @@ final class BatchPreconditionChecker {
   }
 
   private static long inMemory(Memtable memtable, int index, byte[] key) {
-    GrowingTombstones ranges = memtable.ranges(index);
+    MemtableRangeTombstones ranges = memtable.ranges(index);
     long deleted = ranges == null ? 0 : ranges.newest(key, Long.MAX_VALUE);
     SkipList list = memtable.list(index);
-    var found = new Found();
+    var found = new PointLookupResult();
     if (list == null || !list.find(key, Long.MAX_VALUE, found)) {
       return deleted > 0 ? 0 : NOT_FOUND;
     }
@@ -179,15 +180,15 @@ final class BatchPreconditionChecker {
   /** The effects of the batches accepted earlier in the same group. */
   private static final class GroupOverlay {
     private final Map<Key, Long> keys = new HashMap<>();
-    private final Map<Integer, GrowingTombstones> ranges = new HashMap<>();
+    private final Map<Integer, MemtableRangeTombstones> ranges = new HashMap<>();
 
     void put(Key key, long sequence) {
       keys.put(key, sequence);
     }
 
-    void deleteRange(Operations operation, long sequence) {
+    void deleteRange(WriteBatchCodec operation, long sequence) {
       ranges
-          .computeIfAbsent(operation.index(), index -> new GrowingTombstones())
+          .computeIfAbsent(operation.index(), index -> new MemtableRangeTombstones())
           .add(operation.rangeTombstone(sequence));
     }
 
@@ -196,7 +197,7 @@ final class BatchPreconditionChecker {
      * untouched.
      */
     long find(Index index, byte[] key) {
-      GrowingTombstones deletes = ranges.get(index.id());
+      MemtableRangeTombstones deletes = ranges.get(index.id());
       long deleted = deletes == null ? 0 : deletes.newest(key, Long.MAX_VALUE);
       Long sequence = keys.get(Key.of(index, key));
       if (sequence == null) {
@@ -208,15 +209,15 @@ final class BatchPreconditionChecker {
 
   private long find(StoreReadView view, WriteBatch.Expectation expected, long sequence)
       throws IOException {
-    var found = new Found();
+    var found = new PointLookupResult();
     return PointLookup.find(
             core.tables(), view, expected.index().id(), expected.key(), sequence, found)
         ? sequence(found)
         : 0;
   }
 
-  private static long sequence(Found found) {
-    long sequence = found.kind() == Kind.DELETE ? 0 : found.sequence();
+  private static long sequence(PointLookupResult found) {
+    long sequence = found.kind() == LsmEntryType.DELETE ? 0 : found.sequence();
     found.release();
     return sequence;
   }

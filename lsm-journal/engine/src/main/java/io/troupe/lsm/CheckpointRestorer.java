@@ -3,12 +3,12 @@ package io.troupe.lsm;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.memory.MemoryBudget;
+import io.troupe.lsm.table.SstableVerifyingScan;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.table.TableScan;
 import io.troupe.lsm.tool.Losses;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
-import io.troupe.lsm.wal.LogEnd;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
+import io.troupe.lsm.wal.WalCleanCloseMarker;
 import io.troupe.lsm.wal.WalReplay;
 import java.io.Closeable;
 import java.io.IOException;
@@ -28,15 +28,15 @@ final class CheckpointRestorer {
     try (lock) {
       LsmStoreRecovery.LoadedState loaded =
           new LsmStoreRecovery(source, options, MemoryBudget.unlimited()).load();
-      Version version =
+      LsmTreeVersion version =
           loaded
               .version()
               .orElseThrow(() -> new IOException("there is no store in the directory of the copy"));
-      for (TableMeta table : version.all()) {
+      for (SstableMetadata table : version.all()) {
         verify(source, table);
       }
       try (StoreCopyWriter copy = StoreCopyWriter.begin(target)) {
-        for (TableMeta table : version.all()) {
+        for (SstableMetadata table : version.all()) {
           copy.linkOrCopy(source, TableFormat.fileName(table.number()), Optional.empty());
         }
         for (long segment : loaded.segments()) {
@@ -45,7 +45,7 @@ final class CheckpointRestorer {
           }
         }
         if (!loaded.segments().isEmpty()) {
-          LogEnd.write(target, loaded.lastSequence());
+          WalCleanCloseMarker.write(target, loaded.lastSequence());
         }
         copy.finish(version, Losses.load(source));
       } catch (NoSpaceException e) {
@@ -59,12 +59,12 @@ final class CheckpointRestorer {
   /**
    * Verifies a whole table, including the index, filter and range sections that iteration may skip.
    */
-  static void verify(Disk source, TableMeta table) throws IOException {
+  static void verify(Disk source, SstableMetadata table) throws IOException {
     String name = TableFormat.fileName(table.number());
     var check = new CorruptionCollector(name);
-    Optional<TableMeta> read;
+    Optional<SstableMetadata> read;
     try {
-      read = TableScan.scan(source, table.number(), check);
+      read = SstableVerifyingScan.scan(source, table.number(), check);
     } catch (IndexOutOfBoundsException | BufferUnderflowException e) {
       throw new CorruptionException(
           name, 0, "the table is malformed despite valid checksums: " + e);
@@ -77,13 +77,13 @@ final class CheckpointRestorer {
           name,
           0,
           "the table has "
-              + read.map(TableMeta::entries).orElse(0L)
+              + read.map(SstableMetadata::entries).orElse(0L)
               + " entries, the manifest says "
               + table.entries());
     }
   }
 
-  private static final class CorruptionCollector implements TableScan.Visitor {
+  private static final class CorruptionCollector implements SstableVerifyingScan.Visitor {
     final List<CorruptionException> broken = new ArrayList<>();
     private final String name;
 

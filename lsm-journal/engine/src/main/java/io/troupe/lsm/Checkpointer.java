@@ -2,8 +2,8 @@ package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -25,8 +25,8 @@ final class Checkpointer {
     core.checkOpen();
     StoreReadView view = core.views().acquire();
     try (StoreCopyWriter copy = StoreCopyWriter.begin(target)) {
-      Version version = view.version();
-      for (TableMeta table : version.all()) {
+      LsmTreeVersion version = view.version();
+      for (SstableMetadata table : version.all()) {
         core.checkOpen();
         copy.linkOrCopy(core.disk(), TableFormat.fileName(table.number()), earlier);
       }

@@ -4,8 +4,8 @@ import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.memory.NativeMemory;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SlabPool;
-import io.troupe.lsm.wal.Operations;
-import io.troupe.lsm.wal.Wal;
+import io.troupe.lsm.wal.WalWriter;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +50,7 @@ final class CommitPipeline {
 
   private final LsmEngineContext core;
   private final IndexRegistry indexRegistry;
-  private final Wal wal;
+  private final WalWriter wal;
   private final WalGroupWriter log;
   private final BatchPreconditionChecker batchPreconditionChecker;
   private final List<BatchPreconditionChecker.Rejection> refused = new ArrayList<>();
@@ -63,7 +63,7 @@ final class CommitPipeline {
   CommitPipeline(
       LsmEngineContext core,
       IndexRegistry indexRegistry,
-      Wal wal,
+      WalWriter wal,
       WalGroupWriter log,
       SlabPool slabs) {
     this.core = core;
@@ -277,7 +277,7 @@ final class CommitPipeline {
       apply(group, first, memtable);
       return;
     }
-    MemtableInsertHelper second = core.background().secondThread();
+    SyncOverlapExecutor second = core.background().secondThread();
     second.offer(() -> apply(group, first, memtable));
     try {
       wal.force();
@@ -394,7 +394,7 @@ final class CommitPipeline {
 
   private static void apply(List<PendingCommit> group, long first, Memtable memtable) {
     for (int i = 0; i < group.size(); i++) {
-      Operations operations = group.get(i).batch().operations();
+      WriteBatchCodec operations = group.get(i).batch().operations();
       while (operations.next()) {
         memtable.put(operations, first + i);
       }

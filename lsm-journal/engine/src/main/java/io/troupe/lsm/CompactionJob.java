@@ -1,16 +1,16 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.compaction.Compaction;
+import io.troupe.lsm.compaction.CompactionOutputSplitter;
 import io.troupe.lsm.compaction.CompactionPicker;
-import io.troupe.lsm.compaction.Deeper;
-import io.troupe.lsm.compaction.OutputCuts;
-import io.troupe.lsm.compaction.VersionFilter;
+import io.troupe.lsm.compaction.CompactionPlan;
+import io.troupe.lsm.compaction.LowerLevelKeyProbe;
+import io.troupe.lsm.compaction.ObsoleteVersionFilter;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.MergeCursor;
-import io.troupe.lsm.range.RangeTombstones;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -33,11 +33,12 @@ final class CompactionJob {
   private final LsmEngineContext core;
   private final ManifestUpdater manifestUpdater;
   private final CompactionThrottle throttle;
-  private final Compaction compaction;
+  private final CompactionPlan compaction;
   private final StoreReadView view; // pins the lower levels while they are queried
   private final int maxParts;
   private long[] snapshots = {};
-  private RangeTombstones ranges = RangeTombstones.NONE; // from all input tables
+  private FragmentedRangeTombstones ranges =
+      FragmentedRangeTombstones.NONE; // from all input tables
   private List<Subcompaction> parts = List.of();
   private final ArrayDeque<Subcompaction> waiting = new ArrayDeque<>();
   private int running;
@@ -53,7 +54,7 @@ final class CompactionJob {
       LsmEngineContext core,
       ManifestUpdater manifestUpdater,
       CompactionThrottle throttle,
-      Compaction compaction,
+      CompactionPlan compaction,
       StoreReadView view,
       int maxParts) {
     this.core = core;
@@ -64,7 +65,7 @@ final class CompactionJob {
     this.maxParts = maxParts;
   }
 
-  Compaction compaction() {
+  CompactionPlan compaction() {
     return compaction;
   }
 
@@ -74,7 +75,7 @@ final class CompactionJob {
    * @throws NoSpaceException if the disk is full; nothing has changed and the job can be retried
    */
   void run() throws IOException {
-    if (compaction.kind() != Compaction.Kind.MERGE) {
+    if (compaction.kind() != CompactionPlan.Kind.MERGE) {
       manifestUpdater.edit(edit(List.of()), core.views()::compacted);
       return;
     }
@@ -131,13 +132,13 @@ final class CompactionJob {
   private void prepare() throws IOException {
     // Read after the inputs were picked: any later snapshot sees only their newest versions.
     snapshots = core.snapshots().all();
-    List<RangeTombstones> lists = new ArrayList<>();
-    for (TableMeta table : compaction.inputs()) {
+    List<FragmentedRangeTombstones> lists = new ArrayList<>();
+    for (SstableMetadata table : compaction.inputs()) {
       if (table.ranges() > 0) {
         lists.add(core.tables().ranges(table.number()));
       }
     }
-    ranges = RangeTombstones.union(lists);
+    ranges = FragmentedRangeTombstones.union(lists);
     List<byte[]> splitKeys = splitKeys();
     parts = new ArrayList<>();
     for (int i = 0; i <= splitKeys.size(); i++) {
@@ -166,8 +167,8 @@ final class CompactionJob {
         compaction.lower().isEmpty()
             ? 1
             : (double) compaction.bytes()
-                / compaction.lower().stream().mapToLong(TableMeta::bytes).sum();
-    for (TableMeta table : compaction.lower()) {
+                / compaction.lower().stream().mapToLong(SstableMetadata::bytes).sum();
+    for (SstableMetadata table : compaction.lower()) {
       if (bytes >= partBytes && splitKeys.size() + 1 < maxParts) {
         splitKeys.add(table.smallest());
         bytes = 0;
@@ -178,9 +179,9 @@ final class CompactionJob {
   }
 
   private void merge(Subcompaction subcompaction) throws IOException {
-    Version version = view.version();
+    LsmTreeVersion version = view.version();
     List<MergeCursor.Opening> sources = new ArrayList<>();
-    for (TableMeta table : compaction.inputs()) {
+    for (SstableMetadata table : compaction.inputs()) {
       if (!table.endsBefore(subcompaction.from())
           && (subcompaction.to() == null
               || Arrays.compareUnsigned(table.smallest(), subcompaction.to()) < 0)) {
@@ -189,7 +190,7 @@ final class CompactionJob {
     }
     try (EntryCursor merged = MergeCursor.opened(sources, false)) {
       var kept =
-          new VersionFilter(
+          new ObsoleteVersionFilter(
               subcompaction.to() == null
                   ? merged
                   : new UpperBoundCursor(merged, subcompaction.to()),
@@ -200,18 +201,18 @@ final class CompactionJob {
           .output()
           .write(
               kept,
-              VersionFilter.ranges(
+              ObsoleteVersionFilter.ranges(
                   ranges.within(subcompaction.from(), subcompaction.to()),
                   snapshots,
                   lowerLevels(version)),
               compaction.index(),
-              new OutputCuts(
+              new CompactionOutputSplitter(
                   CompactionPicker.grandparents(version, compaction), core.options().tableBytes()));
     }
   }
 
-  private Deeper lowerLevels(Version version) {
-    return new Deeper(
+  private LowerLevelKeyProbe lowerLevels(LsmTreeVersion version) {
+    return new LowerLevelKeyProbe(
         version, compaction.index(), compaction.outputLevel(), core.tables()::mayHave);
   }
 
@@ -256,13 +257,13 @@ final class CompactionJob {
   private VersionEdit edit(List<VersionEdit.Added> written) {
     List<VersionEdit.Removed> removed = new ArrayList<>();
     List<VersionEdit.Added> added = new ArrayList<>(written);
-    for (TableMeta table : compaction.upper()) {
+    for (SstableMetadata table : compaction.upper()) {
       removed.add(new VersionEdit.Removed(compaction.index(), compaction.level(), table.number()));
-      if (compaction.kind() == Compaction.Kind.MOVE) {
+      if (compaction.kind() == CompactionPlan.Kind.MOVE) {
         added.add(new VersionEdit.Added(compaction.outputLevel(), table));
       }
     }
-    for (TableMeta table : compaction.lower()) {
+    for (SstableMetadata table : compaction.lower()) {
       removed.add(
           new VersionEdit.Removed(compaction.index(), compaction.outputLevel(), table.number()));
     }

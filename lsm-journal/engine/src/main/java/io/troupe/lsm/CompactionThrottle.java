@@ -1,21 +1,21 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.compaction.RateLimit;
+import io.troupe.lsm.compaction.CompactionRateLimiter;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Delays compactions according to a {@link RateLimit}. Thread-safe. */
+/** Delays compactions according to a {@link CompactionRateLimiter}. Thread-safe. */
 final class CompactionThrottle {
 
   /** Interval at which a pause checks whether the store is closing. */
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final LsmEngineContext core;
-  private final RateLimit limit;
+  private final CompactionRateLimiter limit;
 
   CompactionThrottle(LsmEngineContext core) {
     this.core = core;
-    this.limit = new RateLimit(core.nanoClock().getAsLong());
+    this.limit = new CompactionRateLimiter(core.nanoClock().getAsLong());
   }
 
   /** Records bytes written by a flush. Flushes are never delayed. */

@@ -1,13 +1,13 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.compaction.Busy;
-import io.troupe.lsm.compaction.Compaction;
 import io.troupe.lsm.compaction.CompactionPicker;
+import io.troupe.lsm.compaction.CompactionPlan;
+import io.troupe.lsm.compaction.RunningCompactions;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.range.RangeTombstones;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,9 +26,9 @@ final class Compactor {
   private final ManifestUpdater manifestUpdater;
   private final CompactionThrottle throttle;
   private final Object pickLock = new Object();
-  private final Busy busy = new Busy();
-  private final Map<Integer, RangeTombstones> ranges = new HashMap<>();
-  private Version rangesVersion = Version.empty();
+  private final RunningCompactions busy = new RunningCompactions();
+  private final Map<Integer, FragmentedRangeTombstones> ranges = new HashMap<>();
+  private LsmTreeVersion rangesVersion = LsmTreeVersion.empty();
   private final List<CompactionJob> jobs = new CopyOnWriteArrayList<>();
 
   Compactor(LsmEngineContext core, ManifestUpdater manifestUpdater, CompactionThrottle throttle) {
@@ -93,28 +93,28 @@ final class Compactor {
   }
 
   /** Returns the range tombstones in an index's tables, cached per version. */
-  private RangeTombstones ranges(Version version, int index) throws IOException {
+  private FragmentedRangeTombstones ranges(LsmTreeVersion version, int index) throws IOException {
     if (version != rangesVersion) {
       ranges.clear();
       rangesVersion = version;
     }
-    RangeTombstones known = ranges.get(index);
+    FragmentedRangeTombstones known = ranges.get(index);
     if (known == null) {
-      List<RangeTombstones> lists = new ArrayList<>();
-      for (int level = 0; level < Version.LEVELS; level++) {
-        for (TableMeta table : version.level(index, level)) {
+      List<FragmentedRangeTombstones> lists = new ArrayList<>();
+      for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
+        for (SstableMetadata table : version.level(index, level)) {
           if (table.ranges() > 0) {
             lists.add(core.tables().ranges(table.number()));
           }
         }
       }
-      known = RangeTombstones.union(lists);
+      known = FragmentedRangeTombstones.union(lists);
       ranges.put(index, known);
     }
     return known;
   }
 
-  private CompactionJob begin(Compaction compaction, StoreReadView view) {
+  private CompactionJob begin(CompactionPlan compaction, StoreReadView view) {
     busy.begin(compaction);
     var job =
         new CompactionJob(

@@ -1,8 +1,8 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.wal.Operations;
 import io.troupe.lsm.wal.WalFormat;
-import io.troupe.lsm.wal.WalTail;
+import io.troupe.lsm.wal.WalTailReader;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,7 +33,7 @@ public final class LogTail implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
-  private final WalTail log;
+  private final WalTailReader log;
   private final IndexRegistry indexRegistry;
   private final LongSupplier limit;
   private final Runnable onAvailable;
@@ -43,7 +43,7 @@ public final class LogTail implements AutoCloseable {
   private volatile boolean callbackFailureLogged;
 
   LogTail(
-      WalTail log,
+      WalTailReader log,
       IndexRegistry indexRegistry,
       LongSupplier limit,
       Runnable onAvailable,
@@ -76,7 +76,7 @@ public final class LogTail implements AutoCloseable {
         waiting.set(false);
       }
       return Optional.of(batch());
-    } catch (WalTail.GoneException e) {
+    } catch (WalTailReader.GoneException e) {
       throw new StoreException(StoreException.Kind.COMPACTED, String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
       throw StoreReadPath.readFailure(e);
@@ -119,7 +119,7 @@ public final class LogTail implements AutoCloseable {
 
   private LoggedBatch batch() {
     List<LoggedBatch.Operation> operations = new ArrayList<>();
-    Operations walk = log.operations();
+    WriteBatchCodec walk = log.operations();
     while (walk.next()) {
       if (walk.kind() != WalFormat.DECLARE) {
         operations.add(

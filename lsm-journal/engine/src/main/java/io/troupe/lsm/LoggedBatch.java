@@ -14,8 +14,8 @@ public record LoggedBatch(long sequence, int epoch, List<Operation> operations) 
   /**
    * One operation.
    *
-   * @param kind one of {@link io.troupe.lsm.entry.Kind} (MERGE increments a counter), or {@link
-   *     io.troupe.lsm.wal.Operations#DELETE_RANGE}
+   * @param kind one of {@link io.troupe.lsm.entry.LsmEntryType} (MERGE increments a counter), or
+   *     {@link io.troupe.lsm.wal.WriteBatchCodec#DELETE_RANGE}
    * @param value empty for a delete; the exclusive end key for a range delete
    */
   public record Operation(Index index, byte kind, byte[] key, byte[] value) {}

@@ -7,13 +7,13 @@ import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.table.BlockCache;
 import io.troupe.lsm.table.TableCache;
 import io.troupe.lsm.tool.Losses;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
-import io.troupe.lsm.wal.LogEnd;
-import io.troupe.lsm.wal.SegmentPool;
-import io.troupe.lsm.wal.Wal;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
+import io.troupe.lsm.wal.WalCleanCloseMarker;
+import io.troupe.lsm.wal.WalSegmentPool;
 import io.troupe.lsm.wal.WalSegments;
-import io.troupe.lsm.wal.WalTail;
+import io.troupe.lsm.wal.WalTailReader;
+import io.troupe.lsm.wal.WalWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Collection;
@@ -53,9 +53,9 @@ final class LsmEngine implements AutoCloseable {
   private final Closeable lock;
   private final IndexRegistry indexRegistry;
   private final BlockCache blocks;
-  private final SegmentPool pool;
+  private final WalSegmentPool pool;
   private final WalSegments log;
-  private final Wal wal;
+  private final WalWriter wal;
   private final LsmEngineContext core;
   private final ManifestUpdater manifestUpdater;
   private final CommitPipeline commits;
@@ -286,15 +286,15 @@ final class LsmEngine implements AutoCloseable {
   OptionalLong nextTable(Collection<Index> of, long below) {
     core.checkOpen();
     return nextTable(core.views().current(), of, below).stream()
-        .mapToLong(TableMeta::number)
+        .mapToLong(SstableMetadata::number)
         .findAny();
   }
 
-  private static Optional<TableMeta> nextTable(
+  private static Optional<SstableMetadata> nextTable(
       StoreReadView view, Collection<Index> of, long below) {
     return view.version().all().stream()
         .filter(t -> t.number() < below && of.stream().anyMatch(i -> i.id() == t.index()))
-        .max(Comparator.comparingLong(TableMeta::number));
+        .max(Comparator.comparingLong(SstableMetadata::number));
   }
 
   /** See {@link Store#verifyTable}. */
@@ -302,7 +302,7 @@ final class LsmEngine implements AutoCloseable {
     core.checkOpen();
     StoreReadView view = core.views().acquire();
     try {
-      Optional<TableMeta> next = nextTable(view, of, below);
+      Optional<SstableMetadata> next = nextTable(view, of, below);
       if (next.isEmpty()) {
         return OptionalLong.empty();
       }
@@ -350,7 +350,7 @@ final class LsmEngine implements AutoCloseable {
               + (core.visibleSequence() + 1));
     }
     return new LogTail(
-        new WalTail(core.disk(), log, from),
+        new WalTailReader(core.disk(), log, from),
         indexRegistry,
         () -> {
           core.checkOpen();
@@ -422,18 +422,18 @@ final class LsmEngine implements AutoCloseable {
     core.counters().stalled(nanos);
   }
 
-  private static List<StoreStats.LevelStats> levels(Version version) {
-    int[] tables = new int[Version.LEVELS];
-    long[] bytes = new long[Version.LEVELS];
+  private static List<StoreStats.LevelStats> levels(LsmTreeVersion version) {
+    int[] tables = new int[LsmTreeVersion.LEVELS];
+    long[] bytes = new long[LsmTreeVersion.LEVELS];
     for (int index = 0; index < version.indexCount(); index++) {
-      for (int level = 0; level < Version.LEVELS; level++) {
-        for (TableMeta table : version.level(index, level)) {
+      for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
+        for (SstableMetadata table : version.level(index, level)) {
           tables[level]++;
           bytes[level] += table.bytes();
         }
       }
     }
-    return IntStream.range(0, Version.LEVELS)
+    return IntStream.range(0, LsmTreeVersion.LEVELS)
         .filter(level -> tables[level] > 0)
         .mapToObj(level -> new StoreStats.LevelStats(level, tables[level], bytes[level]))
         .toList();
@@ -467,8 +467,8 @@ final class LsmEngine implements AutoCloseable {
 
   private void recordLogEnd() throws IOException {
     try {
-      if (LogEnd.read(core.disk()) < wal.durable()) {
-        LogEnd.write(core.disk(), wal.durable());
+      if (WalCleanCloseMarker.read(core.disk()) < wal.durable()) {
+        WalCleanCloseMarker.write(core.disk(), wal.durable());
       }
     } catch (NoSpaceException e) {
       LOG.info("not enough disk space to record the end of the log; keeping the previous record");

@@ -6,7 +6,7 @@ import io.troupe.lsm.memory.MemoryBudget;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.table.TableCache;
 import io.troupe.lsm.tool.Losses;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -33,14 +33,14 @@ final class LsmEngineContext {
   private final SnapshotRegistry snapshots;
   private final StoreStatsCollector storeStatsCollector = new StoreStatsCollector();
   private final LogTailRegistry logTailRegistry = new LogTailRegistry();
-  private volatile CompactionDebt compactionDebt = new CompactionDebt(Version.empty(), 0);
+  private volatile CompactionDebt compactionDebt = new CompactionDebt(LsmTreeVersion.empty(), 0);
   private volatile long visibleSequence;
   private volatile boolean blockedBySpace;
   private volatile boolean closed;
   private final CompletableFuture<IOException> failure = new CompletableFuture<>();
 
   /** The cached estimate of a version's pending compaction bytes. */
-  private record CompactionDebt(Version version, long bytes) {}
+  private record CompactionDebt(LsmTreeVersion version, long bytes) {}
 
   LsmEngineContext(
       Disk disk,
@@ -114,7 +114,7 @@ final class LsmEngineContext {
    * writes and speeds up compaction. Cached per version.
    */
   long pendingCompactionBytes() {
-    Version version = readViewRegistry.current().version();
+    LsmTreeVersion version = readViewRegistry.current().version();
     CompactionDebt known = compactionDebt;
     if (known.version() != version) {
       known = new CompactionDebt(version, picker.pendingBytes(version));

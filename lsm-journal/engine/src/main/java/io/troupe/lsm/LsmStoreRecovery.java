@@ -3,23 +3,23 @@ package io.troupe.lsm;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.memory.MemoryBudget;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SlabPool;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.tool.Losses;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
-import io.troupe.lsm.wal.LogEnd;
-import io.troupe.lsm.wal.Operations;
-import io.troupe.lsm.wal.SegmentPool;
-import io.troupe.lsm.wal.Wal;
+import io.troupe.lsm.wal.WalCleanCloseMarker;
 import io.troupe.lsm.wal.WalFormat;
 import io.troupe.lsm.wal.WalReplay;
+import io.troupe.lsm.wal.WalSegmentPool;
 import io.troupe.lsm.wal.WalSegments;
+import io.troupe.lsm.wal.WalWriter;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -43,11 +43,11 @@ final class LsmStoreRecovery {
       IndexRegistry indexRegistry,
       BitSet declared,
       DiskSpaceGuard space,
-      SegmentPool pool,
+      WalSegmentPool pool,
       WalSegments log,
-      Wal wal,
-      Manifest manifest,
-      Version version,
+      WalWriter wal,
+      ManifestLog manifest,
+      LsmTreeVersion version,
       List<Memtable> memtables,
       SlabPool slabs,
       Losses losses,
@@ -77,7 +77,7 @@ final class LsmStoreRecovery {
    * @param log the end of the log
    */
   record LoadedState(
-      Optional<Version> version,
+      Optional<LsmTreeVersion> version,
       List<Long> segments,
       List<Long> files,
       List<Memtable> memtables,
@@ -89,7 +89,7 @@ final class LsmStoreRecovery {
 
   LoadedState load() throws IOException {
     StoreCopyWriter.rejectUnfinished(disk);
-    Optional<Version> loaded = Manifest.load(disk);
+    Optional<LsmTreeVersion> loaded = ManifestLog.load(disk);
     List<Long> segments = WalReplay.segments(disk);
     List<Long> files =
         disk.list().stream().map(TableFormat::number).flatMap(Optional::stream).toList();
@@ -97,12 +97,12 @@ final class LsmStoreRecovery {
       throw new CorruptionException(
           "CURRENT", 0, "the file is missing, though there are data files");
     }
-    Version version = loaded.orElse(Version.empty());
+    LsmTreeVersion version = loaded.orElse(LsmTreeVersion.empty());
     for (Index index : version.indices()) {
       indexRegistry.add(index);
       declared.set(index.id());
     }
-    for (TableMeta table : version.all()) {
+    for (SstableMetadata table : version.all()) {
       if (!files.contains(table.number())) {
         throw new CorruptionException(
             TableFormat.fileName(table.number()), 0, "the table is missing");
@@ -110,11 +110,11 @@ final class LsmStoreRecovery {
     }
     WalReplay.Replayed log =
         WalReplay.replay(disk, version.walFrom(), version.flushedSequence(), this::visitor);
-    long known = LogEnd.read(disk);
+    long known = WalCleanCloseMarker.read(disk);
     if (log.lastSequence() < known) {
       long newest = segments.isEmpty() ? version.walFrom() : segments.getLast();
       throw new CorruptionException(
-          WalReplay.fileName(newest), 0, LogEnd.missing(log.lastSequence(), known));
+          WalReplay.fileName(newest), 0, WalCleanCloseMarker.missing(log.lastSequence(), known));
     }
     memtables.removeIf(Memtable::isEmpty);
     return new LoadedState(loaded, segments, files, List.copyOf(memtables.reversed()), log);
@@ -135,12 +135,12 @@ final class LsmStoreRecovery {
     var space = new DiskSpaceGuard(disk, options.reserveBytes(), nanoClock);
     space.retryWithReserve(
         () -> {
-          Manifest.secure(disk); // files are about to be deleted based on the manifest
+          ManifestLog.secure(disk); // files are about to be deleted based on the manifest
           WalReplay.secure(disk, loaded.log().unproven());
           return loaded;
         });
     WalReplay.deleteLeftovers(disk);
-    Version version = loaded.version().orElse(Version.empty());
+    LsmTreeVersion version = loaded.version().orElse(LsmTreeVersion.empty());
     List<Long> segments = loaded.segments();
     List<Long> files = loaded.files();
     deleteOrphans(version, files);
@@ -155,8 +155,8 @@ final class LsmStoreRecovery {
             version.nextFile(),
             1
                 + Math.max(
-                    Manifest.highestNumber(disk), files.stream().max(Long::compare).orElse(0L)));
-    Version current =
+                    ManifestLog.highestNumber(disk), files.stream().max(Long::compare).orElse(0L)));
+    LsmTreeVersion current =
         version.apply(
             new VersionEdit(
                 List.of(),
@@ -165,8 +165,9 @@ final class LsmStoreRecovery {
                 0,
                 memtables.isEmpty() ? nextSegment : 0,
                 nextFile + 1));
-    Manifest manifest = space.retryWithReserve(() -> Manifest.create(disk, current, nextFile));
-    var pool = new SegmentPool(disk, options.walSegmentBytes(), nextSegment);
+    ManifestLog manifest =
+        space.retryWithReserve(() -> ManifestLog.create(disk, current, nextFile));
+    var pool = new WalSegmentPool(disk, options.walSegmentBytes(), nextSegment);
     pool.adopt();
     var log = new WalSegments(pool, options.walSegmentBytes(), options.walRetainBytes());
     long oldest = WalReplay.found(disk, current.walFrom(), nextSegment, last, log);
@@ -181,7 +182,7 @@ final class LsmStoreRecovery {
     }
     disk.sync(); // the rename must be durable before a recycled file gets a new header
     log.release(current.walFrom(), space.hasFreeSpace(0));
-    Wal wal = space.retryWithReserve(() -> new Wal(pool, log, last));
+    WalWriter wal = space.retryWithReserve(() -> new WalWriter(pool, log, last));
     return new RecoveredState(
         indexRegistry,
         declared,
@@ -201,8 +202,8 @@ final class LsmStoreRecovery {
   /**
    * Deletes unreferenced tables: outputs of unfinished flushes or compactions, and leftover inputs.
    */
-  private void deleteOrphans(Version version, List<Long> files) throws IOException {
-    List<Long> known = version.all().stream().map(TableMeta::number).toList();
+  private void deleteOrphans(LsmTreeVersion version, List<Long> files) throws IOException {
+    List<Long> known = version.all().stream().map(SstableMetadata::number).toList();
     for (long file : files) {
       if (!known.contains(file)) {
         disk.delete(TableFormat.fileName(file));
@@ -216,8 +217,8 @@ final class LsmStoreRecovery {
       while (operations.next()) {
         if (operations.kind() == WalFormat.DECLARE) {
           declare(operations, memtable);
-        } else if (Kind.isKnown(operations.kind())
-            || operations.kind() == Operations.DELETE_RANGE) {
+        } else if (LsmEntryType.isKnown(operations.kind())
+            || operations.kind() == WriteBatchCodec.DELETE_RANGE) {
           memtable.put(operations, sequence);
         } else {
           throw new CorruptionException(
@@ -230,7 +231,7 @@ final class LsmStoreRecovery {
     };
   }
 
-  private void declare(Operations operation, Memtable memtable) {
+  private void declare(WriteBatchCodec operation, Memtable memtable) {
     String name = new String(operation.array(), operation.keyAt(), operation.keyLength(), UTF_8);
     Index index = indexRegistry.add(new Index(name, operation.index()));
     if (!declared.get(index.id())) {

@@ -1,8 +1,8 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.version.VersionEdit;
 import java.io.Closeable;
 import java.io.IOException;
@@ -21,9 +21,9 @@ final class ManifestUpdater implements Closeable {
   private final Object lock = new Object();
   private final LsmEngineContext core;
   private final AtomicLong nextFile;
-  private Manifest manifest;
+  private ManifestLog manifest;
 
-  ManifestUpdater(LsmEngineContext core, Manifest manifest, long nextFile) {
+  ManifestUpdater(LsmEngineContext core, ManifestLog manifest, long nextFile) {
     this.core = core;
     this.manifest = manifest;
     this.nextFile = new AtomicLong(nextFile);
@@ -36,12 +36,12 @@ final class ManifestUpdater implements Closeable {
 
   /** Publishes a version to readers. */
   interface VersionInstaller {
-    void install(Version version);
+    void install(LsmTreeVersion version);
   }
 
   void edit(VersionEdit edit, VersionInstaller install) throws IOException {
     synchronized (lock) {
-      Version version = core.views().current().version().apply(edit);
+      LsmTreeVersion version = core.views().current().version().apply(edit);
       manifest.append(edit);
       install.install(version);
       if (manifest.isLong()) {
@@ -50,12 +50,12 @@ final class ManifestUpdater implements Closeable {
     }
   }
 
-  private void rollManifest(Version version) throws IOException {
+  private void rollManifest(LsmTreeVersion version) throws IOException {
     long number = nextFile.getAndIncrement();
-    Version numbered =
+    LsmTreeVersion numbered =
         version.apply(new VersionEdit(List.of(), List.of(), List.of(), 0, 0, nextFile.get()));
     try {
-      Manifest fresh = Manifest.create(core.disk(), numbered, number);
+      ManifestLog fresh = ManifestLog.create(core.disk(), numbered, number);
       manifest.close();
       manifest = fresh;
     } catch (NoSpaceException e) {

@@ -1,16 +1,16 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.compaction.Deeper;
-import io.troupe.lsm.compaction.OutputCuts;
-import io.troupe.lsm.compaction.VersionFilter;
+import io.troupe.lsm.compaction.CompactionOutputSplitter;
+import io.troupe.lsm.compaction.LowerLevelKeyProbe;
+import io.troupe.lsm.compaction.ObsoleteVersionFilter;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.MergeCursor;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SkipList;
-import io.troupe.lsm.range.GrowingTombstones;
-import io.troupe.lsm.range.RangeTombstones;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
+import io.troupe.lsm.range.MemtableRangeTombstones;
+import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.VersionEdit;
 import io.troupe.lsm.wal.WalSegments;
 import java.io.IOException;
@@ -101,25 +101,27 @@ final class MemtableFlusher {
     core.space().invalidate();
   }
 
-  private void flush(Memtable memtable, int index, Version version, OutputTableWriter outputs)
+  private void flush(
+      Memtable memtable, int index, LsmTreeVersion version, OutputTableWriter outputs)
       throws IOException {
     SkipList list = memtable.list(index);
-    GrowingTombstones growing = memtable.ranges(index);
+    MemtableRangeTombstones growing = memtable.ranges(index);
     if (list == null && growing == null) {
       return;
     }
     long[] snapshots = core.snapshots().all();
-    RangeTombstones ranges = growing == null ? RangeTombstones.NONE : growing.all();
+    FragmentedRangeTombstones ranges =
+        growing == null ? FragmentedRangeTombstones.NONE : growing.all();
     EntryCursor entries =
         list == null ? new MergeCursor(List.of(), false) : list.ascending(new byte[0]);
     outputs.write(
-        new VersionFilter(entries, snapshots, ranges, lowerLevels(version, index)),
-        VersionFilter.ranges(ranges, snapshots, lowerLevels(version, index)),
+        new ObsoleteVersionFilter(entries, snapshots, ranges, lowerLevels(version, index)),
+        ObsoleteVersionFilter.ranges(ranges, snapshots, lowerLevels(version, index)),
         index,
-        OutputCuts.none());
+        CompactionOutputSplitter.none());
   }
 
-  private Deeper lowerLevels(Version version, int index) {
-    return new Deeper(version, index, -1, core.tables()::mayHave);
+  private LowerLevelKeyProbe lowerLevels(LsmTreeVersion version, int index) {
+    return new LowerLevelKeyProbe(version, index, -1, core.tables()::mayHave);
   }
 }

@@ -4,11 +4,11 @@ import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.MergeCursor;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SkipList;
-import io.troupe.lsm.range.GrowingTombstones;
-import io.troupe.lsm.range.RangeTombstones;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
+import io.troupe.lsm.range.MemtableRangeTombstones;
 import io.troupe.lsm.table.TableCache;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -47,22 +47,24 @@ final class MergeCursorFactory {
   }
 
   /** Returns the range tombstones that overlap the key range. */
-  RangeTombstones ranges() throws IOException {
-    List<RangeTombstones> found = new ArrayList<>();
+  FragmentedRangeTombstones ranges() throws IOException {
+    List<FragmentedRangeTombstones> found = new ArrayList<>();
     add(found, view.active());
     for (Memtable frozen : view.frozen()) {
       add(found, frozen);
     }
     if (view.version().hasRanges(index)) {
-      for (List<TableMeta> level : view.version().levels(index)) {
-        for (TableMeta table : level) {
+      for (List<SstableMetadata> level : view.version().levels(index)) {
+        for (SstableMetadata table : level) {
           if (table.ranges() > 0 && overlapsRange(table)) {
             found.add(tables.ranges(table.number()).within(range.from(), to));
           }
         }
       }
     }
-    return found.isEmpty() ? RangeTombstones.NONE : RangeTombstones.union(found);
+    return found.isEmpty()
+        ? FragmentedRangeTombstones.NONE
+        : FragmentedRangeTombstones.union(found);
   }
 
   /** Opens a cursor at the start of the range. */
@@ -91,10 +93,10 @@ final class MergeCursorFactory {
     return merged(new SeekTarget(before, past, olderThan), true);
   }
 
-  private void add(List<RangeTombstones> found, Memtable memtable) {
-    GrowingTombstones ranges = memtable.ranges(index);
+  private void add(List<FragmentedRangeTombstones> found, Memtable memtable) {
+    MemtableRangeTombstones ranges = memtable.ranges(index);
     if (ranges != null) {
-      for (RangeTombstones list : ranges.lists()) {
+      for (FragmentedRangeTombstones list : ranges.lists()) {
         found.add(list.within(range.from(), to));
       }
     }
@@ -110,16 +112,16 @@ final class MergeCursorFactory {
     for (Memtable frozen : view.frozen()) {
       add(sources, frozen, seekTarget.of(frozen.lastSequence()), descending);
     }
-    List<List<TableMeta>> levels = view.version().levels(index);
-    for (TableMeta table : levels.get(0)) {
+    List<List<SstableMetadata>> levels = view.version().levels(index);
+    for (SstableMetadata table : levels.get(0)) {
       if (overlapsRange(table) && reaches(table, seekTarget, descending)) {
         sources.add(new LevelCursor(List.of(table), seekTarget, descending));
       }
     }
-    for (int level = 1; level < Version.LEVELS; level++) {
-      List<TableMeta> sorted = levels.get(level);
-      List<TableMeta> wanted = new ArrayList<>();
-      for (int i = Version.firstReaching(sorted, range.from());
+    for (int level = 1; level < LsmTreeVersion.LEVELS; level++) {
+      List<SstableMetadata> sorted = levels.get(level);
+      List<SstableMetadata> wanted = new ArrayList<>();
+      for (int i = LsmTreeVersion.firstReaching(sorted, range.from());
           i < sorted.size() && overlapsRange(sorted.get(i));
           i++) {
         if (reaches(sorted.get(i), seekTarget, descending)) {
@@ -133,13 +135,13 @@ final class MergeCursorFactory {
     return sources.size() == 1 ? sources.getFirst() : new MergeCursor(sources, descending);
   }
 
-  private boolean overlapsRange(TableMeta table) {
+  private boolean overlapsRange(SstableMetadata table) {
     byte[] end = to;
     return !table.endsBefore(range.from())
         && (end == null || Arrays.compareUnsigned(table.smallest(), end) < 0);
   }
 
-  private static boolean reaches(TableMeta table, SeekTarget seekTarget, boolean descending) {
+  private static boolean reaches(SstableMetadata table, SeekTarget seekTarget, boolean descending) {
     byte @Nullable [] key = seekTarget.of(table.highestSequence());
     return key == null
         || (descending
@@ -162,13 +164,13 @@ final class MergeCursorFactory {
 
   /** Concatenates consecutive tables, opening each on demand. */
   private final class LevelCursor implements EntryCursor {
-    private final List<TableMeta> level;
+    private final List<SstableMetadata> level;
     private final SeekTarget seekTarget;
     private final boolean descending;
     private int opened;
     private @Nullable EntryCursor current;
 
-    LevelCursor(List<TableMeta> level, SeekTarget seekTarget, boolean descending) {
+    LevelCursor(List<SstableMetadata> level, SeekTarget seekTarget, boolean descending) {
       this.level = level;
       this.seekTarget = seekTarget;
       this.descending = descending;
@@ -192,7 +194,7 @@ final class MergeCursorFactory {
       }
     }
 
-    private EntryCursor open(TableMeta table) throws IOException {
+    private EntryCursor open(SstableMetadata table) throws IOException {
       byte[] key = seekTarget.of(table.highestSequence());
       if (!descending) {
         return tables.ascending(table.number(), key == null ? range.from() : key, true);

@@ -1,9 +1,9 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.compaction.OutputCuts;
+import io.troupe.lsm.compaction.CompactionOutputSplitter;
 import io.troupe.lsm.entry.EntryCursor;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
 import io.troupe.lsm.range.RangeTombstone;
-import io.troupe.lsm.range.RangeTombstones;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.table.TableWriter;
 import io.troupe.lsm.version.VersionEdit;
@@ -53,7 +53,11 @@ final class OutputTableWriter {
    * @param cuts chooses the table boundaries
    * @throws StoreException CLOSED if the store is closing
    */
-  void write(EntryCursor entries, RangeTombstones ranges, int index, OutputCuts cuts)
+  void write(
+      EntryCursor entries,
+      FragmentedRangeTombstones ranges,
+      int index,
+      CompactionOutputSplitter cuts)
       throws IOException {
     byte[] start = new byte[0]; // lower bound of the current table
     try (entries) {
@@ -122,7 +126,7 @@ final class OutputTableWriter {
     return writer;
   }
 
-  private void finish(RangeTombstones ranges, int index) throws IOException {
+  private void finish(FragmentedRangeTombstones ranges, int index) throws IOException {
     if (!ranges.isEmpty()) {
       TableWriter with = writer(index);
       for (RangeTombstone range : ranges.all()) {

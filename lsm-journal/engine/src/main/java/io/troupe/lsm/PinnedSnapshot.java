@@ -1,7 +1,7 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.disk.FileDisk;
+import io.troupe.lsm.disk.LocalDirectoryDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -54,7 +54,7 @@ final class PinnedSnapshot implements Snapshot {
 
   @Override
   public Materialisation materialise(Path directory, Selection selection) throws IOException {
-    SnapshotExporter copy = exporter(FileDisk.in(directory), selection);
+    SnapshotExporter copy = exporter(LocalDirectoryDisk.in(directory), selection);
     Thread thread = new Thread(copy::run, "lsm-materialise");
     thread.setDaemon(true);
     thread.start();

@@ -1,14 +1,14 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.entry.Delta;
-import io.troupe.lsm.entry.Found;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.CounterCodec;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.entry.PointLookupResult;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SkipList;
-import io.troupe.lsm.range.GrowingTombstones;
+import io.troupe.lsm.range.MemtableRangeTombstones;
 import io.troupe.lsm.table.TableCache;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -27,14 +27,14 @@ final class PointLookup {
 
   private final byte[] key;
   private final long sequence;
-  private final Found found;
+  private final PointLookupResult found;
   private long bound; // highest sequence number still to search
   private long tombstoneSequence; // newest covering range tombstone seen
   private boolean hasDeltas;
   private long sum;
   private long newest; // sequence number of the newest delta
 
-  private PointLookup(byte[] key, long sequence, Found found) {
+  private PointLookup(byte[] key, long sequence, PointLookupResult found) {
     this.key = key;
     this.sequence = sequence;
     this.found = found;
@@ -47,11 +47,11 @@ final class PointLookup {
   static byte @Nullable [] find(
       TableCache tables, StoreReadView view, int index, byte[] key, long sequence)
       throws IOException {
-    var found = new Found();
+    var found = new PointLookupResult();
     if (!find(tables, view, index, key, sequence, found)) {
       return null;
     }
-    byte[] value = found.kind() == Kind.DELETE ? DELETED : found.copyValue();
+    byte[] value = found.kind() == LsmEntryType.DELETE ? DELETED : found.copyValue();
     found.release();
     return value;
   }
@@ -64,7 +64,12 @@ final class PointLookup {
    * @throws StoreException if a delta applies to a value that is not a counter
    */
   static boolean find(
-      TableCache tables, StoreReadView view, int index, byte[] key, long sequence, Found found)
+      TableCache tables,
+      StoreReadView view,
+      int index,
+      byte[] key,
+      long sequence,
+      PointLookupResult found)
       throws IOException {
     var lookup = new PointLookup(key, sequence, found);
     return lookup.search(tables, view, index) ? lookup.resolve() : lookup.sum();
@@ -74,12 +79,12 @@ final class PointLookup {
   static Optional<Versioned> versioned(
       TableCache tables, StoreReadView view, int index, byte[] key, long sequence)
       throws IOException {
-    var found = new Found();
+    var found = new PointLookupResult();
     if (!find(tables, view, index, key, sequence, found)) {
       return Optional.empty();
     }
     Optional<Versioned> versioned =
-        found.kind() == Kind.DELETE
+        found.kind() == LsmEntryType.DELETE
             ? Optional.empty()
             : Optional.of(new Versioned(found.copyValue(), found.sequence()));
     found.release();
@@ -97,21 +102,21 @@ final class PointLookup {
         return true;
       }
     }
-    Version version = view.version();
+    LsmTreeVersion version = view.version();
     long hash = TableCache.hash(key);
-    List<List<TableMeta>> levels = version.levels(index);
-    List<TableMeta> level0 = levels.get(0);
+    List<List<SstableMetadata>> levels = version.levels(index);
+    List<SstableMetadata> level0 = levels.get(0);
     for (int i = 0; i < level0.size() && tombstoneSequence == 0; i++) {
       if (level0.get(i).covers(key) && search(tables, level0.get(i), hash)) {
         return true;
       }
     }
-    for (int level = 1; level < Version.LEVELS && tombstoneSequence == 0; level++) {
-      List<TableMeta> sorted = levels.get(level);
+    for (int level = 1; level < LsmTreeVersion.LEVELS && tombstoneSequence == 0; level++) {
+      List<SstableMetadata> sorted = levels.get(level);
       if (sorted.isEmpty()) {
         continue;
       }
-      int at = Version.firstReaching(sorted, key);
+      int at = LsmTreeVersion.firstReaching(sorted, key);
       if (at < sorted.size()
           && sorted.get(at).covers(key)
           && search(tables, sorted.get(at), hash)) {
@@ -122,7 +127,7 @@ final class PointLookup {
   }
 
   private boolean search(Memtable memtable, int index) {
-    GrowingTombstones ranges = memtable.ranges(index);
+    MemtableRangeTombstones ranges = memtable.ranges(index);
     if (ranges != null) {
       tombstoneSequence = ranges.newest(key, sequence);
     }
@@ -138,7 +143,7 @@ final class PointLookup {
     return false;
   }
 
-  private boolean search(TableCache tables, TableMeta table, long hash) throws IOException {
+  private boolean search(TableCache tables, SstableMetadata table, long hash) throws IOException {
     if (table.ranges() > 0) {
       tombstoneSequence = tables.ranges(table.number()).newest(key, sequence);
     }
@@ -160,10 +165,10 @@ final class PointLookup {
       bound = 0;
       return false;
     }
-    if (found.kind() != Kind.MERGE) {
+    if (found.kind() != LsmEntryType.MERGE) {
       return true;
     }
-    sum += Delta.at(found.valueMemory(), found.valueOffset());
+    sum += CounterCodec.at(found.valueMemory(), found.valueOffset());
     newest = hasDeltas ? newest : found.sequence();
     hasDeltas = true;
     bound = found.sequence() - 1;
@@ -175,11 +180,14 @@ final class PointLookup {
     if (!hasDeltas) {
       return true;
     }
-    if (found.kind() == Kind.PUT) {
+    if (found.kind() == LsmEntryType.PUT) {
       int length = found.valueLength();
-      long value = length == Delta.BYTES ? Delta.at(found.valueMemory(), found.valueOffset()) : 0;
+      long value =
+          length == CounterCodec.BYTES
+              ? CounterCodec.at(found.valueMemory(), found.valueOffset())
+              : 0;
       found.release();
-      if (length != Delta.BYTES) {
+      if (length != CounterCodec.BYTES) {
         throw notACounter(key, length);
       }
       sum += value;
@@ -191,7 +199,12 @@ final class PointLookup {
 
   private boolean sum() {
     if (hasDeltas) {
-      found.set(Kind.PUT, newest, MemorySegment.ofArray(Delta.value(sum)), 0, Delta.BYTES);
+      found.set(
+          LsmEntryType.PUT,
+          newest,
+          MemorySegment.ofArray(CounterCodec.value(sum)),
+          0,
+          CounterCodec.BYTES);
     }
     return hasDeltas;
   }

@@ -1,8 +1,8 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.memtable.Memtable;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +29,8 @@ final class ReadViewRegistry {
    *
    * @param whenObsolete called when the last reference to a table is dropped; must not block
    */
-  ReadViewRegistry(Memtable active, List<Memtable> frozen, Version version, Runnable whenObsolete) {
+  ReadViewRegistry(
+      Memtable active, List<Memtable> frozen, LsmTreeVersion version, Runnable whenObsolete) {
     this.whenObsolete = whenObsolete;
     this.current = new StoreReadView(active, frozen, version);
     this.live = 1;
@@ -72,14 +73,14 @@ final class ReadViewRegistry {
   }
 
   /** Installs the result of a flush and drops the oldest frozen memtable. */
-  synchronized void flushed(Version version) {
+  synchronized void flushed(LsmTreeVersion version) {
     List<Memtable> frozen = current.frozen();
     install(
         new StoreReadView(
             current.active(), List.copyOf(frozen.subList(0, frozen.size() - 1)), version));
   }
 
-  synchronized void compacted(Version version) {
+  synchronized void compacted(LsmTreeVersion version) {
     install(new StoreReadView(current.active(), current.frozen(), version));
   }
 
@@ -142,7 +143,7 @@ final class ReadViewRegistry {
   private void adjustReferences(StoreReadView view, int change) {
     adjustReferences(view.active(), change);
     view.frozen().forEach(memtable -> adjustReferences(memtable, change));
-    for (TableMeta table : view.version().all()) {
+    for (SstableMetadata table : view.version().all()) {
       int now = tableReferences.merge(table.number(), change, Integer::sum);
       if (now == 0) {
         tableReferences.remove(table.number());

@@ -2,11 +2,11 @@ package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.entry.Keys;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.InternalKeyOrder;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.table.TableWriter;
 import io.troupe.lsm.tool.Losses;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.VersionEdit;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -30,7 +30,7 @@ final class SnapshotExporter implements Materialisation {
 
   private static final long CHUNK_BYTES = 4 << 20;
   private static final long MAX_PAUSE_NANOS = 500_000_000L;
-  private static final int BOTTOM = Version.LEVELS - 1;
+  private static final int BOTTOM = LsmTreeVersion.LEVELS - 1;
 
   /** Opens cursors at the pinned sequence number. */
   interface Source {
@@ -138,7 +138,8 @@ final class SnapshotExporter implements Materialisation {
         finishTable();
       }
       copy.finish(
-          Version.empty().apply(new VersionEdit(copied, added, List.of(), sequence, 1, nextFile)),
+          LsmTreeVersion.empty()
+              .apply(new VersionEdit(copied, added, List.of(), sequence, 1, nextFile)),
           losses);
     } finally {
       TableWriter open = writer;
@@ -166,7 +167,7 @@ final class SnapshotExporter implements Materialisation {
           add(targetIndex, last, cursor.sequence(), cursor.valueSegment());
         }
       }
-      left = new KeyRange(Keys.successor(last, last.length), range.to());
+      left = new KeyRange(InternalKeyOrder.successor(last, last.length), range.to());
       LockSupport.parkNanos(this, Math.min(System.nanoTime() - began, MAX_PAUSE_NANOS));
     }
   }
@@ -185,7 +186,7 @@ final class SnapshotExporter implements Materialisation {
       writer = open;
     }
     int valueLength = Math.toIntExact(value.byteSize());
-    open.add(key, key.length, entrySequence, Kind.PUT, value, 0, valueLength);
+    open.add(key, key.length, entrySequence, LsmEntryType.PUT, value, 0, valueLength);
     entries.incrementAndGet();
     bytes.addAndGet(key.length + valueLength);
   }

@@ -1,7 +1,7 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.disk.FileDisk;
+import io.troupe.lsm.disk.LocalDirectoryDisk;
 import io.troupe.lsm.tool.Loss;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,7 +35,7 @@ public final class Store implements Reader, AutoCloseable {
   private final StoreBackgroundWorker flusher;
   private final List<StoreBackgroundWorker> compactors = new ArrayList<>();
   private final StoreBackgroundWorker preparer;
-  private final MemtableInsertHelper inserter = MemtableInsertHelper.threaded();
+  private final SyncOverlapExecutor inserter = SyncOverlapExecutor.threaded();
   private final CompletionStage<IOException> failed;
   private volatile Volunteers volunteers = Volunteers.NONE;
 
@@ -63,7 +63,7 @@ public final class Store implements Reader, AutoCloseable {
    * @throws IOException if another process has the store open, or on an I/O error
    */
   public static Store open(Path directory, StoreOptions options) throws IOException {
-    return open(FileDisk.in(directory), options);
+    return open(LocalDirectoryDisk.in(directory), options);
   }
 
   /**
@@ -75,7 +75,7 @@ public final class Store implements Reader, AutoCloseable {
    */
   public static ReadOnlyStore openReadOnly(Path directory, StoreOptions options)
       throws IOException {
-    return ReadOnlyStore.open(FileDisk.readOnly(directory), options);
+    return ReadOnlyStore.open(LocalDirectoryDisk.readOnly(directory), options);
   }
 
   /**
@@ -91,7 +91,9 @@ public final class Store implements Reader, AutoCloseable {
    */
   public static long restore(Path checkpoint, Path directory) throws IOException {
     return CheckpointRestorer.run(
-        FileDisk.readOnly(checkpoint), FileDisk.in(directory), StoreOptions.small());
+        LocalDirectoryDisk.readOnly(checkpoint),
+        LocalDirectoryDisk.in(directory),
+        StoreOptions.small());
   }
 
   /** Opens the store on a disk. */
@@ -260,7 +262,7 @@ public final class Store implements Reader, AutoCloseable {
    * @throws IOException if the copy cannot be written
    */
   public long checkpoint(Path directory) throws IOException {
-    return checkpoint(FileDisk.in(directory), Optional.empty());
+    return checkpoint(LocalDirectoryDisk.in(directory), Optional.empty());
   }
 
   /**
@@ -268,7 +270,8 @@ public final class Store implements Reader, AutoCloseable {
    * identical tables of an earlier checkpoint there are hard-linked instead of copied.
    */
   public long checkpoint(Path directory, Path earlier) throws IOException {
-    return checkpoint(FileDisk.in(directory), Optional.of(FileDisk.readOnly(earlier)));
+    return checkpoint(
+        LocalDirectoryDisk.in(directory), Optional.of(LocalDirectoryDisk.readOnly(earlier)));
   }
 
   private long checkpoint(Disk target, Optional<Disk> earlier) throws IOException {
@@ -421,7 +424,7 @@ public final class Store implements Reader, AutoCloseable {
     }
 
     @Override
-    public MemtableInsertHelper secondThread() {
+    public SyncOverlapExecutor secondThread() {
       return inserter;
     }
   }

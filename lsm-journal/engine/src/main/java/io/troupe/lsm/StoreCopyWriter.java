@@ -4,8 +4,8 @@ import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.memory.NativeMemory;
 import io.troupe.lsm.tool.Losses;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -112,10 +112,10 @@ final class StoreCopyWriter implements Closeable {
    *
    * @param losses the source's data losses, which the copy inherits
    */
-  void finish(Version version, Losses losses) throws IOException {
+  void finish(LsmTreeVersion version, Losses losses) throws IOException {
     losses.copyTo(target);
     target.sync();
-    Manifest.create(target, version, version.nextFile()).close();
+    ManifestLog.create(target, version, version.nextFile()).close();
     complete = true; // only the marker is left to remove
     target.delete(MARKER);
     target.sync();

@@ -1,10 +1,10 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.entry.Delta;
+import io.troupe.lsm.entry.CounterCodec;
 import io.troupe.lsm.entry.EntryCursor;
-import io.troupe.lsm.entry.Keys;
-import io.troupe.lsm.entry.Kind;
-import io.troupe.lsm.range.RangeTombstones;
+import io.troupe.lsm.entry.InternalKeyOrder;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
 import io.troupe.lsm.table.TableCache;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -30,7 +30,7 @@ final class StoreCursor implements Cursor {
   private final long toSecond;
   private final boolean descending;
   private final MergeCursorFactory sources;
-  private final RangeTombstones ranges;
+  private final FragmentedRangeTombstones ranges;
   private EntryCursor entries;
   private boolean pastKey; // whether entries has advanced past the current key
   private int fragment = -1; // range tombstone fragment containing the key
@@ -64,8 +64,8 @@ final class StoreCursor implements Cursor {
     this.range = range;
     byte[] end = range.to().orElse(null);
     this.to = end;
-    this.toPrefix = end == null ? 0 : Keys.prefix(end);
-    this.toSecond = end == null ? 0 : Keys.second(end, end.length);
+    this.toPrefix = end == null ? 0 : InternalKeyOrder.prefix(end);
+    this.toSecond = end == null ? 0 : InternalKeyOrder.second(end, end.length);
     this.descending = descending;
     this.sources = new MergeCursorFactory(tables, view, index.id(), range);
     this.ranges = sources.ranges();
@@ -184,11 +184,11 @@ final class StoreCursor implements Cursor {
         continue;
       }
       byte kind = entry.kind();
-      if (kind == Kind.MERGE) {
+      if (kind == LsmEntryType.MERGE) {
         sumDeltas(deleted);
         return true;
       }
-      if (kind != Kind.DELETE) {
+      if (kind != LsmEntryType.DELETE) {
         memory = entry.valueMemory();
         valueOffset = entry.valueOffset();
         valueLength = entry.valueLength();
@@ -215,17 +215,17 @@ final class StoreCursor implements Cursor {
         if (entries.sequence() > sequence || entries.sequence() < deleted) {
           continue;
         }
-        if (entries.kind() == Kind.MERGE) {
+        if (entries.kind() == LsmEntryType.MERGE) {
           if (!present) {
-            saveCounter(Delta.at(entries.valueMemory(), entries.valueOffset()));
-          } else if (valueLength == Delta.BYTES) { // a non-counter value stays unchanged
+            saveCounter(CounterCodec.at(entries.valueMemory(), entries.valueOffset()));
+          } else if (valueLength == CounterCodec.BYTES) { // a non-counter value stays unchanged
             saveCounter(
-                Delta.at(memory, valueOffset)
-                    + Delta.at(entries.valueMemory(), entries.valueOffset()));
+                CounterCodec.at(memory, valueOffset)
+                    + CounterCodec.at(entries.valueMemory(), entries.valueOffset()));
           }
           present = true;
         } else {
-          present = entries.kind() != Kind.DELETE;
+          present = entries.kind() != LsmEntryType.DELETE;
           if (present) {
             saveValue();
           }
@@ -253,18 +253,18 @@ final class StoreCursor implements Cursor {
     if (end == null) {
       return false;
     }
-    long prefix = Keys.prefix(key, keyLength);
+    long prefix = InternalKeyOrder.prefix(key, keyLength);
     if (prefix != toPrefix) {
       return Long.compareUnsigned(prefix, toPrefix) > 0;
     }
-    long second = Keys.second(key, keyLength);
+    long second = InternalKeyOrder.second(key, keyLength);
     return second != toSecond
         ? Long.compareUnsigned(second, toSecond) > 0
         : Arrays.compareUnsigned(key, 0, keyLength, end, 0, end.length) >= 0;
   }
 
   private boolean hasCurrentKey(EntryCursor entry) {
-    return Keys.same(entry.keyBuffer(), entry.keyLength(), key, keyLength);
+    return InternalKeyOrder.same(entry.keyBuffer(), entry.keyLength(), key, keyLength);
   }
 
   private void saveKey(EntryCursor entry) {
@@ -299,18 +299,18 @@ final class StoreCursor implements Cursor {
    */
   private void sumDeltas(long deleted) throws IOException {
     entrySequence = entries.sequence();
-    long sum = Delta.at(entries.valueMemory(), entries.valueOffset());
+    long sum = CounterCodec.at(entries.valueMemory(), entries.valueOffset());
     boolean complete = false;
     boolean counter = true;
     while (nextVersion()) {
-      if (complete || entries.sequence() < deleted || entries.kind() == Kind.DELETE) {
+      if (complete || entries.sequence() < deleted || entries.kind() == LsmEntryType.DELETE) {
         complete = true;
         continue;
       }
-      complete = entries.kind() == Kind.PUT;
-      counter = entries.valueLength() == Delta.BYTES;
+      complete = entries.kind() == LsmEntryType.PUT;
+      counter = entries.valueLength() == CounterCodec.BYTES;
       if (counter) {
-        sum += Delta.at(entries.valueMemory(), entries.valueOffset());
+        sum += CounterCodec.at(entries.valueMemory(), entries.valueOffset());
       } else {
         saveValue();
       }
@@ -328,13 +328,13 @@ final class StoreCursor implements Cursor {
   }
 
   private void saveCounter(long number) {
-    if (valueBuffer.length < Delta.BYTES) {
+    if (valueBuffer.length < CounterCodec.BYTES) {
       valueBuffer = new byte[256];
     }
     memory = MemorySegment.ofArray(valueBuffer);
-    Delta.put(memory, 0, number);
+    CounterCodec.put(memory, 0, number);
     valueOffset = 0;
-    valueLength = Delta.BYTES;
+    valueLength = CounterCodec.BYTES;
   }
 
   // ---- range tombstones
@@ -368,7 +368,7 @@ final class StoreCursor implements Cursor {
       byte[] before = Arrays.copyOf(key, keyLength);
       entries = sources.descending(before, ranges.from(fragment), deleted);
     } else {
-      byte[] next = Keys.successor(key, keyLength);
+      byte[] next = InternalKeyOrder.successor(key, keyLength);
       entries = sources.ascending(next, ranges.to(fragment), deleted);
     }
     pastKey = true;

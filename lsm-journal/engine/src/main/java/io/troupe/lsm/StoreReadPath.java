@@ -1,8 +1,8 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.entry.Found;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.entry.PointLookupResult;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -38,13 +38,13 @@ final class StoreReadPath {
   <T> @Nullable T read(Index index, byte[] key, long pinned, ValueReader<T> reader) {
     StoreReadView view = acquire();
     try {
-      var found = new Found();
+      var found = new PointLookupResult();
       long at = pinned < 0 ? core.visibleSequence() : pinned;
       if (!PointLookup.find(core.tables(), view, index.id(), key, at, found)) {
         return null;
       }
       try {
-        return found.kind() == Kind.DELETE
+        return found.kind() == LsmEntryType.DELETE
             ? null
             : reader.read(
                 found.valueMemory().asSlice(found.valueOffset(), found.valueLength()).asReadOnly());

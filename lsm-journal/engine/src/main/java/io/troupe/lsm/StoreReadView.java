@@ -1,7 +1,7 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.memtable.Memtable;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -26,13 +26,13 @@ final class StoreReadView {
 
   private final Memtable active;
   private final List<Memtable> frozen;
-  private final Version version;
+  private final LsmTreeVersion version;
   private final AtomicLongArray referenceCounts =
       new AtomicLongArray((STRIPES + 1) * STRIPE_STRIDE);
   private final AtomicBoolean disposed = new AtomicBoolean();
   private volatile boolean retired;
 
-  StoreReadView(Memtable active, List<Memtable> frozen, Version version) {
+  StoreReadView(Memtable active, List<Memtable> frozen, LsmTreeVersion version) {
     this.active = active;
     this.frozen = frozen;
     this.version = version;
@@ -46,7 +46,7 @@ final class StoreReadView {
     return frozen;
   }
 
-  Version version() {
+  LsmTreeVersion version() {
     return version;
   }
 

@@ -1,12 +1,12 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.entry.CursorOver;
 import io.troupe.lsm.entry.EntryCursor;
+import io.troupe.lsm.entry.ForwardingCursor;
 import java.io.IOException;
 import java.util.Arrays;
 
 /** Limits an ascending cursor to the keys below an exclusive upper bound. */
-final class UpperBoundCursor extends CursorOver {
+final class UpperBoundCursor extends ForwardingCursor {
 
   private final byte[] end;
 

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.lsm.memory.NativeMemory;
 import io.troupe.lsm.memtable.Memtable;
-import io.troupe.lsm.wal.Operations;
-import io.troupe.lsm.wal.Wal;
 import io.troupe.lsm.wal.WalFormat;
+import io.troupe.lsm.wal.WalWriter;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -23,7 +23,7 @@ final class WalGroupWriter {
 
   private static final int INITIAL_BUFFER_BYTES = 256 << 10;
 
-  private final Wal wal;
+  private final WalWriter wal;
   private final BitSet declared;
   private final int epoch;
   private ByteBuffer buffer = NativeMemory.buffer(INITIAL_BUFFER_BYTES);
@@ -34,7 +34,7 @@ final class WalGroupWriter {
    * @param declared ids of the indices already declared in the manifest or log
    * @param epoch written into every frame
    */
-  WalGroupWriter(Wal wal, BitSet declared, int epoch) {
+  WalGroupWriter(WalWriter wal, BitSet declared, int epoch) {
     this.wal = wal;
     this.epoch = epoch;
     this.declared = declared;
@@ -55,12 +55,12 @@ final class WalGroupWriter {
    * @throws io.troupe.lsm.disk.NoSpaceException if the disk is full; nothing is written
    */
   void ensureCapacity(int frameBytes, int newIndices) throws IOException {
-    wal.ensure(Math.addExact(frameBytes, newIndices * (255 + Operations.OVERHEAD_BYTES)));
+    wal.ensure(Math.addExact(frameBytes, newIndices * (255 + WriteBatchCodec.OVERHEAD_BYTES)));
   }
 
   /** Whether a group fits into the current segment. */
   boolean fits(List<PendingCommit> group, int newIndices) {
-    return wal.fits(frameBytes(group) + (long) newIndices * (255 + Operations.OVERHEAD_BYTES));
+    return wal.fits(frameBytes(group) + (long) newIndices * (255 + WriteBatchCodec.OVERHEAD_BYTES));
   }
 
   /** How many of the indices with ids below the given one are not declared yet. */
@@ -76,7 +76,7 @@ final class WalGroupWriter {
       int undeclared,
       Memtable memtable)
       throws IOException {
-    int needed = frameBytes + undeclared * (255 + Operations.OVERHEAD_BYTES);
+    int needed = frameBytes + undeclared * (255 + WriteBatchCodec.OVERHEAD_BYTES);
     ByteBuffer frame = buffer(needed);
     WalFormat.begin(
         frame, wal.salt(), firstSequence, wal.durable(), wal.start(), group.size(), epoch);

@@ -1,8 +1,8 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.entry.Delta;
-import io.troupe.lsm.entry.Kind;
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.entry.CounterCodec;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -64,14 +64,14 @@ public final class WriteBatch {
       throw new IllegalArgumentException(
           "value of " + value.length + " bytes exceeds the limit of " + MAX_VALUE_BYTES);
     }
-    add(index, Kind.PUT, checked(key), value);
+    add(index, LsmEntryType.PUT, checked(key), value);
     grows = true;
     return this;
   }
 
   /** Deletes a key, which need not exist. */
   public WriteBatch delete(Index index, byte[] key) {
-    add(index, Kind.DELETE, checked(key), NO_VALUE);
+    add(index, LsmEntryType.DELETE, checked(key), NO_VALUE);
     return this;
   }
 
@@ -87,7 +87,7 @@ public final class WriteBatch {
       throw new IllegalArgumentException("the range ends before it starts");
     }
     convertEarlierWritesToDeletes(index, fromInclusive, toExclusive);
-    add(index, Operations.DELETE_RANGE, fromInclusive, toExclusive);
+    add(index, WriteBatchCodec.DELETE_RANGE, fromInclusive, toExclusive);
     return this;
   }
 
@@ -129,22 +129,23 @@ public final class WriteBatch {
     BatchKeyIndex known = keys == null ? new BatchKeyIndex(operations()) : keys;
     keys = known;
     int earlier = known.find(index, checked(key));
-    byte kind = Kind.MERGE;
+    byte kind = LsmEntryType.MERGE;
     if (earlier != BatchKeyIndex.NONE) {
-      Operations operation = new Operations().over(encoded, earlier, 1);
+      WriteBatchCodec operation = new WriteBatchCodec().over(encoded, earlier, 1);
       operation.next();
-      if (operation.kind() == Kind.DELETE) {
-        kind = Kind.PUT; // only a key's last operation in a batch takes effect
-      } else if (operation.valueLength() != Delta.BYTES) {
+      if (operation.kind() == LsmEntryType.DELETE) {
+        kind = LsmEntryType.PUT; // only a key's last operation in a batch takes effect
+      } else if (operation.valueLength() != CounterCodec.BYTES) {
         throw new IllegalArgumentException(
             "the batch puts a value of " + operation.valueLength() + " bytes: no counter");
       } else {
         var memory = MemorySegment.ofArray(encoded);
-        Delta.put(memory, operation.valueAt(), Delta.at(memory, operation.valueAt()) + delta);
+        CounterCodec.put(
+            memory, operation.valueAt(), CounterCodec.at(memory, operation.valueAt()) + delta);
         return this;
       }
     }
-    add(index, kind, key, Delta.value(delta));
+    add(index, kind, key, CounterCodec.value(delta));
     grows = true;
     return this;
   }
@@ -162,7 +163,7 @@ public final class WriteBatch {
       throw new IllegalArgumentException("sequence number " + sequence + ", must be at least 0");
     }
     expectations.add(new Expectation(index, checked(key).clone(), sequence));
-    expectedBytes += Operations.OVERHEAD_BYTES + key.length; // queued, though not logged
+    expectedBytes += WriteBatchCodec.OVERHEAD_BYTES + key.length; // queued, though not logged
     return this;
   }
 
@@ -180,7 +181,7 @@ public final class WriteBatch {
    * effect. Operations may have been coalesced, but never reordered.
    */
   public void visit(Visitor visitor) {
-    Operations operations = operations();
+    WriteBatchCodec operations = operations();
     while (operations.next()) {
       Index index = indexOf(operations.index());
       byte[] key =
@@ -190,10 +191,11 @@ public final class WriteBatch {
           Arrays.copyOfRange(
               encoded, operations.valueAt(), operations.valueAt() + operations.valueLength());
       switch (operations.kind()) {
-        case Kind.PUT -> visitor.put(index, key, value);
-        case Kind.DELETE -> visitor.delete(index, key);
-        case Kind.MERGE -> visitor.add(index, key, Delta.at(MemorySegment.ofArray(value), 0));
-        case Operations.DELETE_RANGE -> visitor.deleteRange(index, key, value);
+        case LsmEntryType.PUT -> visitor.put(index, key, value);
+        case LsmEntryType.DELETE -> visitor.delete(index, key);
+        case LsmEntryType.MERGE ->
+            visitor.add(index, key, CounterCodec.at(MemorySegment.ofArray(value), 0));
+        case WriteBatchCodec.DELETE_RANGE -> visitor.deleteRange(index, key, value);
         default -> throw new IllegalStateException("operation of kind " + operations.kind());
       }
     }
@@ -201,9 +203,9 @@ public final class WriteBatch {
 
   /** Gives a visitor the key and value of each put to one index, and copies nothing else. */
   public void visitPuts(Index index, BiConsumer<byte[], byte[]> visitor) {
-    Operations operations = operations();
+    WriteBatchCodec operations = operations();
     while (operations.next()) {
-      if (operations.index() == index.id() && operations.kind() == Kind.PUT) {
+      if (operations.index() == index.id() && operations.kind() == LsmEntryType.PUT) {
         visitor.accept(
             Arrays.copyOfRange(
                 encoded, operations.keyAt(), operations.keyAt() + operations.keyLength()),
@@ -249,8 +251,8 @@ public final class WriteBatch {
   }
 
   /** Returns an iterator over the operations. */
-  Operations operations() {
-    return new Operations().over(encoded, 0, size);
+  WriteBatchCodec operations() {
+    return new WriteBatchCodec().over(encoded, 0, size);
   }
 
   /**
@@ -271,7 +273,7 @@ public final class WriteBatch {
   }
 
   private void add(Index index, byte kind, byte[] key, byte[] value) {
-    long needed = (long) encodedBytes + Operations.OVERHEAD_BYTES + key.length + value.length;
+    long needed = (long) encodedBytes + WriteBatchCodec.OVERHEAD_BYTES + key.length + value.length;
     if (needed > MAX_BYTES) {
       throw new IllegalArgumentException(
           "batch of " + needed + " bytes exceeds the limit of " + MAX_BYTES);
@@ -287,11 +289,11 @@ public final class WriteBatch {
     if (!indices.contains(index)) {
       indices.add(index);
     }
-    hasKeys |= kind != Operations.DELETE_RANGE;
-    if (keys != null && kind != Operations.DELETE_RANGE) {
+    hasKeys |= kind != WriteBatchCodec.DELETE_RANGE;
+    if (keys != null && kind != WriteBatchCodec.DELETE_RANGE) {
       keys.put(index, key, encodedBytes);
     }
-    encodedBytes = Operations.write(encoded, encodedBytes, index.id(), kind, key, value);
+    encodedBytes = WriteBatchCodec.write(encoded, encodedBytes, index.id(), kind, key, value);
     size++;
   }
 
@@ -305,17 +307,17 @@ public final class WriteBatch {
     }
     byte[] changed = new byte[encoded.length];
     int at = 0;
-    Operations operations = operations();
+    WriteBatchCodec operations = operations();
     while (operations.next()) {
       byte kind = operations.kind();
       byte[] key =
           Arrays.copyOfRange(
               encoded, operations.keyAt(), operations.keyAt() + operations.keyLength());
       if (operations.index() == index.id()
-          && kind != Operations.DELETE_RANGE
+          && kind != WriteBatchCodec.DELETE_RANGE
           && Arrays.compareUnsigned(key, from) >= 0
           && Arrays.compareUnsigned(key, to) < 0) {
-        at = Operations.write(changed, at, index.id(), Kind.DELETE, key, NO_VALUE);
+        at = WriteBatchCodec.write(changed, at, index.id(), LsmEntryType.DELETE, key, NO_VALUE);
       } else {
         int length = operations.end() - operations.start();
         System.arraycopy(encoded, operations.start(), changed, at, length);

@@ -310,7 +310,7 @@ class CommitQueueTest {
 
   @Test
   void helperTaskRunsExactlyOnce() throws Exception {
-    MemtableInsertHelper second = MemtableInsertHelper.threaded();
+    SyncOverlapExecutor second = SyncOverlapExecutor.threaded();
     var done = new AtomicLong();
     second.offer(done::incrementAndGet);
     second.finish(); // the helper thread has not started

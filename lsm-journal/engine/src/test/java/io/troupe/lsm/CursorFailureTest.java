@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,7 @@ class CursorFailureTest {
   void everyLaterMoveRepeatsTheError() throws IOException {
     for (boolean descending : new boolean[] {false, true}) {
       SimLsmDisk disk = store();
-      TableMeta table = Manifest.load(disk).orElseThrow().all().getFirst();
+      SstableMetadata table = ManifestLog.load(disk).orElseThrow().all().getFirst();
       disk.corrupt(TableFormat.fileName(table.number()), (int) table.bytes() / 3);
       try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, StoreOptions.small());
           Cursor cursor = engine.cursor(engine.index("a"), KeyRange.all(), -1, descending)) {

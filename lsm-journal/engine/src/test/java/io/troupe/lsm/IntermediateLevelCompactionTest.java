@@ -2,9 +2,9 @@ package io.troupe.lsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.lsm.compaction.Compaction;
+import io.troupe.lsm.compaction.CompactionPlan;
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  */
 class IntermediateLevelCompactionTest {
 
-  private static final int LAST = Version.LEVELS - 1;
+  private static final int LAST = LsmTreeVersion.LEVELS - 1;
   private static final int KEYS = 3_000;
 
   private final SimLsmDisk disk = new SimLsmDisk(1, 1L << 30);
@@ -67,8 +67,8 @@ class IntermediateLevelCompactionTest {
       for (Optional<CompactionJob> job = engine.compactor().begin();
           job.isPresent();
           job = engine.compactor().begin()) {
-        Compaction compaction = job.get().compaction();
-        if (compaction.kind() == Compaction.Kind.MERGE
+        CompactionPlan compaction = job.get().compaction();
+        if (compaction.kind() == CompactionPlan.Kind.MERGE
             && compaction.level() == 0
             && compaction.outputLevel() < LAST) {
           between++;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.Kind;
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import io.troupe.testkit.LogbackLoggers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -186,20 +186,20 @@ class LogTailSimTest {
         switch (random.nextInt(5)) {
           case 0 -> {
             batch.delete(index, key);
-            operations.add(text(index, Kind.DELETE, key, new byte[0]));
+            operations.add(text(index, LsmEntryType.DELETE, key, new byte[0]));
           }
           case 1 -> {
             batch.deleteRange(ranges, key, end);
-            operations.add(text(ranges, Operations.DELETE_RANGE, key, end));
+            operations.add(text(ranges, WriteBatchCodec.DELETE_RANGE, key, end));
           }
           case 2 -> {
             batch.add(counters, key, number);
             byte[] added = ByteBuffer.allocate(8).putLong(number).array();
-            operations.add(text(counters, Kind.MERGE, key, added));
+            operations.add(text(counters, LsmEntryType.MERGE, key, added));
           }
           default -> {
             batch.put(index, key, value);
-            operations.add(text(index, Kind.PUT, key, value));
+            operations.add(text(index, LsmEntryType.PUT, key, value));
           }
         }
       }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.tool.SimDiskRepairDriver;
-import io.troupe.lsm.wal.SegmentPool;
-import io.troupe.lsm.wal.Wal;
 import io.troupe.lsm.wal.WalFormat;
+import io.troupe.lsm.wal.WalSegmentPool;
 import io.troupe.lsm.wal.WalSegments;
-import io.troupe.lsm.wal.WalTail;
+import io.troupe.lsm.wal.WalTailReader;
+import io.troupe.lsm.wal.WalWriter;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -170,12 +170,12 @@ class LogTailTest {
     var limitReads = new AtomicInteger();
     var notifications = new AtomicInteger();
     var logTailRegistry = new LogTailRegistry();
-    try (var pool = new SegmentPool(disk, 64 << 10, 1)) {
+    try (var pool = new WalSegmentPool(disk, 64 << 10, 1)) {
       var log = new WalSegments(pool, 64 << 10, 0);
-      try (var wal = new Wal(pool, log, 0);
+      try (var wal = new WalWriter(pool, log, 0);
           var tail =
               new LogTail(
-                  new WalTail(disk, log, 1),
+                  new WalTailReader(disk, log, 1),
                   new IndexRegistry(),
                   () -> limitReads.getAndIncrement() == 0 ? 0 : 1,
                   notifications::incrementAndGet,
@@ -317,10 +317,10 @@ class LogTailTest {
     assertThat(batch.epoch()).isEqualTo(epoch);
     assertThat(batch.operations()).hasSize(2);
     assertThat(batch.operations().get(0).index().name()).isEqualTo("a");
-    assertThat(batch.operations().get(0).kind()).isEqualTo(Kind.PUT);
+    assertThat(batch.operations().get(0).kind()).isEqualTo(LsmEntryType.PUT);
     assertThat(batch.operations().get(0).value()).hasSize(number % 7 * 500);
     assertThat(batch.operations().get(1).index().name()).isEqualTo("b");
-    assertThat(batch.operations().get(1).kind()).isEqualTo(Kind.DELETE);
+    assertThat(batch.operations().get(1).kind()).isEqualTo(LsmEntryType.DELETE);
     assertThat(ByteBuffer.wrap(batch.operations().get(1).key()).getInt()).isEqualTo(number);
   }
 }

@@ -4,16 +4,16 @@ import static io.troupe.lsm.StoreTest.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.Delta;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.CounterCodec;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.table.TableWriter;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.lsm.tool.RepairReport;
 import io.troupe.lsm.tool.SimDiskRepairDriver;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -34,11 +34,11 @@ class ManifestRebuildTest {
   /** A table entry in the test's only index. */
   private record Put(String key, long sequence, byte kind, byte[] value) {
     static Put of(String key, long sequence, String value) {
-      return new Put(key, sequence, Kind.PUT, bytes(value));
+      return new Put(key, sequence, LsmEntryType.PUT, bytes(value));
     }
 
     static Put sum(String key, long sequence, long change) {
-      return new Put(key, sequence, Kind.MERGE, Delta.value(change));
+      return new Put(key, sequence, LsmEntryType.MERGE, CounterCodec.value(change));
     }
   }
 
@@ -70,8 +70,8 @@ class ManifestRebuildTest {
         SingleThreadedEngineDriver.write(engine, List.of(batch), Durability.SYNC);
       }
     }
-    for (long manifest : Manifest.numbers(disk)) {
-      disk.delete(Manifest.fileName(manifest));
+    for (long manifest : ManifestLog.numbers(disk)) {
+      disk.delete(ManifestLog.fileName(manifest));
     }
     disk.delete("CURRENT");
     table(7, Put.of("k", 3, "of k"));
@@ -87,17 +87,17 @@ class ManifestRebuildTest {
 
   @Test
   void quarantinesTablesRemovedByAnEdit() throws IOException {
-    TableMeta old = table(1, Put.of("b", 1, "deleted since"));
-    TableMeta merged = table(2, Put.of("c", 2, "kept"));
+    SstableMetadata old = table(1, Put.of("b", 1, "deleted since"));
+    SstableMetadata merged = table(2, Put.of("c", 2, "kept"));
     var first =
         new VersionEdit(List.of(new Index("a", 0)), List.of(at(0, old)), List.of(), 1, 1, 3);
     var second =
         new VersionEdit(
             List.of(), List.of(at(1, merged)), List.of(new VersionEdit.Removed(0, 0, 1)), 2, 1, 4);
-    try (Manifest manifest = Manifest.create(disk, Version.empty().apply(first), 3)) {
+    try (ManifestLog manifest = ManifestLog.create(disk, LsmTreeVersion.empty().apply(first), 3)) {
       manifest.append(second);
     }
-    disk.corrupt(Manifest.fileName(3), 40);
+    disk.corrupt(ManifestLog.fileName(3), 40);
 
     RepairReport report = repair();
 
@@ -149,8 +149,8 @@ class ManifestRebuildTest {
         SimLsmDisk each = disk.afterPowerLoss().losePowerAt(at);
         interrupted = isInterrupted(each);
         SimLsmDisk after = each.afterPowerLoss();
-        for (long manifest : Manifest.numbers(after)) {
-          after.delete(Manifest.fileName(manifest));
+        for (long manifest : ManifestLog.numbers(after)) {
+          after.delete(ManifestLog.fileName(manifest));
         }
         after.delete("CURRENT");
         after.sync();
@@ -195,19 +195,20 @@ class ManifestRebuildTest {
     try (LsmEngine engine =
         SingleThreadedEngineDriver.open(from, SingleThreadedEngineDriver.TINY)) {
       byte[] value = engine.get(engine.index("a"), bytes(key), -1).orElseThrow();
-      return Delta.at(MemorySegment.ofArray(value), 0);
+      return CounterCodec.at(MemorySegment.ofArray(value), 0);
     }
   }
 
-  private static VersionEdit.Added at(int level, TableMeta table) {
+  private static VersionEdit.Added at(int level, SstableMetadata table) {
     return new VersionEdit.Added(level, table);
   }
 
-  private TableMeta table(long number, Put... entries) throws IOException {
+  private SstableMetadata table(long number, Put... entries) throws IOException {
     return table(disk, number, entries);
   }
 
-  private static TableMeta table(SimLsmDisk to, long number, Put... entries) throws IOException {
+  private static SstableMetadata table(SimLsmDisk to, long number, Put... entries)
+      throws IOException {
     try (var writer = new TableWriter(to, number, 0, 4096, Compression.NONE)) {
       for (Put put : entries) {
         byte[] key = bytes(put.key());

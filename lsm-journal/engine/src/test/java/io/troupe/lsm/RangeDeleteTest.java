@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.Delta;
-import io.troupe.lsm.entry.Keys;
+import io.troupe.lsm.entry.CounterCodec;
+import io.troupe.lsm.entry.InternalKeyOrder;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,11 +79,11 @@ class RangeDeleteTest {
             .add(index, key(1), 4)
             .delete(index, key(2))
             .add(index, key(2), 9)
-            .put(index, key(3), Delta.value(20))
+            .put(index, key(3), CounterCodec.value(20))
             .add(index, key(3), -1));
-    assertThat(engine.get(index, key(1), -1)).hasValue(Delta.value(7));
-    assertThat(engine.get(index, key(2), -1)).hasValue(Delta.value(9));
-    assertThat(engine.get(index, key(3), -1)).hasValue(Delta.value(19));
+    assertThat(engine.get(index, key(1), -1)).hasValue(CounterCodec.value(7));
+    assertThat(engine.get(index, key(2), -1)).hasValue(CounterCodec.value(9));
+    assertThat(engine.get(index, key(3), -1)).hasValue(CounterCodec.value(19));
   }
 
   @Test
@@ -105,7 +105,7 @@ class RangeDeleteTest {
       SingleThreadedEngineDriver.runBackgroundWork(engine);
     }
     write(new WriteBatch().delete(index, key(1)).add(index, key(1), 2));
-    assertThat(engine.get(index, key(1), -1)).hasValue(Delta.value(2));
+    assertThat(engine.get(index, key(1), -1)).hasValue(CounterCodec.value(2));
     assertThatThrownBy(() -> new WriteBatch().put(index, key(1), new byte[7]).add(index, key(1), 1))
         .isInstanceOf(IllegalArgumentException.class);
   }
@@ -142,16 +142,18 @@ class RangeDeleteTest {
 
     write(
         new WriteBatch()
-            .deleteRange(index, KeyRange.from(Keys.successor(last, last.length)))
+            .deleteRange(index, KeyRange.from(InternalKeyOrder.successor(last, last.length)))
             .deleteRange(
                 index,
-                KeyRange.between(Keys.successor(long1, long1.length), new byte[] {(byte) 0xff})));
+                KeyRange.between(
+                    InternalKeyOrder.successor(long1, long1.length), new byte[] {(byte) 0xff})));
     assertThat(engine.get(index, last, -1)).isPresent();
     assertThat(engine.get(index, long1, -1)).isPresent();
 
     write(
         new WriteBatch()
-            .deleteRange(index, KeyRange.between(long1, Keys.successor(long1, long1.length))));
+            .deleteRange(
+                index, KeyRange.between(long1, InternalKeyOrder.successor(long1, long1.length))));
     assertThat(engine.get(index, long1, -1)).isEmpty();
     assertThat(engine.get(index, last, -1)).isPresent();
   }

@@ -5,17 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
-import io.troupe.lsm.disk.FileDisk;
+import io.troupe.lsm.disk.LocalDirectoryDisk;
 import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.tool.Dump;
 import io.troupe.lsm.tool.Entry;
 import io.troupe.lsm.tool.Finding;
 import io.troupe.lsm.tool.Stats;
 import io.troupe.lsm.tool.Verify;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.wal.WalReplay;
-import io.troupe.lsm.wal.WalScan;
+import io.troupe.lsm.wal.WalSalvageScanner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -85,15 +85,15 @@ class RetainedLogTest {
   void toolsRecognizeRetainedSegments() throws IOException {
     Path store = directory.resolve("store");
     Path copy = directory.resolve("copy");
-    FileDisk disk = FileDisk.in(store);
+    LocalDirectoryDisk disk = LocalDirectoryDisk.in(store);
     try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, retaining(2))) {
       for (int i = 1; i <= 400; i++) {
         add(engine);
         SingleThreadedEngineDriver.runBackgroundWork(engine);
       }
-      engine.checkpoint(FileDisk.in(copy), Optional.empty());
+      engine.checkpoint(LocalDirectoryDisk.in(copy), Optional.empty());
     }
-    Version version = version(disk);
+    LsmTreeVersion version = version(disk);
     List<Long> segments = WalReplay.segments(disk);
     assertThat(segments.stream().filter(segment -> segment < version.walFrom())).hasSize(2);
 
@@ -125,13 +125,15 @@ class RetainedLogTest {
                 4096,
                 "a segment that recovery does not need, with a frame that does not verify"));
 
-    try (LsmEngine engine = SingleThreadedEngineDriver.open(FileDisk.in(store), retaining(2))) {
+    try (LsmEngine engine =
+        SingleThreadedEngineDriver.open(LocalDirectoryDisk.in(store), retaining(2))) {
       assertThat(counter(engine)).isEqualTo(400);
       checkReadable(engine, disk);
     }
     assertThat(Verify.run(copy, finding -> {})).isZero();
-    assertThat(WalReplay.segments(FileDisk.in(copy))).isEmpty();
-    try (LsmEngine engine = SingleThreadedEngineDriver.open(FileDisk.in(copy), retaining(2))) {
+    assertThat(WalReplay.segments(LocalDirectoryDisk.in(copy))).isEmpty();
+    try (LsmEngine engine =
+        SingleThreadedEngineDriver.open(LocalDirectoryDisk.in(copy), retaining(2))) {
       assertThat(counter(engine)).isEqualTo(engine.lastSequence()).isGreaterThan(300);
     }
   }
@@ -144,7 +146,7 @@ class RetainedLogTest {
         add(engine);
         SingleThreadedEngineDriver.runBackgroundWork(engine);
       }
-      WalScan.Frame last = WalScan.read(disk, 1).frames().getLast();
+      WalSalvageScanner.Frame last = WalSalvageScanner.read(disk, 1).frames().getLast();
       disk.corrupt(WalReplay.fileName(1), last.offset() + 100);
       try (LogTail tail = engine.tail(1, true, () -> {})) {
         for (long i = 1; i < last.first(); i++) {
@@ -169,7 +171,7 @@ class RetainedLogTest {
         SingleThreadedEngineDriver.runBackgroundWork(engine);
       }
       disk.rename(WalReplay.fileName(1), WalReplay.fileName(2));
-      long first = WalScan.read(disk, 3).frames().getFirst().first();
+      long first = WalSalvageScanner.read(disk, 3).frames().getFirst().first();
       try (LogTail tail = engine.tail(first - 1, true, () -> {})) {
         assertThatThrownBy(tail::poll).hasMessageContaining("the segment says that it is 1");
       }
@@ -239,7 +241,7 @@ class RetainedLogTest {
   private static void checkReadable(LsmEngine engine, Disk disk) throws IOException {
     long first = engine.lastSequence() + 1;
     for (long segment : WalReplay.segments(disk).reversed()) {
-      List<WalScan.Frame> frames = WalScan.read(disk, segment).frames();
+      List<WalSalvageScanner.Frame> frames = WalSalvageScanner.read(disk, segment).frames();
       if (!frames.isEmpty() && frames.getFirst().behindGap()) {
         break;
       }
@@ -276,8 +278,8 @@ class RetainedLogTest {
         .orElse(0L);
   }
 
-  private static Version version(Disk disk) throws IOException {
-    return Manifest.load(disk).orElseThrow();
+  private static LsmTreeVersion version(Disk disk) throws IOException {
+    return ManifestLog.load(disk).orElseThrow();
   }
 
   private static StoreOptions retaining(int segments) {

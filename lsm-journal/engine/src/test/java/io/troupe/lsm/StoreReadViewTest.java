@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SlabPool;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -132,7 +132,8 @@ class StoreReadViewTest {
   @Test
   void acquireFailsAfterClose() {
     List<String> events = new ArrayList<>();
-    var readViewRegistry = new ReadViewRegistry(memtable(), List.of(), Version.empty(), () -> {});
+    var readViewRegistry =
+        new ReadViewRegistry(memtable(), List.of(), LsmTreeVersion.empty(), () -> {});
     StoreReadView first = readViewRegistry.acquire();
     readViewRegistry.rotate(memtable());
     StoreReadView second = readViewRegistry.acquire();
@@ -153,14 +154,14 @@ class StoreReadViewTest {
   void lastReaderReportsObsoleteTable() {
     List<String> events = new ArrayList<>();
     byte[] key = {1};
-    var table = new TableMeta(7, 0, 100, 1, 0, 1, 9, key, key);
+    var table = new SstableMetadata(7, 0, 100, 1, 0, 1, 9, key, key);
     var added =
         new VersionEdit(List.of(), List.of(new VersionEdit.Added(0, table)), List.of(), 0, 0, 8);
-    Version with = Version.empty().apply(added);
+    LsmTreeVersion with = LsmTreeVersion.empty().apply(added);
     var readViewRegistry =
         new ReadViewRegistry(memtable(), List.of(), with, () -> events.add("obsolete"));
     StoreReadView reader = readViewRegistry.acquire();
-    readViewRegistry.compacted(Version.empty());
+    readViewRegistry.compacted(LsmTreeVersion.empty());
     assertThat(readViewRegistry.pollObsolete()).isEmpty();
     assertThat(events).isEmpty();
 
@@ -200,7 +201,7 @@ class StoreReadViewTest {
   private static StoreReadView[] views() {
     Memtable memtable = memtable();
     var views = new StoreReadView[RACES];
-    Arrays.setAll(views, n -> new StoreReadView(memtable, List.of(), Version.empty()));
+    Arrays.setAll(views, n -> new StoreReadView(memtable, List.of(), LsmTreeVersion.empty()));
     return views;
   }
 
@@ -217,7 +218,7 @@ class StoreReadViewTest {
   }
 
   private static StoreReadView view() {
-    return new StoreReadView(memtable(), List.of(), Version.empty());
+    return new StoreReadView(memtable(), List.of(), LsmTreeVersion.empty());
   }
 
   private static Memtable memtable() {

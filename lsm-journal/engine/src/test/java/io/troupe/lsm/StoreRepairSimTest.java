@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.range.RangeTombstone;
+import io.troupe.lsm.table.SstableVerifyingScan;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.table.TableScan;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.lsm.tool.RepairReport;
 import io.troupe.lsm.tool.SimDiskRepairDriver;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -293,10 +293,10 @@ class StoreRepairSimTest {
      */
     List<Loss> undetectableObsoleteTables(Map<String, byte[]> damaged) throws IOException {
       SimLsmDisk whole = disk.afterPowerLoss();
-      Version version = Manifest.load(whole).orElseThrow();
+      LsmTreeVersion version = ManifestLog.load(whole).orElseThrow();
       Set<String> live = new HashSet<>();
       Set<String> versions = new HashSet<>();
-      for (TableMeta table : version.all()) {
+      for (SstableMetadata table : version.all()) {
         String name = TableFormat.fileName(table.number());
         live.add(name);
         if (Arrays.equals(whole.bytes(name), damaged.get(name))) {
@@ -308,7 +308,7 @@ class StoreRepairSimTest {
         Optional<Long> number = TableFormat.number(name);
         if (number.isPresent() && !live.contains(name)) {
           Set<String> had = new HashSet<>();
-          TableMeta table = scan(whole, number.get(), had).orElseThrow();
+          SstableMetadata table = scan(whole, number.get(), had).orElseThrow();
           if (Collections.disjoint(had, versions)) {
             doubtful.add(
                 new Loss(
@@ -327,14 +327,14 @@ class StoreRepairSimTest {
       return doubtful;
     }
 
-    private static Optional<TableMeta> scan(SimLsmDisk disk, long number, Set<String> versions)
-        throws IOException {
+    private static Optional<SstableMetadata> scan(
+        SimLsmDisk disk, long number, Set<String> versions) throws IOException {
       Set<String> found = new HashSet<>();
-      Optional<TableMeta> meta =
-          TableScan.scan(
+      Optional<SstableMetadata> meta =
+          SstableVerifyingScan.scan(
               disk,
               number,
-              new TableScan.Visitor() {
+              new SstableVerifyingScan.Visitor() {
                 @Override
                 public void entry(
                     byte[] key,

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.table.TableWriter;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.lsm.tool.RepairReport;
 import io.troupe.lsm.tool.SimDiskRepairDriver;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
 import io.troupe.testkit.SuiteLength;
 import java.io.IOException;
@@ -83,11 +83,12 @@ class TruncatedTableRepairTest {
 
   private static SimLsmDisk store(boolean withManifest) throws IOException {
     var disk = new SimLsmDisk(1, 1L << 30);
-    TableMeta table;
+    SstableMetadata table;
     try (var writer = new TableWriter(disk, NUMBER, 0, BLOCK_BYTES, Compression.NONE)) {
       for (int i = 0; i < KEYS; i++) {
         byte[] key = key(i);
-        writer.add(key, key.length, 1 + i, Kind.PUT, MemorySegment.ofArray(key), 0, key.length);
+        writer.add(
+            key, key.length, 1 + i, LsmEntryType.PUT, MemorySegment.ofArray(key), 0, key.length);
       }
       table = writer.finish();
     }
@@ -101,7 +102,7 @@ class TruncatedTableRepairTest {
               KEYS,
               1,
               NUMBER + 2);
-      Manifest.create(disk, Version.empty().apply(edit), NUMBER + 1).close();
+      ManifestLog.create(disk, LsmTreeVersion.empty().apply(edit), NUMBER + 1).close();
     }
     return disk;
   }

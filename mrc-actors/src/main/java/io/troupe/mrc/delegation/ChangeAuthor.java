@@ -1,6 +1,6 @@
 package io.troupe.mrc.delegation;
 
-import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.RequestAttemptContext;
 
 /**
  * The originator of a change, as far as delegations are concerned.
@@ -26,7 +26,7 @@ public record ChangeAuthor(long holder, RecallWaitPolicy waitPolicy) {
   }
 
   /** Returns the author of a client request. */
-  public static ChangeAuthor of(Attempt attempt) {
+  public static ChangeAuthor of(RequestAttemptContext attempt) {
     return new ChangeAuthor(attempt.holder(), RecallWaitPolicy.FOR_ANY);
   }
 }

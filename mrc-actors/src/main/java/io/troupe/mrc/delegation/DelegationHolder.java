@@ -22,7 +22,7 @@ final class DelegationHolder {
 
   /**
    * The number of delegated names per directory, keyed by {@link
-   * io.troupe.actors.delegation.DelegationKeys#prefixOf}.
+   * io.troupe.actors.delegation.DelegationCacheKeys#prefixOf}.
    */
   final Map<Long, Integer> nameCounts = new HashMap<>();
 

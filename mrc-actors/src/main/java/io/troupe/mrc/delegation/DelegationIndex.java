@@ -1,6 +1,6 @@
 package io.troupe.mrc.delegation;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.delegation.Recall;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,7 +34,7 @@ final class DelegationIndex {
 
   void add(DelegationHolder holder, Long cacheKey) {
     if (holder.cacheKeys.putIfAbsent(cacheKey, false) == null) {
-      DelegationKeys.prefixOf(cacheKey)
+      DelegationCacheKeys.prefixOf(cacheKey)
           .ifPresent(first -> holder.nameCounts.merge(first, 1, Integer::sum));
       holders.merge(
           cacheKey,
@@ -46,7 +46,7 @@ final class DelegationIndex {
   /** Removes a delegation, and returns whether it was exclusive. */
   boolean remove(DelegationHolder holder, Long cacheKey) {
     unlist(holder, cacheKey);
-    DelegationKeys.prefixOf(cacheKey)
+    DelegationCacheKeys.prefixOf(cacheKey)
         .ifPresent(
             first -> holder.nameCounts.computeIfPresent(first, (f, n) -> n > 1 ? n - 1 : null));
     return Objects.equals(holder.cacheKeys.remove(cacheKey), true);

@@ -1,8 +1,8 @@
 package io.troupe.mrc.delegation;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
+import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.delegation.Recall;
-import io.troupe.actors.delegation.Term;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
@@ -172,7 +172,7 @@ public final class DelegationTable {
     return true;
   }
 
-  public Term renew(VolumeCommand.RenewTerm c) {
+  public DelegationLease renew(VolumeCommand.RenewTerm c) {
     DelegationHolder holder = holder(c.holder());
     if (c.number() > holder.lastRenewalNumber) {
       holder.lastRenewalNumber = c.number();
@@ -203,7 +203,7 @@ public final class DelegationTable {
             .limit(MAX_RESENT)
             .map(r -> r.recall)
             .toList();
-    return new Term(holder.leaseId, (int) (since + LEASE_MILLIS - now), repeated);
+    return new DelegationLease(holder.leaseId, (int) (since + LEASE_MILLIS - now), repeated);
   }
 
   private void answered(DelegationHolder holder, long number, Consumer<PendingRecall> step) {
@@ -335,7 +335,8 @@ public final class DelegationTable {
       return List.of();
     }
     Set<Long> busy = new HashSet<>();
-    Consumer<Long> note = cacheKey -> busy.add(DelegationKeys.prefixOf(cacheKey).orElse(cacheKey));
+    Consumer<Long> note =
+        cacheKey -> busy.add(DelegationCacheKeys.prefixOf(cacheKey).orElse(cacheKey));
     changing.forEach(note);
     for (PendingRecall r : index.recalls()) {
       if (r.holder != holder || !r.isAcknowledged) {
@@ -350,7 +351,7 @@ public final class DelegationTable {
             .filter(
                 i ->
                     !busy.contains(i)
-                        && !busy.contains(DelegationKeys.directoryPrefix(i))
+                        && !busy.contains(DelegationCacheKeys.directoryPrefix(i))
                         && isFree(holder, i))
             .filter(
                 i ->
@@ -363,7 +364,7 @@ public final class DelegationTable {
   }
 
   private boolean isFree(DelegationHolder holder, Long inode) {
-    Long names = DelegationKeys.directoryPrefix(inode);
+    Long names = DelegationCacheKeys.directoryPrefix(inode);
     return (index.holdersOf(inode).stream().allMatch(h -> h == holder)
             || !rules.contains(DelegationSafetyRule.CLAIM_WHAT_IS_FREE))
         && (holders.values().stream().noneMatch(h -> h != holder && h.nameCounts.containsKey(names))

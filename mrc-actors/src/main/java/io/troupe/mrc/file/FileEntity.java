@@ -4,17 +4,17 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.file.Noted;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.LocationUpdateAck;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.pekko.Fenced;
 import io.troupe.mrc.namespace.PersistenceIds;
 import io.troupe.mrc.placement.FreeSpacePlacement;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -65,7 +65,7 @@ public final class FileEntity {
   private record StepDone(
       Optional<FileCommand.Open> failedOpen,
       boolean isTruncatePending,
-      Optional<Result<FileDescription>> truncateResult)
+      Optional<Result<AttributesAndLayout>> truncateResult)
       implements FileCommand.Local {}
 
   /** Retries a pending truncate, since no client may ask for it. */
@@ -74,7 +74,8 @@ public final class FileEntity {
   private record Released(Result<Done> result) implements FileCommand.Local {}
 
   /** The inode records the new location. Carries the reply for the source OSD. */
-  private record Relocated(Result<Noted> result, ActorRef<Result<Noted>> replyTo)
+  private record Relocated(
+      Result<LocationUpdateAck> result, ActorRef<Result<LocationUpdateAck>> replyTo)
       implements FileCommand.Local {}
 
   private FileEntity() {}
@@ -86,21 +87,22 @@ public final class FileEntity {
    *     in-memory state is valid for one epoch only
    */
   public static Behavior<FileCommand> create(
-      FileId file, Entities entities, Duration timeout, Supplier<Epoch> masterEpoch) {
+      FileId file, Entities entities, Duration timeout, Supplier<MasterEpoch> masterEpoch) {
     return Behaviors.setup(
         context -> {
           TruncateProtocol truncateProtocol = new TruncateProtocol(file, entities, timeout);
           FileMigrationDriver fileMigrationDriver =
               new FileMigrationDriver(
                   truncateProtocol,
-                  DirViewCache.get(context.getSystem()),
+                  ClusterViewCache.get(context.getSystem()),
                   new FreeSpacePlacement());
           return new FileBehavior(
               context, file, truncateProtocol, fileMigrationDriver, masterEpoch);
         });
   }
 
-  private static final class FileBehavior extends DurableStateBehavior<FileCommand, FileState> {
+  private static final class FileBehavior
+      extends DurableStateBehavior<FileCommand, PersistedFileOpenState> {
     private final ActorContext<FileCommand> context;
     private final FileId file;
     private final TruncateProtocol truncateProtocol;
@@ -110,8 +112,8 @@ public final class FileEntity {
     private boolean busy;
     private boolean unlinked;
     private boolean stopping;
-    private final Supplier<Epoch> masterEpoch;
-    private final Epoch startEpoch;
+    private final Supplier<MasterEpoch> masterEpoch;
+    private final MasterEpoch startEpoch;
 
     private final SequencedSet<OperationId> counted = new LinkedHashSet<>();
     private final Duration timeout;
@@ -129,13 +131,13 @@ public final class FileEntity {
         Optional<FileCommand.Open> opener,
         boolean counted,
         boolean finishesTruncate,
-        Supplier<CompletionStage<Result<FileDescription>>> work,
-        ActorRef<Result<FileDescription>> replyTo,
+        Supplier<CompletionStage<Result<AttributesAndLayout>>> work,
+        ActorRef<Result<AttributesAndLayout>> replyTo,
         long requestedNanos) {
       Step(
           boolean finishesTruncate,
-          Supplier<CompletionStage<Result<FileDescription>>> work,
-          ActorRef<Result<FileDescription>> replyTo) {
+          Supplier<CompletionStage<Result<AttributesAndLayout>>> work,
+          ActorRef<Result<AttributesAndLayout>> replyTo) {
         this(Optional.empty(), false, finishesTruncate, work, replyTo, System.nanoTime());
       }
     }
@@ -145,7 +147,7 @@ public final class FileEntity {
         FileId file,
         TruncateProtocol truncateProtocol,
         FileMigrationDriver fileMigrationDriver,
-        Supplier<Epoch> masterEpoch) {
+        Supplier<MasterEpoch> masterEpoch) {
       super(PersistenceId.ofUniqueId(PersistenceIds.ofFile(file)));
       this.context = context;
       this.file = file;
@@ -157,28 +159,28 @@ public final class FileEntity {
     }
 
     @Override
-    public FileState emptyState() {
-      return FileState.EMPTY;
+    public PersistedFileOpenState emptyState() {
+      return PersistedFileOpenState.EMPTY;
     }
 
     /** Fences the persisted open counts with the epoch under which they were counted. */
     @Override
-    public SnapshotAdapter<FileState> snapshotAdapter() {
+    public SnapshotAdapter<PersistedFileOpenState> snapshotAdapter() {
       return new SnapshotAdapter<>() {
         @Override
-        public Object toJournal(FileState state) {
+        public Object toJournal(PersistedFileOpenState state) {
           return new Fenced(startEpoch.number(), state);
         }
 
         @Override
-        public FileState fromJournal(Object stored) {
-          return (FileState) stored;
+        public PersistedFileOpenState fromJournal(Object stored) {
+          return (PersistedFileOpenState) stored;
         }
       };
     }
 
     @Override
-    public SignalHandler<FileState> signalHandler() {
+    public SignalHandler<PersistedFileOpenState> signalHandler() {
       return newSignalHandlerBuilder()
           .onSignal(
               RecoveryCompleted.class,
@@ -194,7 +196,7 @@ public final class FileEntity {
     }
 
     @Override
-    public CommandHandler<FileCommand, FileState> commandHandler() {
+    public CommandHandler<FileCommand, PersistedFileOpenState> commandHandler() {
       return newCommandHandlerBuilder()
           .forAnyState()
           .onCommand(command -> !isMaster(), (state, command) -> refuse(command))
@@ -232,17 +234,18 @@ public final class FileEntity {
     }
 
     private boolean isMaster() {
-      return !startEpoch.equals(Epoch.NONE) && startEpoch.equals(masterEpoch.get());
+      return !startEpoch.equals(MasterEpoch.NONE) && startEpoch.equals(masterEpoch.get());
     }
 
-    private Effect<FileState> refuse(FileCommand command) {
+    private Effect<PersistedFileOpenState> refuse(FileCommand command) {
       if (command instanceof FileCommand.Asked asked) {
         asked.refuse(Errno.EAGAIN, "this node is not the master of file " + file);
       }
       return Effect().stop();
     }
 
-    private Effect<FileState> open(FileState state, FileCommand.Open open) {
+    private Effect<PersistedFileOpenState> open(
+        PersistedFileOpenState state, FileCommand.Open open) {
       // Count the open before it succeeds, so that a concurrent unlink cannot delete the file.
       boolean counted = !isFull() && countOpen(open);
       return step(
@@ -275,12 +278,13 @@ public final class FileEntity {
       return waiting.size() >= MAX_WAITING;
     }
 
-    private Effect<FileState> refuse(ActorRef<Result<FileDescription>> replyTo) {
+    private Effect<PersistedFileOpenState> refuse(ActorRef<Result<AttributesAndLayout>> replyTo) {
       return Effect()
           .reply(replyTo, Result.failed(Errno.EAGAIN, "too many requests wait for file " + file));
     }
 
-    private Effect<FileState> reopened(FileState state, FileCommand.Reopened reopened) {
+    private Effect<PersistedFileOpenState> reopened(
+        PersistedFileOpenState state, FileCommand.Reopened reopened) {
       if (table.atLeast(reopened.session(), reopened.opens())) {
         watch(reopened.session());
       }
@@ -288,7 +292,7 @@ public final class FileEntity {
       return holdersChanged(state);
     }
 
-    private Effect<FileState> step(Step step) {
+    private Effect<PersistedFileOpenState> step(Step step) {
       if (isFull()) {
         return refuse(step.replyTo());
       }
@@ -298,7 +302,7 @@ public final class FileEntity {
     }
 
     /** Queues work that must not overlap a truncate. The requester retries if it gets no reply. */
-    private <T> Effect<FileState> runSerialized(
+    private <T> Effect<PersistedFileOpenState> runSerialized(
         Supplier<CompletionStage<Result<T>>> work, Consumer<Result<T>> answer) {
       return step(
           new Step(
@@ -316,8 +320,9 @@ public final class FileEntity {
     /**
      * Tells the source OSD whether the file is open, since earlier openers still contact that OSD.
      */
-    private Effect<FileState> relocated(Relocated r) {
-      r.replyTo().tell(r.result().map(noted -> new Noted(noted.isOpen() || !table.isEmpty())));
+    private Effect<PersistedFileOpenState> relocated(Relocated r) {
+      r.replyTo()
+          .tell(r.result().map(noted -> new LocationUpdateAck(noted.isOpen() || !table.isEmpty())));
       return Effect().none();
     }
 
@@ -342,13 +347,13 @@ public final class FileEntity {
           .get()
           .whenComplete(
               (outcome, failure) -> {
-                Result<FileDescription> result =
+                Result<AttributesAndLayout> result =
                     failure == null
                         ? outcome
                         : Result.failed(Errno.EIO, "file " + file + ": " + failure);
-                boolean failed = result instanceof Result.Failed<FileDescription>;
+                boolean failed = result instanceof Result.Failed<AttributesAndLayout>;
                 boolean isTruncatePending =
-                    result instanceof Result.Ok<FileDescription>(FileDescription d)
+                    result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
                         && d.truncatePending();
                 boolean hasTruncateResult =
                     next.finishesTruncate() || (!failed && !isTruncatePending);
@@ -372,7 +377,7 @@ public final class FileEntity {
       open.operation().ifPresent(counted::remove);
     }
 
-    private Effect<FileState> retryTruncate() {
+    private Effect<PersistedFileOpenState> retryTruncate() {
       isRetryScheduled = false;
       return stopping
           ? Effect().none()
@@ -381,7 +386,7 @@ public final class FileEntity {
                   false, truncateProtocol::finishInBackground, context.getSystem().ignoreRef()));
     }
 
-    private Effect<FileState> stepDone(FileState state, StepDone done) {
+    private Effect<PersistedFileOpenState> stepDone(PersistedFileOpenState state, StepDone done) {
       busy = false;
       if (done.isTruncatePending() && !isRetryScheduled) {
         isRetryScheduled = true;
@@ -397,7 +402,7 @@ public final class FileEntity {
      * Answers all waiters together. Otherwise each would wait for the same OSDs in turn, and delay
      * the truncates behind it.
      */
-    private void replyToTruncateWaiters(Result<FileDescription> truncateResult) {
+    private void replyToTruncateWaiters(Result<AttributesAndLayout> truncateResult) {
       waiting.removeIf(
           step -> {
             if (step.finishesTruncate()) {
@@ -407,7 +412,8 @@ public final class FileEntity {
           });
     }
 
-    private Effect<FileState> close(FileState state, FileCommand.Close close) {
+    private Effect<PersistedFileOpenState> close(
+        PersistedFileOpenState state, FileCommand.Close close) {
       closed(close.session());
       close.replyTo().tell(Result.ok(Done.DONE));
       return holdersChanged(state);
@@ -419,24 +425,25 @@ public final class FileEntity {
       }
     }
 
-    private Effect<FileState> sessionGone(FileState state, ActorRef<SessionEvent> session) {
+    private Effect<PersistedFileOpenState> sessionGone(
+        PersistedFileOpenState state, ActorRef<SessionEvent> session) {
       table.forget(session);
       return holdersChanged(state);
     }
 
-    private Effect<FileState> unlinked(FileState state) {
+    private Effect<PersistedFileOpenState> unlinked(PersistedFileOpenState state) {
       unlinked = true;
       return holdersChanged(state);
     }
 
     /** Persists the open counts of an unlinked file, or releases the file if it is not open. */
-    private Effect<FileState> holdersChanged(FileState state) {
+    private Effect<PersistedFileOpenState> holdersChanged(PersistedFileOpenState state) {
       if (!unlinked) {
         return Effect().none();
       }
       if (!table.isEmpty()) {
         // The Volume repeats its notification for unlinked files.
-        FileState now = table.snapshot();
+        PersistedFileOpenState now = table.snapshot();
         return now.equals(state) ? Effect().none() : Effect().persist(now);
       }
       release();
@@ -455,7 +462,8 @@ public final class FileEntity {
      * Handles the reply to a release. After a failure the Volume keeps the orphan and triggers a
      * retry.
      */
-    private Effect<FileState> released(FileState state, Released released) {
+    private Effect<PersistedFileOpenState> released(
+        PersistedFileOpenState state, Released released) {
       if (released.result() instanceof Result.Failed<Done> f && f.errno() == Errno.EAGAIN) {
         return Effect().none(); // The Volume does not know all opens yet.
       }
@@ -467,12 +475,12 @@ public final class FileEntity {
     }
 
     /** Stops after the queued requests are answered, which is bounded by each step's timeout. */
-    private Effect<FileState> stop(FileState state) {
+    private Effect<PersistedFileOpenState> stop(PersistedFileOpenState state) {
       stopping = true;
       if (busy) {
         return Effect().none();
       }
-      FileState now = table.snapshot();
+      PersistedFileOpenState now = table.snapshot();
       return now.equals(state) ? Effect().stop() : Effect().persist(now).thenStop();
     }
   }

@@ -1,24 +1,24 @@
 package io.troupe.mrc.file;
 
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.file.Noted;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.MoveStatus;
+import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.ReplicaDescription;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.replica.ReplicaObjectSummary;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.LocationUpdateAck;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.placement.PlacementCandidates;
 import io.troupe.mrc.placement.PlacementPolicy;
 import io.troupe.mrc.placement.PlacementPolicy.Candidate;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,30 +32,34 @@ import java.util.concurrent.CompletionStage;
  * queried again.
  */
 record FileMigrationDriver(
-    TruncateProtocol file, DirViewCache dirViewCache, PlacementPolicy policy) {
+    TruncateProtocol file, ClusterViewCache dirViewCache, PlacementPolicy policy) {
   /** Handles an OSD's notification that its data has migrated. */
-  CompletionStage<Result<Noted>> moved(OsdId from) {
+  CompletionStage<Result<LocationUpdateAck>> moved(OsdId from) {
     return file.describe()
         .thenCompose(
             found ->
                 requestMove(from, Optional.empty())
                     .thenCompose(
                         status ->
-                            status instanceof Result.Ok<MoveStatus>(MoveStatus m) && m.moved()
+                            status
+                                        instanceof
+                                        Result.Ok<FileMigrationProgress>(FileMigrationProgress m)
+                                    && m.moved()
                                 ? recordLocation(xlocVersionOf(found), from, m.to().orElseThrow())
                                 : failed(
                                     Errno.EAGAIN, "OSD " + from + " has not migrated the file")));
   }
 
   /** Returns the location version, which is arbitrary for a deleted file. */
-  private static int xlocVersionOf(Result<FileDescription> found) {
-    return found instanceof Result.Ok<FileDescription>(FileDescription d)
-        ? d.xlocs().map(XLocSet::version).orElse(0)
+  private static int xlocVersionOf(Result<AttributesAndLayout> found) {
+    return found instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
+        ? d.xlocs().map(ReplicaLocationList::version).orElse(0)
         : 0;
   }
 
-  private CompletionStage<Result<MoveStatus>> requestMove(OsdId osd, Optional<OsdId> to) {
-    CompletionStage<Result<MoveStatus>> answer =
+  private CompletionStage<Result<FileMigrationProgress>> requestMove(
+      OsdId osd, Optional<OsdId> to) {
+    CompletionStage<Result<FileMigrationProgress>> answer =
         file.peers()
             .askReplica(osd, file.file(), r -> new ReplicaCommand.Move(to, r), file.timeout());
     return answer
@@ -66,7 +70,8 @@ record FileMigrationDriver(
         .thenApply(TruncateProtocol::busyAsRetry);
   }
 
-  private CompletionStage<Result<Noted>> recordLocation(int view, OsdId from, OsdId to) {
+  private CompletionStage<Result<LocationUpdateAck>> recordLocation(
+      int view, OsdId from, OsdId to) {
     return file.askVolume(r -> new VolumeCommand.Relocate(file.file().inode(), view, from, to, r));
   }
 
@@ -95,7 +100,7 @@ record FileMigrationDriver(
   }
 
   private CompletionStage<Result<ReplicasStatus>> migrateTo(PlacementGoal goal) {
-    if (dirViewCache.view().protocol() < Protocol.MOVES) {
+    if (dirViewCache.view().protocol() < ProtocolVersions.MOVES) {
       return failed(
           Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe");
     }
@@ -103,10 +108,11 @@ record FileMigrationDriver(
         .thenCompose(
             found ->
                 switch (found) {
-                  case Result.Failed<FileDescription> f -> done(f.as());
-                  case Result.Ok<FileDescription>(FileDescription d) when d.xlocs().isEmpty() ->
+                  case Result.Failed<AttributesAndLayout> f -> done(f.as());
+                  case Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
+                      when d.xlocs().isEmpty() ->
                       failed(Errno.EINVAL, "only regular files have content");
-                  case Result.Ok<FileDescription>(FileDescription d) ->
+                  case Result.Ok<AttributesAndLayout>(AttributesAndLayout d) ->
                       migrateTo(goal, d.xlocs().get(), d.attributes().sizeBytes());
                 });
   }
@@ -120,7 +126,7 @@ record FileMigrationDriver(
   }
 
   private CompletionStage<Result<ReplicasStatus>> migrateTo(
-      PlacementGoal goal, XLocSet xlocs, long sizeBytes) {
+      PlacementGoal goal, ReplicaLocationList xlocs, long sizeBytes) {
     DirectoryView view = dirViewCache.view();
     List<OsdId> osds = xlocs.first().osds();
     if (osds.stream().anyMatch(o -> o.isSet() && view.set(o.set()).isEmpty())) {
@@ -145,23 +151,25 @@ record FileMigrationDriver(
         .thenCompose(
             status ->
                 switch (status) {
-                  case Result.Failed<MoveStatus> f -> done(f.as());
-                  case Result.Ok<MoveStatus>(MoveStatus m) when m.moved() ->
+                  case Result.Failed<FileMigrationProgress> f -> done(f.as());
+                  case Result.Ok<FileMigrationProgress>(FileMigrationProgress m) when m.moved() ->
                       recordLocation(xlocs.version(), from, m.to().orElseThrow())
                           .thenCompose(noted -> next(goal, noted))
                           .thenApply(next -> next.map(s -> s.withCopied(m.copiedBytes())));
-                  case Result.Ok<MoveStatus>(MoveStatus m) ->
+                  case Result.Ok<FileMigrationProgress>(FileMigrationProgress m) ->
                       done(Result.ok(new ReplicasStatus(osds.size(), placed, m.copiedBytes())));
                 });
   }
 
   /** Whether a migration has started, or the last one failed, which the requester must learn. */
-  private static boolean isStartedOrFailed(Result<MoveStatus> status) {
-    return !(status instanceof Result.Ok<MoveStatus>(MoveStatus m)) || m.to().isPresent();
+  private static boolean isStartedOrFailed(Result<FileMigrationProgress> status) {
+    return !(status instanceof Result.Ok<FileMigrationProgress>(FileMigrationProgress m))
+        || m.to().isPresent();
   }
 
-  private CompletionStage<Result<ReplicasStatus>> next(PlacementGoal goal, Result<Noted> noted) {
-    return noted instanceof Result.Failed<Noted> f ? done(f.as()) : migrateTo(goal);
+  private CompletionStage<Result<ReplicasStatus>> next(
+      PlacementGoal goal, Result<LocationUpdateAck> noted) {
+    return noted instanceof Result.Failed<LocationUpdateAck> f ? done(f.as()) : migrateTo(goal);
   }
 
   /** Returns an upper bound of the space needed, or the exact amount if no OSD has that much. */
@@ -172,12 +180,14 @@ record FileMigrationDriver(
         .anyMatch(c -> c.freeBytes() > upperBound)) {
       return done(upperBound);
     }
-    CompletionStage<Result<ReplicaDescription>> described =
+    CompletionStage<Result<ReplicaObjectSummary>> described =
         file.peers().askReplica(from, file.file(), ReplicaCommand.Describe::new, file.timeout());
     return described
         .thenApply(
             r ->
-                r instanceof Result.Ok<ReplicaDescription>(var d) ? d.allocatedBytes() : upperBound)
+                r instanceof Result.Ok<ReplicaObjectSummary>(var d)
+                    ? d.allocatedBytes()
+                    : upperBound)
         .exceptionally(e -> upperBound);
   }
 
@@ -188,12 +198,12 @@ record FileMigrationDriver(
    * @param requiredBytes the free space that the target needs
    * @param refused candidates that were found unsuitable or did not reply
    */
-  private CompletionStage<Result<MoveStatus>> begin(
+  private CompletionStage<Result<FileMigrationProgress>> begin(
       OsdId from,
       ReplicaLocation now,
       int copies,
       long requiredBytes,
-      Map<OsdId, Result<MoveStatus>> refused) {
+      Map<OsdId, Result<FileMigrationProgress>> refused) {
     List<Candidate> all =
         PlacementCandidates.of(dirViewCache.view(), copies).stream()
             .filter(c -> !now.osds().contains(c.osd()))
@@ -211,7 +221,7 @@ record FileMigrationDriver(
     }
     if (others.isEmpty() && !refused.isEmpty()) {
       return refused.values().stream()
-          .filter(r -> r instanceof Result.Failed<MoveStatus>)
+          .filter(r -> r instanceof Result.Failed<FileMigrationProgress>)
           .findFirst()
           .map(FileMigrationDriver::done)
           .orElseGet(
@@ -223,16 +233,17 @@ record FileMigrationDriver(
     }
     StripingPolicy one = new StripingPolicy(now.striping().objectSizeBytes(), 1);
     return switch (policy.place(one, others, file.file().inode())) {
-      case Result.Failed<XLocSet> f -> done(f.as());
-      case Result.Ok<XLocSet>(XLocSet x) -> {
+      case Result.Failed<ReplicaLocationList> f -> done(f.as());
+      case Result.Ok<ReplicaLocationList>(ReplicaLocationList x) -> {
         OsdId to = x.first().osds().getFirst();
         yield requestMove(to, Optional.empty())
             .thenCompose(
                 status -> {
-                  if (status instanceof Result.Ok<MoveStatus>(MoveStatus m) && m.to().isEmpty()) {
+                  if (status instanceof Result.Ok<FileMigrationProgress>(FileMigrationProgress m)
+                      && m.to().isEmpty()) {
                     return requestMove(from, Optional.of(to));
                   }
-                  Map<OsdId, Result<MoveStatus>> more = new HashMap<>(refused);
+                  Map<OsdId, Result<FileMigrationProgress>> more = new HashMap<>(refused);
                   more.put(to, status);
                   return begin(from, now, copies, requiredBytes, more);
                 });

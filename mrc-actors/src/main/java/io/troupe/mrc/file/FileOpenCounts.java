@@ -11,15 +11,15 @@ import org.apache.pekko.actor.typed.ActorRef;
 public final class FileOpenCounts {
   private final Map<ActorRef<SessionEvent>, Integer> opens = new LinkedHashMap<>();
 
-  void restore(FileState state) {
+  void restore(PersistedFileOpenState state) {
     opens.clear();
     state.holders().forEach(h -> opens.put(h.session(), h.opens()));
   }
 
-  FileState snapshot() {
-    return new FileState(
+  PersistedFileOpenState snapshot() {
+    return new PersistedFileOpenState(
         opens.entrySet().stream()
-            .map(e -> new FileState.Holder(e.getKey(), e.getValue()))
+            .map(e -> new PersistedFileOpenState.Holder(e.getKey(), e.getValue()))
             .toList());
   }
 

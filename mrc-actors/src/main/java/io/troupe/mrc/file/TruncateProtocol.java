@@ -6,13 +6,13 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocation;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.sharding.Entities;
 import java.time.Duration;
@@ -68,9 +68,9 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
    * yet. The client must learn that before it times out, also for an earlier attempt whose reply
    * was lost, perhaps through an OSD failure.
    */
-  CompletionStage<Result<FileDescription>> begin(FileCommand.Truncate t) {
+  CompletionStage<Result<AttributesAndLayout>> begin(FileCommand.Truncate t) {
     long holder = t.attempt().holder(); // an exclusive writer keeps its delegation
-    return this.<FileDescription>askVolume(
+    return this.<AttributesAndLayout>askVolume(
             r ->
                 holder == 0
                     ? new VolumeCommand.Describe(file.inode(), r)
@@ -78,7 +78,7 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
         .thenCompose(this::ifAllOsdsReply)
         .thenCompose(
             found ->
-                found instanceof Result.Ok<FileDescription>
+                found instanceof Result.Ok<AttributesAndLayout>
                     ? commitTruncate(t, false)
                     : t.attempt().again()
                         ? commitTruncate(t, true)
@@ -87,21 +87,22 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
         .thenCompose(this::tryFinish);
   }
 
-  private static boolean isUnknown(Result<FileDescription> committed) {
-    return committed instanceof Result.Failed<FileDescription> f && f.errno() == Errno.EAGAIN;
+  private static boolean isUnknown(Result<AttributesAndLayout> committed) {
+    return committed instanceof Result.Failed<AttributesAndLayout> f && f.errno() == Errno.EAGAIN;
   }
 
-  private CompletionStage<Result<FileDescription>> ifAllOsdsReply(Result<FileDescription> found) {
-    if (!(found instanceof Result.Ok<FileDescription>(FileDescription d))) {
+  private CompletionStage<Result<AttributesAndLayout>> ifAllOsdsReply(
+      Result<AttributesAndLayout> found) {
+    if (!(found instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d))) {
       return CompletableFuture.completedFuture(found);
     }
     return (d.pendingCut().isPresent() ? completePending(d, d.pendingCut().get()) : probe(d))
         .thenApply(
-            failure -> failure.<Result<FileDescription>>map(Result.Failed::as).orElse(found));
+            failure -> failure.<Result<AttributesAndLayout>>map(Result.Failed::as).orElse(found));
   }
 
-  private CompletionStage<Optional<Result.Failed<Done>>> probe(FileDescription d) {
-    return truncateOsds(d, new PendingCut(NO_EPOCH, 0));
+  private CompletionStage<Optional<Result.Failed<Done>>> probe(AttributesAndLayout d) {
+    return truncateOsds(d, new PendingTruncate(NO_EPOCH, 0));
   }
 
   /**
@@ -110,7 +111,7 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
    * size. Only a truncate that an OSD refuses is known to be unfinished, and stays pending.
    */
   private CompletionStage<Optional<Result.Failed<Done>>> completePending(
-      FileDescription d, PendingCut cut) {
+      AttributesAndLayout d, PendingTruncate cut) {
     return truncateOsds(d, cut)
         .thenCompose(
             failure -> {
@@ -128,11 +129,11 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
             });
   }
 
-  private CompletionStage<Result<Attributes>> end(PendingCut cut) {
+  private CompletionStage<Result<Attributes>> end(PendingTruncate cut) {
     return askVolume(r -> new VolumeCommand.EndTruncate(file.inode(), cut.truncateEpoch(), r));
   }
 
-  private CompletionStage<Result<FileDescription>> commitTruncate(
+  private CompletionStage<Result<AttributesAndLayout>> commitTruncate(
       FileCommand.Truncate t, boolean repeats) {
     return askVolume(
         r ->
@@ -142,30 +143,31 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
                     file.inode(), t.sizeBytes(), t.session(), t.writtenBytes(), r, repeats)));
   }
 
-  CompletionStage<Result<FileDescription>> describe() {
+  CompletionStage<Result<AttributesAndLayout>> describe() {
     return askVolume(r -> new VolumeCommand.Describe(file.inode(), r));
   }
 
   /** Completes any pending truncate, and then describes the file. */
-  CompletionStage<Result<FileDescription>> finish() {
+  CompletionStage<Result<AttributesAndLayout>> finish() {
     return describe().thenCompose(this::finishIfPending);
   }
 
   /** Like {@link #finish()}, but with no client waiting: a failed truncate just stays pending. */
-  CompletionStage<Result<FileDescription>> finishInBackground() {
+  CompletionStage<Result<AttributesAndLayout>> finishInBackground() {
     return describe().thenCompose(this::tryFinish);
   }
 
-  private CompletionStage<Result<FileDescription>> tryFinish(Result<FileDescription> described) {
+  private CompletionStage<Result<AttributesAndLayout>> tryFinish(
+      Result<AttributesAndLayout> described) {
     return finishIfPending(described)
-        .thenApply(cut -> cut instanceof Result.Ok<FileDescription> ? cut : described);
+        .thenApply(cut -> cut instanceof Result.Ok<AttributesAndLayout> ? cut : described);
   }
 
-  private CompletionStage<Result<FileDescription>> finishIfPending(
-      Result<FileDescription> described) {
-    if (described instanceof Result.Ok<FileDescription>(FileDescription d)
+  private CompletionStage<Result<AttributesAndLayout>> finishIfPending(
+      Result<AttributesAndLayout> described) {
+    if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.pendingCut().isPresent()) {
-      PendingCut cut = d.pendingCut().get();
+      PendingTruncate cut = d.pendingCut().get();
       return truncateOsds(d, cut).thenApply(outcome -> finish(d, cut, outcome));
     }
     return CompletableFuture.completedFuture(described);
@@ -173,9 +175,9 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
 
   /** Sends the truncate to all OSDs, and returns the first failure. */
   private CompletionStage<Optional<Result.Failed<Done>>> truncateOsds(
-      FileDescription d, PendingCut cut) {
+      AttributesAndLayout d, PendingTruncate cut) {
     List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
-    for (ReplicaLocation replica : d.xlocs().map(XLocSet::replicas).orElse(List.of())) {
+    for (ReplicaLocation replica : d.xlocs().map(ReplicaLocationList::replicas).orElse(List.of())) {
       for (OsdId osd : replica.osds()) {
         CompletionStage<Result<Done>> answer =
             peers.askReplica(
@@ -214,13 +216,13 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
   }
 
   /** Clears the pending marker without waiting, since repeating the truncate is harmless. */
-  private Result<FileDescription> finish(
-      FileDescription d, PendingCut cut, Optional<Result.Failed<Done>> failure) {
+  private Result<AttributesAndLayout> finish(
+      AttributesAndLayout d, PendingTruncate cut, Optional<Result.Failed<Done>> failure) {
     if (failure.isPresent()) {
       return failure.get().as();
     }
     var unused = end(cut);
-    return Result.ok(new FileDescription(d.attributes(), d.xlocs(), Optional.empty()));
+    return Result.ok(new AttributesAndLayout(d.attributes(), d.xlocs(), Optional.empty()));
   }
 
   <T> CompletionStage<Result<T>> askVolume(Function<ActorRef<Result<T>>, VolumeCommand> command) {

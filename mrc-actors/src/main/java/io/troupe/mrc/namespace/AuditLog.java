@@ -37,7 +37,7 @@ final class AuditLog {
 
   private AuditLog() {}
 
-  static void add(PartitionId partition, BatchOverlay overlay, AuditEntry entry) {
+  static void add(PartitionId partition, UncommittedRecordOverlay overlay, AuditEntry entry) {
     long number = next(partition, overlay);
     overlay.put(NamespaceTable.AUDIT, key(partition, number), encode(entry));
     overlay.put(

@@ -29,12 +29,12 @@ final class ChangeFeedLog {
 
   private final PartitionId partition;
   private final NamespaceKeys keys;
-  private final BatchOverlay overlay;
+  private final UncommittedRecordOverlay overlay;
   private final FileTime now;
   private boolean isSpanLoaded;
   private Optional<ChangeFeedCodec.Span> cachedSpan = Optional.empty();
 
-  ChangeFeedLog(PartitionId partition, BatchOverlay overlay, FileTime now) {
+  ChangeFeedLog(PartitionId partition, UncommittedRecordOverlay overlay, FileTime now) {
     this.partition = partition;
     this.keys = new NamespaceKeys(partition.volume());
     this.overlay = overlay;

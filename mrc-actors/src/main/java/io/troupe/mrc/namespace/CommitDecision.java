@@ -18,7 +18,8 @@ public record CommitDecision(List<PreparedParticipant> participants) {
   /**
    * A participant whose prepared operations are committed.
    *
-   * @param ticket identifies the prepare, see {@link io.troupe.actors.across.Vote.Ready}
+   * @param ticket identifies the prepare, see {@link
+   *     io.troupe.actors.transaction.PrepareVote.Ready}
    */
   public record PreparedParticipant(int partition, long ticket) {}
 

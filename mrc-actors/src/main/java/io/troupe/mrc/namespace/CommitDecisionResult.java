@@ -1,6 +1,6 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.across.TransactionId;
+import io.troupe.actors.transaction.TransactionId;
 
 /** The result of trying to record a transaction's commit decision. */
 public sealed interface CommitDecisionResult {

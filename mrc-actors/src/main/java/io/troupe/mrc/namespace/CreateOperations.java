@@ -1,6 +1,6 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.delegation.ReservedInodeRange;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -10,11 +10,11 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.volume.AttributeUpdateRules;
-import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ record CreateOperations(
     return new CreateOperations(tree, now, placement, others);
   }
 
-  Result<CreatedFile> createFile(
+  Result<CreateFileReply> createFile(
       long parent, Name name, int mode, Caller caller, boolean exclusive) {
     Result<InodeRecord> directory = NamespaceReader.directory(tree, parent);
     if (!(directory instanceof Result.Ok<InodeRecord>)) {
@@ -74,7 +74,7 @@ record CreateOperations(
       if (r.isDirectory()) {
         return Result.failed(Errno.EISDIR);
       }
-      return Result.ok(new CreatedFile(r.describe(), false));
+      return Result.ok(new CreateFileReply(r.describe(), false));
     }
     return make(
             parent,
@@ -83,7 +83,7 @@ record CreateOperations(
             0,
             caller,
             Optional.empty())
-        .map(r -> new CreatedFile(r.describe(), true));
+        .map(r -> new CreateFileReply(r.describe(), true));
   }
 
   Result<Attributes> makeNode(long parent, Name name, int mode, int rdev, Caller caller) {
@@ -154,13 +154,13 @@ record CreateOperations(
     }
     PartitionHeader head = tree.head().orElseThrow();
     long inode = reserved.orElse(tree.inodeOf(head.nextSerial()));
-    Optional<XLocSet> xlocs = Optional.empty();
+    Optional<ReplicaLocationList> xlocs = Optional.empty();
     if (type == FileType.REGULAR) {
       switch (placement.place(inode, directory.newFileReplicas())) {
-        case Result.Failed<XLocSet> f -> {
+        case Result.Failed<ReplicaLocationList> f -> {
           return f.as();
         }
-        case Result.Ok<XLocSet>(XLocSet x) -> xlocs = Optional.of(x);
+        case Result.Ok<ReplicaLocationList>(ReplicaLocationList x) -> xlocs = Optional.of(x);
       }
     }
     Optional<Acl.AclAndMode> acl =
@@ -200,22 +200,22 @@ record CreateOperations(
   }
 
   /** Reserves numbers and OSDs for inodes that a holder creates locally. */
-  Result<Reserved> reserve(int count) {
+  Result<ReservedInodeRange> reserve(int count) {
     Optional<PartitionHeader> head = tree.head().filter(h -> !h.removing());
     if (head.isEmpty()) {
       return Result.failed(Errno.ENOENT, "the volume is being removed");
     }
     long first = tree.inodeOf(head.get().nextSerial());
-    List<XLocSet> places = new ArrayList<>(count);
+    List<ReplicaLocationList> places = new ArrayList<>(count);
     while (places.size() < count) {
-      Result<XLocSet> place = placement.place(first + places.size(), 0);
-      if (place instanceof Result.Failed<XLocSet> f) {
+      Result<ReplicaLocationList> place = placement.place(first + places.size(), 0);
+      if (place instanceof Result.Failed<ReplicaLocationList> f) {
         return f.as();
       }
       places.add(place.orThrow());
     }
     tree.put(head.get().skipSerials(count, head.get().mayLoseCommits()));
-    return Result.ok(new Reserved(first, places, now));
+    return Result.ok(new ReservedInodeRange(first, places, now));
   }
 
   /** Returns the directory if inodes can be created in it. */

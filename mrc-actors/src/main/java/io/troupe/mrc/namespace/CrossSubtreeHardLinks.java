@@ -4,7 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.volume.LinkCount;
+import io.troupe.actors.volume.SubtreeHardLinkCount;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,19 +15,19 @@ import java.util.Optional;
  * file has a count of its names inside, can be linked on both sides, and leaves the subtree when
  * the count reaches zero. A file without a count has all its names inside.
  */
-record CrossSubtreeHardLinks(PartitionTableWriter tree, BatchOverlay overlay) {
+record CrossSubtreeHardLinks(PartitionTableWriter tree, UncommittedRecordOverlay overlay) {
 
   private QuotaRecords records() {
     return tree.accounts().records();
   }
 
   /** See {@link io.troupe.actors.volume.VolumeCommand.CountLinks}. */
-  Result<Done> count(long top, List<LinkCount> counts) {
+  Result<Done> count(long top, List<SubtreeHardLinkCount> counts) {
     if (counts.size() > VolumeCommand.MAX_ENCLOSED) {
       return Result.failed(
           Errno.EINVAL, "more than " + VolumeCommand.MAX_ENCLOSED + " link counts");
     }
-    for (LinkCount count : counts) {
+    for (SubtreeHardLinkCount count : counts) {
       tree.inode(count.inode())
           .map(InodeRecord::attributes)
           .filter(a -> !a.isDirectory() && a.trees().contains(top))

@@ -1,9 +1,9 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.across.Climbed;
-import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.transaction.AncestorWalkResult;
+import io.troupe.actors.transaction.TransactionId;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -50,12 +50,12 @@ record DirectoryCycleCheck(PartitionTableReader partitionTableReader) {
    * Walks from a directory towards the root, for a transaction that moves the target. Returns empty
    * if a directory on the path no longer exists.
    */
-  Optional<Climbed> walkAncestors(TransactionId id, long directory, long target) {
+  Optional<AncestorWalkResult> walkAncestors(TransactionId id, long directory, long target) {
     long at = directory;
     while (at != target && at != FileId.ROOT_INODE && partitionTableReader.isLocal(at)) {
       Optional<TransactionId> other = partitionTableReader.conflictingTransaction(at, id);
       if (other.isPresent()) {
-        return other.map(Climbed.Held::new);
+        return other.map(AncestorWalkResult.Held::new);
       }
       Optional<InodeRecord> r = partitionTableReader.inode(at);
       if (r.isEmpty()) {
@@ -63,6 +63,6 @@ record DirectoryCycleCheck(PartitionTableReader partitionTableReader) {
       }
       at = r.get().parent();
     }
-    return Optional.of(new Climbed.To(at));
+    return Optional.of(new AncestorWalkResult.To(at));
   }
 }

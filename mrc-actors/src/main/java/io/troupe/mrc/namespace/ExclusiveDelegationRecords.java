@@ -52,7 +52,7 @@ public final class ExclusiveDelegationRecords {
     return all;
   }
 
-  static void put(PartitionId partition, BatchOverlay overlay, Key key, long bits) {
+  static void put(PartitionId partition, UncommittedRecordOverlay overlay, Key key, long bits) {
     if (bits == 0) {
       overlay.delete(NamespaceTable.HOLDER, encode(partition, key));
     } else {

@@ -5,10 +5,10 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributeUpdateRules;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -50,7 +50,7 @@ record FileSizeOperations(PartitionTableWriter tables, FileTime now) {
    * @param writtenBytes how far clients may have written beyond the recorded size. Data beyond both
    *     was left by a dead client, and is also discarded
    */
-  Result<FileDescription> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
+  Result<AttributesAndLayout> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
     Result<InodeRecord> found = regular(inode, sizeBytes);
     if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
       return NamespaceReader.failure(found);
@@ -94,7 +94,7 @@ record FileSizeOperations(PartitionTableWriter tables, FileTime now) {
           ? Result.failed(Errno.EAGAIN, "inode " + inode + " is being deleted")
           : NamespaceReader.failure(found);
     }
-    Optional<XLocSet> before = r.xlocs().filter(x -> x.has(from));
+    Optional<ReplicaLocationList> before = r.xlocs().filter(x -> x.has(from));
     if (before.isPresent() && before.get().version() != view) {
       return Result.failed(Errno.EAGAIN, "inode " + inode + " was migrated concurrently");
     }

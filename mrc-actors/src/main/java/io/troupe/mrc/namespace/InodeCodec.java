@@ -2,7 +2,7 @@ package io.troupe.mrc.namespace;
 
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * | flag 16: btime: seconds (i64), nanos (i32); absent in older inodes |
  * | flag 32: a directory's replica count for new files (u8) |
  * | flag 64: number of enclosing subtrees (u8), then each (i64) |
- * | symlink: target, to the end | regular file: xloc set, see XLocCodec |
+ * | symlink: target, to the end | regular file: xloc set, see ReplicaLocationCodec |
  * </pre>
  *
  * Other flags: 1 truncate pending, 2 has an xloc set, 4 has a target.
@@ -40,7 +40,8 @@ final class InodeCodec {
   private InodeCodec() {}
 
   static byte[] encode(InodeRecord r) {
-    byte[] tail = r.xlocs().map(XLocCodec::encode).or(r::target).orElseGet(() -> new byte[0]);
+    byte[] tail =
+        r.xlocs().map(ReplicaLocationCodec::encode).or(r::target).orElseGet(() -> new byte[0]);
     boolean hasTruncateSize =
         r.pendingTruncate().isPresent()
             && r.pendingTruncate().getAsLong() != r.attributes().sizeBytes();
@@ -117,8 +118,8 @@ final class InodeCodec {
     if ((flags & SUBTREES) != 0) {
       attributes = attributes.withTrees(Stream.generate(in::getLong).limit(in.get()).toList());
     }
-    Optional<XLocSet> xlocs =
-        (flags & XLOCS) != 0 ? Optional.of(XLocCodec.decode(in)) : Optional.empty();
+    Optional<ReplicaLocationList> xlocs =
+        (flags & XLOCS) != 0 ? Optional.of(ReplicaLocationCodec.decode(in)) : Optional.empty();
     Optional<byte[]> target = Optional.empty();
     if ((flags & TARGET) != 0) {
       byte[] t = new byte[in.remaining()];

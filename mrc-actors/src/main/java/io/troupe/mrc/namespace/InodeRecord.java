@@ -2,11 +2,11 @@ package io.troupe.mrc.namespace;
 
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributeUpdateRules;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.PendingTruncate;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -25,7 +25,7 @@ record InodeRecord(
     Attributes attributes,
     long parent,
     OptionalLong pendingTruncate,
-    Optional<XLocSet> xlocs,
+    Optional<ReplicaLocationList> xlocs,
     Optional<byte[]> target,
     int newFileReplicas) {
   /** Creates a record without a replica count for new files. */
@@ -33,7 +33,7 @@ record InodeRecord(
       Attributes attributes,
       long parent,
       OptionalLong pendingTruncate,
-      Optional<XLocSet> xlocs,
+      Optional<ReplicaLocationList> xlocs,
       Optional<byte[]> target) {
     this(attributes, parent, pendingTruncate, xlocs, target, 0);
   }
@@ -64,7 +64,7 @@ record InodeRecord(
     return new InodeRecord(attributes, parent, pendingTruncate, xlocs, target, replicas);
   }
 
-  InodeRecord locatedAt(XLocSet now) {
+  InodeRecord locatedAt(ReplicaLocationList now) {
     return new InodeRecord(attributes, parent, pendingTruncate, Optional.of(now), target);
   }
 
@@ -87,12 +87,13 @@ record InodeRecord(
     return attributes.isDirectory();
   }
 
-  FileDescription describe() {
-    return new FileDescription(
+  AttributesAndLayout describe() {
+    return new AttributesAndLayout(
         attributes,
         xlocs,
         pendingTruncate.isPresent()
-            ? Optional.of(new PendingCut(attributes.truncateEpoch(), pendingTruncate.getAsLong()))
+            ? Optional.of(
+                new PendingTruncate(attributes.truncateEpoch(), pendingTruncate.getAsLong()))
             : Optional.empty(),
         newFileReplicas);
   }

@@ -1,9 +1,9 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.delegation.Deferred;
-import io.troupe.actors.delegation.Reserved;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.delegation.ReservedInodeRange;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  *
  * <pre>
  *   | format (u8) | second (i64) | previous (i64) | grant: length (u16), UTF-8 |
- *   | distinct xloc sets (u8) | each, see {@link XLocCodec} | for each unused number: its set (u8) |
+ *   | distinct xloc sets (u8) | each, see {@link ReplicaLocationCodec} | for each unused number: its set (u8) |
  * </pre>
  */
 final class InodeReservations {
@@ -36,7 +36,7 @@ final class InodeReservations {
    * @param locations the data locations of the unused numbers, ending with that of {@code last}
    */
   record ReservedRange(
-      long last, long second, long previous, String grant, List<XLocSet> locations) {
+      long last, long second, long previous, String grant, List<ReplicaLocationList> locations) {
     long next() {
       return last - locations.size() + 1;
     }
@@ -46,19 +46,19 @@ final class InodeReservations {
     }
 
     /** Returns the data locations of this number and the following ones. */
-    List<XLocSet> from(long inode) {
+    List<ReplicaLocationList> from(long inode) {
       return locations.subList((int) (inode - next()), locations.size());
     }
   }
 
   private final PartitionId partition;
-  private final BatchOverlay overlay;
+  private final UncommittedRecordOverlay overlay;
   private final String grant;
 
   /** The range in use, which {@link #flush} writes. */
   private Optional<ReservedRange> current = Optional.empty();
 
-  InodeReservations(PartitionId partition, BatchOverlay overlay, String grant) {
+  InodeReservations(PartitionId partition, UncommittedRecordOverlay overlay, String grant) {
     this.partition = partition;
     this.overlay = overlay;
     this.grant = grant;
@@ -85,11 +85,11 @@ final class InodeReservations {
     return found;
   }
 
-  void add(Reserved given, long previous) {
+  void add(ReservedInodeRange given, long previous) {
     long second = given.at().seconds();
     if (previous == 0) {
       following(partition, overlay, 0, MAX_SWEPT).stream()
-          .filter(range -> second - range.second() > Deferred.KEPT.toSeconds())
+          .filter(range -> second - range.second() > BufferedMetadataChange.KEPT.toSeconds())
           .forEach(range -> overlay.delete(NamespaceTable.QUOTA, key(partition, range.last())));
     }
     store(
@@ -98,7 +98,7 @@ final class InodeReservations {
   }
 
   /** Returns a number's data location; empty if the number is used or belongs to another key. */
-  Optional<XLocSet> locationOf(long inode) {
+  Optional<ReplicaLocationList> locationOf(long inode) {
     if (current.filter(range -> range.has(inode)).isEmpty()) {
       flush();
       current = find(partition, overlay, inode, grant);
@@ -150,7 +150,7 @@ final class InodeReservations {
 
   private static byte[] encode(ReservedRange range) {
     byte[] grantBytes = range.grant().getBytes(StandardCharsets.UTF_8);
-    List<XLocSet> distinct = range.locations().stream().distinct().toList();
+    List<ReplicaLocationList> distinct = range.locations().stream().distinct().toList();
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes(
         ByteBuffer.allocate(1 + 2 * Long.BYTES + Short.BYTES)
@@ -161,7 +161,7 @@ final class InodeReservations {
             .array());
     out.writeBytes(grantBytes);
     out.write(distinct.size());
-    distinct.forEach(place -> out.writeBytes(XLocCodec.encode(place)));
+    distinct.forEach(place -> out.writeBytes(ReplicaLocationCodec.encode(place)));
     range.locations().forEach(place -> out.write(distinct.indexOf(place)));
     return out.toByteArray();
   }
@@ -175,9 +175,11 @@ final class InodeReservations {
     long previous = in.getLong();
     byte[] grantBytes = new byte[Short.toUnsignedInt(in.getShort())];
     in.get(grantBytes);
-    List<XLocSet> distinct =
-        Stream.generate(() -> XLocCodec.decode(in)).limit(Byte.toUnsignedInt(in.get())).toList();
-    List<XLocSet> locations =
+    List<ReplicaLocationList> distinct =
+        Stream.generate(() -> ReplicaLocationCodec.decode(in))
+            .limit(Byte.toUnsignedInt(in.get()))
+            .toList();
+    List<ReplicaLocationList> locations =
         Stream.generate(() -> distinct.get(Byte.toUnsignedInt(in.get())))
             .limit(in.remaining())
             .toList();

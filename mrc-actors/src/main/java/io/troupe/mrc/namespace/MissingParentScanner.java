@@ -1,6 +1,6 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.volume.LinkPage;
+import io.troupe.actors.volume.DentryScanPage;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -62,7 +62,7 @@ public final class MissingParentScanner {
   }
 
   /** See {@link io.troupe.actors.volume.VolumeCommand.FindLinks}. */
-  public LinkPage links(long firstInode, long lastInode, long directory, long cookie) {
+  public DentryScanPage links(long firstInode, long lastInode, long directory, long cookie) {
     record Entry(long directory, Dentry dentry) {}
     List<Entry> seen = new ArrayList<>();
     records.scan(
@@ -77,14 +77,15 @@ public final class MissingParentScanner {
                         NamespaceKeys.inodeIn(key),
                         Dentry.decode(NamespaceKeys.cookieIn(key), value)))
                 && seen.size() < STEP);
-    List<LinkPage.Link> links =
+    List<DentryScanPage.Link> links =
         seen.stream()
             .filter(e -> e.dentry().inode() >= firstInode && e.dentry().inode() <= lastInode)
             .filter(e -> !tables.hasTransactionLock(e.directory(), e.dentry().name()))
-            .map(e -> new LinkPage.Link(e.directory(), e.dentry().inode()))
+            .map(e -> new DentryScanPage.Link(e.directory(), e.dentry().inode()))
             .toList();
     return seen.size() < STEP
-        ? new LinkPage(links, 0, 0, true)
-        : new LinkPage(links, seen.getLast().directory(), seen.getLast().dentry().cookie(), false);
+        ? new DentryScanPage(links, 0, 0, true)
+        : new DentryScanPage(
+            links, seen.getLast().directory(), seen.getLast().dentry().cookie(), false);
   }
 }

@@ -1,9 +1,9 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.transaction.TransactionId;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.UUID;

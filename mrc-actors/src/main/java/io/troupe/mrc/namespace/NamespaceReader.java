@@ -1,11 +1,8 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.access.Protection;
-import io.troupe.actors.across.Climbed;
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
+import io.troupe.actors.access.InodePermissions;
 import io.troupe.actors.audit.AuditPage;
-import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.delegation.ReservedInodeRange;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -18,12 +15,15 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.transaction.AncestorWalkResult;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.AttributeUpdateRules;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.DentryScanPage;
 import io.troupe.actors.volume.DirectoryPage;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.FilesFound;
-import io.troupe.actors.volume.LinkPage;
-import io.troupe.actors.volume.NameFound;
+import io.troupe.actors.volume.FileScanPage;
+import io.troupe.actors.volume.ReverseLookupResult;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -109,7 +109,7 @@ public final class NamespaceReader {
     return existing(tables, inode).map(InodeRecord::attributes);
   }
 
-  public Result<FileDescription> describe(long inode) {
+  public Result<AttributesAndLayout> describe(long inode) {
     return existing(tables, inode).map(InodeRecord::describe);
   }
 
@@ -174,13 +174,13 @@ public final class NamespaceReader {
    * Returns the operation that creates a directory in the partition chosen by the policy; empty if
    * the parent no longer exists.
    */
-  public Optional<Share.Make> newDirectory(
+  public Optional<ParticipantOperation.Make> newDirectory(
       long parent, Name name, int mode, Caller caller, DirectoryPlacement directories) {
     return tables
         .inode(parent)
         .map(
             p ->
-                new Share.Make(
+                new ParticipantOperation.Make(
                     directories.place(p.depth(), parent, name),
                     parent,
                     AttributeUpdateRules.modeOfSubdirectory(p.attributes(), mode),
@@ -194,7 +194,7 @@ public final class NamespaceReader {
    * Walks from a directory towards the root, for a transaction's cycle check. Returns empty if a
    * directory on the path no longer exists.
    */
-  public Optional<Climbed> walkAncestors(TransactionId id, long directory, long moved) {
+  public Optional<AncestorWalkResult> walkAncestors(TransactionId id, long directory, long moved) {
     return inSnapshot(
         snapshot -> new DirectoryCycleCheck(snapshot).walkAncestors(id, directory, moved));
   }
@@ -257,14 +257,14 @@ public final class NamespaceReader {
   }
 
   /** See {@link io.troupe.actors.volume.VolumeCommand.GetProtection}. */
-  public Result<Protection> protection(long inode, Name name) {
+  public Result<InodePermissions> protection(long inode, Name name) {
     return inSnapshot(
         snapshot -> existing(snapshot, inode).map(r -> protection(snapshot, r, name)));
   }
 
-  static Protection protection(PartitionTableReader tables, InodeRecord r, Name name) {
+  static InodePermissions protection(PartitionTableReader tables, InodeRecord r, Name name) {
     long inode = r.attributes().inode();
-    return new Protection(
+    return new InodePermissions(
         r.attributes(),
         tables.xattr(inode, Acl.ACCESS).orElseGet(() -> new byte[0]),
         r.onlyDirectory(),
@@ -273,12 +273,12 @@ public final class NamespaceReader {
   }
 
   /** See {@link io.troupe.actors.volume.VolumeCommand.GetReservation}. */
-  public Result<Reserved> reservation(long inode, String grant) {
+  public Result<ReservedInodeRange> reservation(long inode, String grant) {
     return InodeReservations.find(partition, records, inode, grant)
         .map(
             reservedRange ->
                 Result.ok(
-                    new Reserved(
+                    new ReservedInodeRange(
                         inode, reservedRange.from(inode), new FileTime(reservedRange.second(), 0))))
         .orElseGet(() -> Result.failed(Errno.ENOENT, "no inode " + inode));
   }
@@ -288,7 +288,7 @@ public final class NamespaceReader {
   }
 
   /** See {@link io.troupe.actors.volume.VolumeCommand.FindLinks}. */
-  public LinkPage links(long firstInode, long lastInode, long directory, long cookie) {
+  public DentryScanPage links(long firstInode, long lastInode, long directory, long cookie) {
     try (MetadataRecords.View snapshot = records.view()) {
       return new MissingParentScanner(
               new PartitionTableReader(partition, snapshot.records()), snapshot.records())
@@ -315,12 +315,12 @@ public final class NamespaceReader {
   }
 
   /** Returns a page of the files stored on an OSD, after the given inode. */
-  public FilesFound filesAt(OsdId osd, long afterInode) {
+  public FileScanPage filesAt(OsdId osd, long afterInode) {
     return tables.filesAt(osd, afterInode, INODES_PER_SCAN);
   }
 
   /** Searches for a name of an inode after a position. Directory 0 starts the search. */
-  public NameFound nameOf(long inode, long directory, long cookie) {
+  public ReverseLookupResult nameOf(long inode, long directory, long cookie) {
     return tables.nameOf(inode, directory, cookie, ENTRIES_PER_SCAN);
   }
 
@@ -370,12 +370,12 @@ public final class NamespaceReader {
   }
 
   /** The files whose OSDs may have a newer size. */
-  public List<SizeMarkRecords.Mark> sizeMarks() {
-    return SizeMarkRecords.all(partition, records);
+  public List<DirtyFileSizeRecords.Mark> sizeMarks() {
+    return DirtyFileSizeRecords.all(partition, records);
   }
 
-  public Optional<SizeMarkRecords.Mark> sizeMark(long inode) {
-    return SizeMarkRecords.find(partition, records, inode);
+  public Optional<DirtyFileSizeRecords.Mark> sizeMark(long inode) {
+    return DirtyFileSizeRecords.find(partition, records, inode);
   }
 
   /** Whether the partition's header exists. */

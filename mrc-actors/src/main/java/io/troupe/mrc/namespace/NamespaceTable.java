@@ -27,8 +27,8 @@ public enum NamespaceTable {
   /** volume, partition → policy and counters. */
   HEAD("mrc.head"),
   /**
-   * volume, partition, holder → 1: it may have delegations. Also has the {@link SizeMarkRecords},
-   * {@link ExclusiveDelegationRecords} and {@link SessionFileRecords}.
+   * volume, partition, holder → 1: it may have delegations. Also has the {@link
+   * DirtyFileSizeRecords}, {@link ExclusiveDelegationRecords} and {@link SessionFileRecords}.
    */
   HOLDER("mrc.holder"),
   /** volume, partition, number → see {@link ChangeFeedLog}. */

@@ -1,11 +1,8 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.across.Vote;
 import io.troupe.actors.audit.AuditEntry;
-import io.troupe.actors.delegation.Reserved;
-import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.delegation.ReservedInodeRange;
+import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -13,19 +10,22 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.notice.Notices;
-import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.PrepareVote;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.LinkCount;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
+import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.actors.volume.Sighting;
+import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.SubtreeHardLinkCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.actors.volume.XattrMode;
@@ -46,25 +46,25 @@ import java.util.function.LongPredicate;
  * together.
  */
 public final class NamespaceWriter {
-  private final VolumeLifecycle lifecycle;
+  private final PartitionLifecycle lifecycle;
   private final CreateOperations createOperations;
   private final UnlinkOperations unlinkOperations;
   private final RenameOperation renameOperation;
   private final SetAttributesOperation attributes;
   private final FileSizeOperations fileSizeOperations;
-  private final XattrOperations xattrOperations;
+  private final XattrRecordOperations xattrOperations;
   private final TwoPhaseCommitRecords twoPhaseCommitRecords;
   private final PartitionTableWriter tables;
   private final ChangeFeedLog feed;
-  private final BatchOverlay overlay;
+  private final UncommittedRecordOverlay overlay;
   private final FileTime now;
 
   /** Creates a writer that treats every file as possibly open, and keeps directories local. */
   public NamespaceWriter(
       PartitionId partition,
-      BatchOverlay overlay,
+      UncommittedRecordOverlay overlay,
       FileTime now,
-      LongFunction<Result<XLocSet>> placement) {
+      LongFunction<Result<ReplicaLocationList>> placement) {
     this(
         partition,
         overlay,
@@ -84,7 +84,7 @@ public final class NamespaceWriter {
    */
   public NamespaceWriter(
       PartitionId partition,
-      BatchOverlay overlay,
+      UncommittedRecordOverlay overlay,
       FileTime now,
       FilePlacement placement,
       DirectoryPlacement directories,
@@ -93,13 +93,13 @@ public final class NamespaceWriter {
     this.now = now;
     this.overlay = overlay;
     this.feed = new ChangeFeedLog(partition, overlay, now);
-    this.lifecycle = new VolumeLifecycle(tables, now);
+    this.lifecycle = new PartitionLifecycle(tables, now);
     this.createOperations = new CreateOperations(tables, now, placement, directories);
     this.unlinkOperations = new UnlinkOperations(tables, now, mayBeOpen);
     this.renameOperation = new RenameOperation(tables, now, unlinkOperations);
     this.attributes = new SetAttributesOperation(tables, now);
     this.fileSizeOperations = new FileSizeOperations(tables, now);
-    this.xattrOperations = new XattrOperations(tables, now);
+    this.xattrOperations = new XattrRecordOperations(tables, now);
     this.twoPhaseCommitRecords = new TwoPhaseCommitRecords(tables, now, unlinkOperations);
   }
 
@@ -121,8 +121,8 @@ public final class NamespaceWriter {
   // ---- delegations and the change feed
 
   /**
-   * Returns the changed cache keys (see {@link io.troupe.actors.delegation.DelegationKeys}). Call
-   * after each operation.
+   * Returns the changed cache keys (see {@link io.troupe.actors.delegation.DelegationCacheKeys}).
+   * Call after each operation.
    */
   public List<Long> endOperation() {
     return tables.footprint().end(tables, now, feed);
@@ -134,14 +134,14 @@ public final class NamespaceWriter {
   }
 
   /** See {@link VolumeCommand.Reserve}. */
-  public Result<Reserved> reserve(int count) {
+  public Result<ReservedInodeRange> reserve(int count) {
     return createOperations.reserve(count);
   }
 
   /** Reserves numbers for a restricted key, and remembers them. */
-  public Result<Reserved> reserve(int count, String grant, long previous) {
-    Result<Reserved> result = createOperations.reserve(count);
-    if (result instanceof Result.Ok<Reserved>(Reserved given)) {
+  public Result<ReservedInodeRange> reserve(int count, String grant, long previous) {
+    Result<ReservedInodeRange> result = createOperations.reserve(count);
+    if (result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange given)) {
       new InodeReservations(tables.partition, overlay, grant).add(given, previous);
     }
     return result;
@@ -152,11 +152,12 @@ public final class NamespaceWriter {
    *
    * @param auditedClient the client's name, if the volume has an audit log
    */
-  public Result<Taken> replayBacklog(
-      VolumeCommand.HandOver changes, BacklogOwner owner, Optional<String> auditedClient) {
-    DeferredChangePipeline pipeline =
-        new DeferredChangePipeline(tables, overlay, unlinkOperations, now, changes, auditedClient);
-    return new BacklogReplay(tables, pipeline, unlinkOperations, feed, now, owner).replay(changes);
+  public Result<WriteBackBatchAck> replayBacklog(
+      VolumeCommand.HandOver changes, WriteBackQueueOwner owner, Optional<String> auditedClient) {
+    WriteBackChangePipeline pipeline =
+        new WriteBackChangePipeline(tables, overlay, unlinkOperations, now, changes, auditedClient);
+    return new WriteBackBatchReplay(tables, pipeline, unlinkOperations, feed, now, owner)
+        .replay(changes);
   }
 
   /** Writes {@link ExclusiveDelegationRecords}, unless the volume is being removed. */
@@ -196,7 +197,7 @@ public final class NamespaceWriter {
 
   /**
    * Makes new files record their parent directory. Requires {@link
-   * io.troupe.actors.directory.Protocol#GRANTS}.
+   * io.troupe.actors.directory.ProtocolVersions#GRANTS}.
    *
    * @param relinked receives each file without a parent whose names change
    */
@@ -223,7 +224,7 @@ public final class NamespaceWriter {
   }
 
   /** Whether the preconditions on this partition's entries still hold. */
-  public boolean preconditionsHold(List<Sighting> preconditions) {
+  public boolean preconditionsHold(List<DentryPrecondition> preconditions) {
     return preconditions.stream()
         .filter(s -> tables.inode(s.directory()).isPresent() && s.name().isValidEntry())
         .allMatch(
@@ -232,11 +233,11 @@ public final class NamespaceWriter {
 
   /** See {@link VolumeCommand.Enclose}. */
   public Result<Integer> addToSubtree(long top, long parent, List<Long> inodes) {
-    return new SubtreeTagger(tables).addToSubtree(top, parent, inodes);
+    return new SubtreeInodeTagger(tables).addToSubtree(top, parent, inodes);
   }
 
   /** See {@link VolumeCommand.CountLinks}. */
-  public Result<Done> countLinks(long top, List<LinkCount> counts) {
+  public Result<Done> countLinks(long top, List<SubtreeHardLinkCount> counts) {
     return tables.boundaryLinks().count(top, counts);
   }
 
@@ -275,7 +276,7 @@ public final class NamespaceWriter {
    * no attempt can succeed after the client has seen a failure.
    */
   public <T> Result<T> applyOnce(
-      Attempt attempt,
+      RequestAttemptContext attempt,
       ReplyCacheCodec<T> replyCacheCodec,
       Function<NamespaceWriter, Result<T>> change) {
     OperationId id = attempt.operation();
@@ -321,7 +322,8 @@ public final class NamespaceWriter {
   // ---- cross-partition transactions
 
   /** Prepares a transaction's operations, so that they can be committed or aborted. */
-  public Result<Vote> prepare(TransactionId id, List<Share> operations, long ticket) {
+  public Result<PrepareVote> prepare(
+      TransactionId id, List<ParticipantOperation> operations, long ticket) {
     return twoPhaseCommitRecords.prepare(id, operations, ticket);
   }
 
@@ -338,7 +340,7 @@ public final class NamespaceWriter {
   public Result<CommitDecisionResult> decide(
       TransactionId id,
       Optional<OperationId> operation,
-      List<Share> operations,
+      List<ParticipantOperation> operations,
       CommitDecision decision,
       ReplyCacheEntry.Value answer) {
     if (tables.decision(id).isPresent()) {
@@ -347,7 +349,7 @@ public final class NamespaceWriter {
     return operation.isPresent()
         ? applyOnce(
             // Only a commit is stored here; the coordinator handles all other outcomes.
-            new Attempt(operation.get(), false),
+            new RequestAttemptContext(operation.get(), false),
             ReplyCacheCodec.DECIDED,
             n -> twoPhaseCommitRecords.decide(id, operations, decision, answer))
         : twoPhaseCommitRecords.decide(id, operations, decision, answer);
@@ -358,7 +360,7 @@ public final class NamespaceWriter {
   }
 
   /** Checks the operations' preconditions, to confirm that a read-only result is valid now. */
-  public Result<Vote> confirm(TransactionId id, List<Share> operations) {
+  public Result<PrepareVote> confirm(TransactionId id, List<ParticipantOperation> operations) {
     return twoPhaseCommitRecords.validate(id, operations);
   }
 
@@ -411,7 +413,7 @@ public final class NamespaceWriter {
 
   // ---- creation
 
-  public Result<CreatedFile> createFile(
+  public Result<CreateFileReply> createFile(
       long parent, Name name, int mode, Caller caller, boolean exclusive) {
     return createOperations.createFile(parent, name, mode, caller, exclusive);
   }
@@ -484,8 +486,8 @@ public final class NamespaceWriter {
     return fileSizeOperations.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges);
   }
 
-  public Optional<SizeMarkRecords.Mark> sizeMark(long inode) {
-    return SizeMarkRecords.find(tables.partition, overlay, inode);
+  public Optional<DirtyFileSizeRecords.Mark> sizeMark(long inode) {
+    return DirtyFileSizeRecords.find(tables.partition, overlay, inode);
   }
 
   /** Records nothing for a file that is gone, so that a removed volume stays empty. */
@@ -499,15 +501,15 @@ public final class NamespaceWriter {
     SessionFileRecords.delete(tables.partition, overlay, session, inode);
   }
 
-  public void setSizeMark(SizeMarkRecords.Mark mark) {
-    SizeMarkRecords.put(tables.partition, overlay, mark);
+  public void setSizeMark(DirtyFileSizeRecords.Mark mark) {
+    DirtyFileSizeRecords.put(tables.partition, overlay, mark);
   }
 
   /** Returns false, and changes nothing, unless the file has exactly this mark. */
-  public boolean removeSizeMark(SizeMarkRecords.Mark mark) {
+  public boolean removeSizeMark(DirtyFileSizeRecords.Mark mark) {
     boolean isSet = sizeMark(mark.inode()).filter(mark::equals).isPresent();
     if (isSet) {
-      SizeMarkRecords.delete(tables.partition, overlay, mark.inode());
+      DirtyFileSizeRecords.delete(tables.partition, overlay, mark.inode());
     }
     return isSet;
   }
@@ -517,7 +519,7 @@ public final class NamespaceWriter {
    *
    * @param writtenBytes how far clients may have written beyond the recorded size
    */
-  public Result<FileDescription> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
+  public Result<AttributesAndLayout> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
     return fileSizeOperations.beginTruncate(inode, sizeBytes, writtenBytes);
   }
 

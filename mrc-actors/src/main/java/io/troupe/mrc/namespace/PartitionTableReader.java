@@ -1,15 +1,15 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.DirectoryCookies;
-import io.troupe.actors.volume.FilesFound;
-import io.troupe.actors.volume.NameFound;
+import io.troupe.actors.volume.FileScanPage;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.ReverseLookupResult;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -268,16 +268,16 @@ public class PartitionTableReader {
   }
 
   /** Returns another transaction whose lock blocks this operation. */
-  Optional<TransactionId> conflictingTransaction(Share share, TransactionId id) {
+  Optional<TransactionId> conflictingTransaction(ParticipantOperation share, TransactionId id) {
     return switch (share) {
-      case Share.Entry e ->
+      case ParticipantOperation.Entry e ->
           lockOwner(keys.xattr(e.directory(), e.name()), id)
               .or(() -> lockOwner(keys.inode(e.directory()), id));
-      case Share.RemoveDirectory d ->
+      case ParticipantOperation.RemoveDirectory d ->
           hasUnlockedEntry(d.inode())
               ? Optional.empty()
               : firstLockOwnerWithin(d.inode(), Optional.of(id));
-      case Share.Make m -> Optional.empty();
+      case ParticipantOperation.Make m -> Optional.empty();
       default -> lockOwner(lockKeyOf(share).orElseThrow(), id);
     };
   }
@@ -297,14 +297,14 @@ public class PartitionTableReader {
   /**
    * Returns the key that an operation locks; empty for a new directory, which is still unreachable.
    */
-  Optional<byte[]> lockKeyOf(Share share) {
+  Optional<byte[]> lockKeyOf(ParticipantOperation share) {
     return switch (share) {
-      case Share.Entry e -> Optional.of(keys.xattr(e.directory(), e.name()));
-      case Share.Make m -> Optional.empty();
-      case Share.Link l -> Optional.of(keys.inode(l.inode()));
-      case Share.Unlink u -> Optional.of(keys.inode(u.inode()));
-      case Share.RemoveDirectory d -> Optional.of(keys.inode(d.inode()));
-      case Share.Move m -> Optional.of(keys.inode(m.inode()));
+      case ParticipantOperation.Entry e -> Optional.of(keys.xattr(e.directory(), e.name()));
+      case ParticipantOperation.Make m -> Optional.empty();
+      case ParticipantOperation.Link l -> Optional.of(keys.inode(l.inode()));
+      case ParticipantOperation.Unlink u -> Optional.of(keys.inode(u.inode()));
+      case ParticipantOperation.RemoveDirectory d -> Optional.of(keys.inode(d.inode()));
+      case ParticipantOperation.Move m -> Optional.of(keys.inode(m.inode()));
     };
   }
 
@@ -363,13 +363,13 @@ public class PartitionTableReader {
   }
 
   /** A file whose objects are to be deleted. */
-  public record DeletedFile(long inode, XLocSet xlocs) {}
+  public record DeletedFile(long inode, ReplicaLocationList xlocs) {}
 
   /** Returns the location of a deleted file's remaining objects. */
-  Optional<XLocSet> garbage(long inode) {
+  Optional<ReplicaLocationList> garbage(long inode) {
     return records
         .get(NamespaceTable.GARBAGE, keys.inode(inode))
-        .map(v -> XLocCodec.decode(ByteBuffer.wrap(v)));
+        .map(v -> ReplicaLocationCodec.decode(ByteBuffer.wrap(v)));
   }
 
   List<DeletedFile> garbage(long afterInode, int max) {
@@ -381,7 +381,8 @@ public class PartitionTableReader {
         (key, value) -> {
           found.add(
               new DeletedFile(
-                  NamespaceKeys.inodeIn(key), XLocCodec.decode(java.nio.ByteBuffer.wrap(value))));
+                  NamespaceKeys.inodeIn(key),
+                  ReplicaLocationCodec.decode(java.nio.ByteBuffer.wrap(value))));
           return found.size() < max;
         });
     return found;
@@ -392,7 +393,7 @@ public class PartitionTableReader {
    *
    * @param max the number of inodes to scan
    */
-  FilesFound filesAt(OsdId osd, long afterInode, int max) {
+  FileScanPage filesAt(OsdId osd, long afterInode, int max) {
     List<Long> found = new ArrayList<>();
     long[] last = {afterInode};
     int[] seen = {0};
@@ -407,7 +408,7 @@ public class PartitionTableReader {
           }
           return ++seen[0] < max;
         });
-    return new FilesFound(found, last[0], seen[0] < max);
+    return new FileScanPage(found, last[0], seen[0] < max);
   }
 
   /**
@@ -417,15 +418,17 @@ public class PartitionTableReader {
    *     directory's parent
    * @param max the number of entries to scan
    */
-  NameFound nameOf(long inode, long directory, long cookie, int max) {
+  ReverseLookupResult nameOf(long inode, long directory, long cookie, int max) {
     Optional<Long> parent =
         directory == 0
             ? inode(inode).filter(InodeRecord::isDirectory).map(InodeRecord::parent)
             : Optional.empty();
     if (parent.isPresent()) {
-      return new NameFound(Optional.empty(), parent.get(), 0, false);
+      return new ReverseLookupResult(Optional.empty(), parent.get(), 0, false);
     }
-    NameFound[] at = {new NameFound(Optional.empty(), directory, cookie, false)};
+    ReverseLookupResult[] at = {
+      new ReverseLookupResult(Optional.empty(), directory, cookie, false)
+    };
     int[] seen = {0};
     records.scan(
         NamespaceTable.DENTRY,
@@ -434,13 +437,13 @@ public class PartitionTableReader {
         (key, value) -> {
           Dentry d = Dentry.decode(NamespaceKeys.cookieIn(key), value);
           Optional<Name> name = Optional.of(d.name()).filter(n -> d.inode() == inode);
-          at[0] = new NameFound(name, NamespaceKeys.inodeIn(key), d.cookie(), false);
+          at[0] = new ReverseLookupResult(name, NamespaceKeys.inodeIn(key), d.cookie(), false);
           return ++seen[0] < max && name.isEmpty();
         });
-    NameFound last = at[0];
+    ReverseLookupResult last = at[0];
     return last.name().isPresent() || seen[0] == max
         ? last
-        : new NameFound(Optional.empty(), last.directory(), last.cookie(), true);
+        : new ReverseLookupResult(Optional.empty(), last.directory(), last.cookie(), true);
   }
 
   List<Long> orphans(long afterInode, int max) {

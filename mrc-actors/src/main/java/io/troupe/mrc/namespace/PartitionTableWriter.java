@@ -1,12 +1,12 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.DirectoryCookies;
 import io.troupe.actors.volume.OperationId;
 import java.util.ArrayList;
@@ -16,13 +16,13 @@ import java.util.function.LongConsumer;
 
 /** Typed changes of the records of one partition. */
 final class PartitionTableWriter extends PartitionTableReader {
-  private final BatchOverlay overlay;
-  private final OperationFootprint footprint = new OperationFootprint();
+  private final UncommittedRecordOverlay overlay;
+  private final OperationReadWriteSet footprint = new OperationReadWriteSet();
   private final QuotaAccounting quotaAccounting;
   private boolean recordsParents;
   private LongConsumer relinked = inode -> {};
 
-  PartitionTableWriter(PartitionId partition, BatchOverlay overlay) {
+  PartitionTableWriter(PartitionId partition, UncommittedRecordOverlay overlay) {
     super(partition, overlay);
     this.overlay = overlay;
     this.quotaAccounting = new QuotaAccounting(partition, overlay);
@@ -60,7 +60,7 @@ final class PartitionTableWriter extends PartitionTableReader {
   }
 
   /** Returns the footprint of the current operation. */
-  OperationFootprint footprint() {
+  OperationReadWriteSet footprint() {
     return footprint;
   }
 
@@ -206,24 +206,24 @@ final class PartitionTableWriter extends PartitionTableReader {
   }
 
   /** Locks an operation's target and recalls its delegations, so that caching clients wait too. */
-  void lock(Share share, TransactionId id) {
+  void lock(ParticipantOperation share, TransactionId id) {
     switch (share) {
-      case Share.Entry e -> {
-        footprint.keyChanged(DelegationKeys.ofName(e.directory(), e.name()));
+      case ParticipantOperation.Entry e -> {
+        footprint.keyChanged(DelegationCacheKeys.ofName(e.directory(), e.name()));
         footprint.keyChanged(e.directory()); // the directory's creator knows which names are absent
       }
-      case Share.Make m -> {}
-      case Share.Link l -> footprint.keyChanged(l.inode());
-      case Share.Unlink u -> footprint.keyChanged(u.inode());
-      case Share.RemoveDirectory d -> footprint.keyChanged(d.inode());
-      case Share.Move m -> footprint.keyChanged(m.inode());
+      case ParticipantOperation.Make m -> {}
+      case ParticipantOperation.Link l -> footprint.keyChanged(l.inode());
+      case ParticipantOperation.Unlink u -> footprint.keyChanged(u.inode());
+      case ParticipantOperation.RemoveDirectory d -> footprint.keyChanged(d.inode());
+      case ParticipantOperation.Move m -> footprint.keyChanged(m.inode());
     }
     // The value is the transaction's id in key format.
     lockKeyOf(share)
         .ifPresent(key -> overlay.put(NamespaceTable.HOLD, key, keys.transaction(partition, id)));
   }
 
-  void unlock(Share share) {
+  void unlock(ParticipantOperation share) {
     lockKeyOf(share).ifPresent(key -> overlay.delete(NamespaceTable.HOLD, key));
   }
 
@@ -251,8 +251,8 @@ final class PartitionTableWriter extends PartitionTableReader {
     }
   }
 
-  void addGarbage(long inode, XLocSet xlocs) {
-    overlay.put(NamespaceTable.GARBAGE, keys.inode(inode), XLocCodec.encode(xlocs));
+  void addGarbage(long inode, ReplicaLocationList xlocs) {
+    overlay.put(NamespaceTable.GARBAGE, keys.inode(inode), ReplicaLocationCodec.encode(xlocs));
   }
 
   void removeGarbage(long inode) {

@@ -1,7 +1,7 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.across.Share;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.transaction.ParticipantOperation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  *
  * @param createdInode the directory created for the transaction; 0 if none
  */
-record PrepareRecord(long ticket, long createdInode, List<Share> operations) {
+record PrepareRecord(long ticket, long createdInode, List<ParticipantOperation> operations) {
   private static final byte FORMAT = 1;
   private static final int MAX_OPERATION_BYTES = 32 + Name.MAX_BYTES;
 
@@ -51,13 +51,13 @@ record PrepareRecord(long ticket, long createdInode, List<Share> operations) {
     return value;
   }
 
-  private static void encode(Share share, ByteBuffer out) {
+  private static void encode(ParticipantOperation share, ByteBuffer out) {
     switch (share) {
-      case Share.Entry e -> {
+      case ParticipantOperation.Entry e -> {
         out.put(ENTRY).putLong(e.directory()).putLong(e.from()).putLong(e.to());
         out.put((byte) e.subdirectories()).put((byte) e.name().length()).put(e.name().bytes());
       }
-      case Share.Make m -> {
+      case ParticipantOperation.Make m -> {
         out.put(m.newFileReplicas() == 0 ? MAKE : MAKE_WITH_REPLICAS);
         out.putShort((short) m.partition()).putLong(m.parent());
         out.putInt(m.mode()).putInt(m.uid()).putInt(m.gid());
@@ -65,10 +65,10 @@ record PrepareRecord(long ticket, long createdInode, List<Share> operations) {
           out.put((byte) m.newFileReplicas());
         }
       }
-      case Share.Link l -> out.put(LINK).putLong(l.inode());
-      case Share.Unlink u -> out.put(UNLINK).putLong(u.inode());
-      case Share.RemoveDirectory r -> out.put(REMOVE_DIRECTORY).putLong(r.inode());
-      case Share.Move m -> out.put(MOVE).putLong(m.inode()).putLong(m.parent());
+      case ParticipantOperation.Link l -> out.put(LINK).putLong(l.inode());
+      case ParticipantOperation.Unlink u -> out.put(UNLINK).putLong(u.inode());
+      case ParticipantOperation.RemoveDirectory r -> out.put(REMOVE_DIRECTORY).putLong(r.inode());
+      case ParticipantOperation.Move m -> out.put(MOVE).putLong(m.inode()).putLong(m.parent());
     }
   }
 
@@ -81,7 +81,7 @@ record PrepareRecord(long ticket, long createdInode, List<Share> operations) {
     long ticket = in.getLong();
     long createdInode = in.getLong();
     int count = Byte.toUnsignedInt(in.get());
-    List<Share> operations = new ArrayList<>(count);
+    List<ParticipantOperation> operations = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       operations.add(decodeOperation(in));
     }
@@ -94,7 +94,7 @@ record PrepareRecord(long ticket, long createdInode, List<Share> operations) {
     return new PrepareRecord(ticket, createdInode, operations);
   }
 
-  private static Share decodeOperation(ByteBuffer in) {
+  private static ParticipantOperation decodeOperation(ByteBuffer in) {
     byte kind = in.get();
     return switch (kind) {
       case ENTRY -> {
@@ -104,47 +104,48 @@ record PrepareRecord(long ticket, long createdInode, List<Share> operations) {
         int subdirectories = in.get();
         byte[] name = new byte[Byte.toUnsignedInt(in.get())];
         in.get(name);
-        yield new Share.Entry(directory, Name.of(name), from, to, subdirectories);
+        yield new ParticipantOperation.Entry(directory, Name.of(name), from, to, subdirectories);
       }
       case MAKE, MAKE_WITH_REPLICAS ->
-          new Share.Make(
+          new ParticipantOperation.Make(
               Short.toUnsignedInt(in.getShort()),
               in.getLong(),
               in.getInt(),
               in.getInt(),
               in.getInt(),
               kind == MAKE ? 0 : in.get());
-      case LINK -> new Share.Link(in.getLong());
-      case UNLINK -> new Share.Unlink(in.getLong());
-      case REMOVE_DIRECTORY -> new Share.RemoveDirectory(in.getLong());
-      case MOVE -> new Share.Move(in.getLong(), in.getLong());
+      case LINK -> new ParticipantOperation.Link(in.getLong());
+      case UNLINK -> new ParticipantOperation.Unlink(in.getLong());
+      case REMOVE_DIRECTORY -> new ParticipantOperation.RemoveDirectory(in.getLong());
+      case MOVE -> new ParticipantOperation.Move(in.getLong(), in.getLong());
       default -> throw new IllegalStateException("prepare record has unknown operation " + kind);
     };
   }
 
-  private static long directoryOf(Share share) {
+  private static long directoryOf(ParticipantOperation share) {
     return switch (share) {
-      case Share.Link l -> l.directory();
-      case Share.Unlink u -> u.directory();
-      case Share.Move m -> m.from();
+      case ParticipantOperation.Link l -> l.directory();
+      case ParticipantOperation.Unlink u -> u.directory();
+      case ParticipantOperation.Move m -> m.from();
       default -> 0;
     };
   }
 
-  private static Share withDirectory(Share share, long directory) {
+  private static ParticipantOperation withDirectory(ParticipantOperation share, long directory) {
     return switch (share) {
-      case Share.Link l -> new Share.Link(l.inode(), directory);
-      case Share.Unlink u -> new Share.Unlink(u.inode(), directory);
-      case Share.Move m -> new Share.Move(m.inode(), m.parent(), directory);
+      case ParticipantOperation.Link l -> new ParticipantOperation.Link(l.inode(), directory);
+      case ParticipantOperation.Unlink u -> new ParticipantOperation.Unlink(u.inode(), directory);
+      case ParticipantOperation.Move m ->
+          new ParticipantOperation.Move(m.inode(), m.parent(), directory);
       default -> share;
     };
   }
 
-  private static void encodeTrees(Share share, ByteBuffer out) {
+  private static void encodeTrees(ParticipantOperation share, ByteBuffer out) {
     switch (share) {
-      case Share.Link l ->
+      case ParticipantOperation.Link l ->
           l.trees().ifPresentOrElse(t -> encodeTrees(t, out), () -> out.put((byte) -1));
-      case Share.Unlink u -> encodeTrees(u.trees(), out);
+      case ParticipantOperation.Unlink u -> encodeTrees(u.trees(), out);
       default -> {}
     }
   }
@@ -154,10 +155,12 @@ record PrepareRecord(long ticket, long createdInode, List<Share> operations) {
     trees.forEach(out::putLong);
   }
 
-  private static Share withTrees(Share share, ByteBuffer in) {
+  private static ParticipantOperation withTrees(ParticipantOperation share, ByteBuffer in) {
     return switch (share) {
-      case Share.Link l -> new Share.Link(l.inode(), l.directory(), trees(in));
-      case Share.Unlink u -> new Share.Unlink(u.inode(), u.directory(), trees(in).orElseThrow());
+      case ParticipantOperation.Link l ->
+          new ParticipantOperation.Link(l.inode(), l.directory(), trees(in));
+      case ParticipantOperation.Unlink u ->
+          new ParticipantOperation.Unlink(u.inode(), u.directory(), trees(in).orElseThrow());
       default -> share;
     };
   }

@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
  */
 public final class QuotaAccounting {
   private final PartitionId partition;
-  private final BatchOverlay overlay;
+  private final UncommittedRecordOverlay overlay;
   private final QuotaRecords records;
   private boolean isProgressLoaded;
   private OptionalLong upTo = OptionalLong.empty();
@@ -34,7 +34,7 @@ public final class QuotaAccounting {
   private Function<Account, Errno> refusals = account -> Errno.EDQUOT;
   private final Set<Account> overdrawn = new HashSet<>();
 
-  QuotaAccounting(PartitionId partition, BatchOverlay overlay) {
+  QuotaAccounting(PartitionId partition, UncommittedRecordOverlay overlay) {
     this.partition = partition;
     this.overlay = overlay;
     this.records = new QuotaRecords(partition, overlay);

@@ -31,10 +31,11 @@ public final class QuotaAllowanceIssuer {
   private static final int MAX_PER_HOLDER = 256;
 
   private final QuotaAccounting quotaAccounting;
-  private final BatchOverlay overlay;
+  private final UncommittedRecordOverlay overlay;
   private final FileTime now;
 
-  QuotaAllowanceIssuer(QuotaAccounting quotaAccounting, BatchOverlay overlay, FileTime now) {
+  QuotaAllowanceIssuer(
+      QuotaAccounting quotaAccounting, UncommittedRecordOverlay overlay, FileTime now) {
     this.quotaAccounting = quotaAccounting;
     this.overlay = overlay;
     this.now = now;

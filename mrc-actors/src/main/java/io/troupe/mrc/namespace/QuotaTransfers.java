@@ -2,8 +2,8 @@ package io.troupe.mrc.namespace;
 
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.Lent;
-import io.troupe.actors.quota.Returned;
+import io.troupe.actors.quota.QuotaGrantReply;
+import io.troupe.actors.quota.QuotaReclaimReply;
 import io.troupe.actors.volume.VolumeCommand;
 
 /**
@@ -28,12 +28,12 @@ public final class QuotaTransfers {
    *
    * @param surplusDivisor the borrower also gets the remainder divided by this; 0 for no surplus
    */
-  public Lent lend(VolumeCommand.Borrow c, int surplusDivisor) {
+  public QuotaGrantReply lend(VolumeCommand.Borrow c, int surplusDivisor) {
     QuotaRecords.Loan loan = returned(c.account(), c.partition(), c.returned());
     Amount missing = missing(loan, c.needed());
     QuotaBalance b = quotaAccounting.records().balance(c.account());
     if (!b.shortfall(true, missing).isNone()) {
-      return new Lent(loan.lent(), Lent.Verdict.REFUSED);
+      return new QuotaGrantReply(loan.lent(), QuotaGrantReply.Verdict.REFUSED);
     }
     Amount surplus =
         surplusDivisor == 0
@@ -44,15 +44,16 @@ public final class QuotaTransfers {
                 .atMost(MAX_SURPLUS)
                 .atLeast(Amount.NONE)
                 .within(missing);
-    return new Lent(
-        lend(c.account(), c.partition(), loan, missing.plus(surplus)), Lent.Verdict.GIVEN);
+    return new QuotaGrantReply(
+        lend(c.account(), c.partition(), loan, missing.plus(surplus)),
+        QuotaGrantReply.Verdict.GIVEN);
   }
 
   /**
    * Takes back another partition's unused quota. Usage beyond its loan, from files that predate the
    * limit, is booked as a loan regardless of the remaining quota.
    */
-  public void collected(Account account, int from, Returned answer) {
+  public void collected(Account account, int from, QuotaReclaimReply answer) {
     QuotaRecords.Loan loan = returned(account, from, answer.total());
     lend(account, from, loan, missing(loan, answer.taken()));
   }
@@ -94,12 +95,12 @@ public final class QuotaTransfers {
    *
    * @param orphaned used by unlinked files whose close is expected
    */
-  public Returned returnUnused(Account account, Amount lent, Amount orphaned) {
+  public QuotaReclaimReply returnUnused(Account account, Amount lent, Amount orphaned) {
     borrowed(account, lent);
     quotaAccounting.change(
         account, b -> b.plusTransfers(Amount.NONE, b.available(false).atLeast(Amount.NONE)));
     QuotaBalance b = quotaAccounting.records().balance(account);
     Amount expected = b.reserved().plus(orphaned);
-    return new Returned(b.given(), b.consumed(), expected.bytes(), expected.files());
+    return new QuotaReclaimReply(b.given(), b.consumed(), expected.bytes(), expected.files());
   }
 }

@@ -1,6 +1,5 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -8,7 +7,8 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.QuotaScope;
-import io.troupe.actors.quota.Voucher;
+import io.troupe.actors.quota.WriteQuotaVoucher;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ public final class QuotaVoucherIssuer {
   }
 
   /** See {@link VolumeCommand.Vouch#preallocates}. */
-  public Result<Voucher> preallocate(long inode, long lengthBytes) {
+  public Result<WriteQuotaVoucher> preallocate(long inode, long lengthBytes) {
     Result<Attributes> found = checkQuota(inode, lengthBytes);
     if (!(found instanceof Result.Ok<Attributes>(Attributes file))) {
       return NamespaceReader.failure(found);
@@ -65,11 +65,12 @@ public final class QuotaVoucherIssuer {
     if (quotaAccounting.isCounted(inode)) {
       quotaAccounting.preallocate(file, lengthBytes);
     }
-    return Result.ok(new Voucher(file.truncateEpoch(), lengthBytes));
+    return Result.ok(new WriteQuotaVoucher(file.truncateEpoch(), lengthBytes));
   }
 
   /** See {@link VolumeCommand.Vouch}. */
-  public Result<Voucher> issue(VolumeCommand.Writer writer, long maxSizeBytes, long spareBytes) {
+  public Result<WriteQuotaVoucher> issue(
+      VolumeCommand.Writer writer, long maxSizeBytes, long spareBytes) {
     Result<Attributes> found = checkQuota(writer.inode(), maxSizeBytes);
     if (!(found instanceof Result.Ok<Attributes>(Attributes file))) {
       return NamespaceReader.failure(found);
@@ -82,13 +83,13 @@ public final class QuotaVoucherIssuer {
             + Math.max(
                 0, Math.min(Math.min(spareBytes, MAX_SURPLUS_BYTES), left / SURPLUS_DIVISOR));
     return replace(file, writer, reach)
-        ? Result.ok(new Voucher(file.truncateEpoch(), Math.max(reach, file.sizeBytes())))
+        ? Result.ok(new WriteQuotaVoucher(file.truncateEpoch(), Math.max(reach, file.sizeBytes())))
         : Result.failed(
             Errno.EAGAIN, "the voucher request is outdated, or the file has too many writers");
   }
 
   /** Records a voucher that a mount has drawn from its allowance. */
-  Result<Done> record(Deferred.Vouch c, QuotaCharger charge) {
+  Result<Done> record(BufferedMetadataChange.Vouch c, QuotaCharger charge) {
     Optional<Attributes> file =
         tables.inode(c.writer().inode()).map(InodeRecord::attributes).filter(Attributes::isRegular);
     if (file.isEmpty() || c.reachBytes() < 0 || c.reachBytes() > Attributes.MAX_SIZE_BYTES) {

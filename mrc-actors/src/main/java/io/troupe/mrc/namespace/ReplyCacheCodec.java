@@ -4,8 +4,8 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -23,13 +23,13 @@ public final class ReplyCacheCodec<T> {
           attributes -> new ReplyCacheEntry.Value(attributes.inode(), false),
           (tables, value) -> inode(tables, value).map(InodeRecord::attributes));
 
-  public static final ReplyCacheCodec<CreatedFile> CREATED =
+  public static final ReplyCacheCodec<CreateFileReply> CREATED =
       new ReplyCacheCodec<>(
           file -> new ReplyCacheEntry.Value(file.file().attributes().inode(), file.created()),
           (tables, value) ->
-              inode(tables, value).map(i -> new CreatedFile(i.describe(), value.created())));
+              inode(tables, value).map(i -> new CreateFileReply(i.describe(), value.created())));
 
-  public static final ReplyCacheCodec<FileDescription> DESCRIBED =
+  public static final ReplyCacheCodec<AttributesAndLayout> DESCRIBED =
       new ReplyCacheCodec<>(
           file -> new ReplyCacheEntry.Value(file.attributes().inode(), false),
           (tables, value) -> inode(tables, value).map(InodeRecord::describe));

@@ -42,7 +42,7 @@ public final class SessionFileRecords {
     return entries;
   }
 
-  static void put(PartitionId partition, BatchOverlay overlay, Entry entry) {
+  static void put(PartitionId partition, UncommittedRecordOverlay overlay, Entry entry) {
     ByteBuffer value = ByteBuffer.allocate(2 + (entry.host().isPresent() ? HOST_BYTES : 0));
     value.put(FORMAT).put((byte) (entry.isLocked() ? 1 : 0));
     entry.host().ifPresent(h -> putUuid(value, h.node().uuid()).putLong(h.startMillis()));
@@ -50,7 +50,8 @@ public final class SessionFileRecords {
         NamespaceTable.HOLDER, key(partition, entry.session(), entry.inode()), value.array());
   }
 
-  static void delete(PartitionId partition, BatchOverlay overlay, UUID session, long inode) {
+  static void delete(
+      PartitionId partition, UncommittedRecordOverlay overlay, UUID session, long inode) {
     overlay.delete(NamespaceTable.HOLDER, key(partition, session, inode));
   }
 

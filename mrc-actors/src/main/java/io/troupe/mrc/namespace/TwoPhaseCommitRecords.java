@@ -1,8 +1,5 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.across.Vote;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -11,6 +8,9 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.PrepareVote;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.DirectoryCookies;
 import java.util.List;
 import java.util.Optional;
@@ -29,27 +29,28 @@ record TwoPhaseCommitRecords(
    *
    * @param ticket a new random number for each request
    */
-  Result<Vote> prepare(TransactionId id, List<Share> operations, long ticket) {
+  Result<PrepareVote> prepare(
+      TransactionId id, List<ParticipantOperation> operations, long ticket) {
     Optional<PrepareRecord> there = tables.prepareRecord(id);
     if (there.isPresent()) {
-      return Result.ok(new Vote.Ready(there.get().ticket(), there.get().createdInode()));
+      return Result.ok(new PrepareVote.Ready(there.get().ticket(), there.get().createdInode()));
     }
     if (!tables.isLive()) {
       return Result.failed(Errno.ENOENT, "no partition " + tables.partition);
     }
-    Result<Vote> vote = validate(id, operations);
-    if (!(vote instanceof Result.Ok<Vote>(Vote.Ready ready))) {
+    Result<PrepareVote> vote = validate(id, operations);
+    if (!(vote instanceof Result.Ok<PrepareVote>(PrepareVote.Ready ready))) {
       return vote;
     }
     long made = 0;
-    for (Share share : operations) {
-      if (share instanceof Share.Make m) {
+    for (ParticipantOperation share : operations) {
+      if (share instanceof ParticipantOperation.Make m) {
         made = createDirectory(m);
       }
       tables.lock(share, id);
     }
     tables.put(id, new PrepareRecord(ticket, made, operations));
-    return Result.ok(new Vote.Ready(ticket, made));
+    return Result.ok(new PrepareVote.Ready(ticket, made));
   }
 
   /** Commits or aborts a prepared transaction. */
@@ -59,11 +60,11 @@ record TwoPhaseCommitRecords(
       // Already completed. A different ticket belongs to a delayed prepare request.
       return NamespaceReader.done();
     }
-    for (Share share : intent.get().operations()) {
+    for (ParticipantOperation share : intent.get().operations()) {
       tables.unlock(share);
       if (commit) {
         apply(share);
-      } else if (share instanceof Share.Make) {
+      } else if (share instanceof ParticipantOperation.Make) {
         tables.inode(intent.get().createdInode()).ifPresent(unlinkOperations::removeInode);
       }
     }
@@ -74,14 +75,14 @@ record TwoPhaseCommitRecords(
   /** The commit point: applies the coordinator's operations and records the decision. */
   Result<CommitDecisionResult> decide(
       TransactionId id,
-      List<Share> operations,
+      List<ParticipantOperation> operations,
       CommitDecision decision,
       ReplyCacheEntry.Value answer) {
     return switch (validate(id, operations)) {
-      case Result.Failed<Vote> f -> f.as();
-      case Result.Ok<Vote>(Vote.Held held) ->
+      case Result.Failed<PrepareVote> f -> f.as();
+      case Result.Ok<PrepareVote>(PrepareVote.Held held) ->
           Result.ok(new CommitDecisionResult.Blocked(held.by()));
-      case Result.Ok<Vote>(Vote.Ready ready) -> {
+      case Result.Ok<PrepareVote>(PrepareVote.Ready ready) -> {
         operations.forEach(this::apply);
         tables.put(id, decision);
         yield Result.ok(new CommitDecisionResult.Committed(answer));
@@ -98,31 +99,31 @@ record TwoPhaseCommitRecords(
   // ---- validation
 
   /** Checks the operations' preconditions without changing anything. */
-  Result<Vote> validate(TransactionId id, List<Share> operations) {
-    for (Share share : operations) {
+  Result<PrepareVote> validate(TransactionId id, List<ParticipantOperation> operations) {
+    for (ParticipantOperation share : operations) {
       Optional<TransactionId> other = tables.conflictingTransaction(share, id);
       if (other.isPresent()) {
-        return Result.ok(new Vote.Held(other.get()));
+        return Result.ok(new PrepareVote.Held(other.get()));
       }
     }
-    for (Share share : operations) {
+    for (ParticipantOperation share : operations) {
       Optional<Errno> flaw = check(share);
       if (flaw.isPresent()) {
         return Result.failed(flaw.get(), share + " of " + id);
       }
     }
-    return Result.ok(new Vote.Ready(0, 0));
+    return Result.ok(new PrepareVote.Ready(0, 0));
   }
 
-  private Optional<Errno> check(Share share) {
+  private Optional<Errno> check(ParticipantOperation share) {
     return switch (share) {
-      case Share.Entry e -> check(e);
-      case Share.Make m ->
+      case ParticipantOperation.Entry e -> check(e);
+      case ParticipantOperation.Make m ->
           tables
               .accounts()
               .checkQuota(Account.of(m.uid(), m.gid(), m.trees()), Amount.ONE_FILE)
               .map(Result.Failed::errno);
-      case Share.Link l ->
+      case ParticipantOperation.Link l ->
           tables
               .inode(l.inode())
               .map(
@@ -130,20 +131,20 @@ record TwoPhaseCommitRecords(
                       CreateOperations.checkLinkable(tables, r)
                           .or(() -> checkSubtreeBoundary(l, r)))
               .orElse(Optional.of(Errno.ENOENT));
-      case Share.Unlink u ->
+      case ParticipantOperation.Unlink u ->
           checkInode(u.inode(), r -> r.isDirectory() ? Optional.of(Errno.EISDIR) : NONE);
-      case Share.RemoveDirectory d ->
+      case ParticipantOperation.RemoveDirectory d ->
           checkInode(
               d.inode(),
               r ->
                   !r.isDirectory()
                       ? Optional.of(Errno.ENOTDIR)
                       : tables.isEmpty(d.inode()) ? NONE : Optional.of(Errno.ENOTEMPTY));
-      case Share.Move m -> checkInode(m.inode(), r -> NONE);
+      case ParticipantOperation.Move m -> checkInode(m.inode(), r -> NONE);
     };
   }
 
-  private Optional<Errno> checkSubtreeBoundary(Share.Link link, InodeRecord file) {
+  private Optional<Errno> checkSubtreeBoundary(ParticipantOperation.Link link, InodeRecord file) {
     return link.trees()
         .filter(trees -> !tables.boundaryLinks().mayLink(file.attributes(), trees))
         .map(trees -> Errno.EXDEV);
@@ -156,7 +157,7 @@ record TwoPhaseCommitRecords(
     return tables.inode(inode).map(check).orElse(Optional.of(Errno.ESTALE));
   }
 
-  private Optional<Errno> check(Share.Entry e) {
+  private Optional<Errno> check(ParticipantOperation.Entry e) {
     Optional<InodeRecord> directory = tables.inode(e.directory());
     if (directory.isEmpty()) {
       return Optional.of(Errno.ENOENT);
@@ -174,7 +175,7 @@ record TwoPhaseCommitRecords(
   }
 
   /** Whether the name's hash bucket is full, counting the slots reserved for prepared entries. */
-  private boolean isHashBucketFull(Share.Entry e) {
+  private boolean isHashBucketFull(ParticipantOperation.Entry e) {
     long first = DirectoryCookies.first(e.name());
     int prepared = tables.preparedInBucket(e.directory(), first);
     return prepared > DirectoryCookies.MAX_ORDINAL / 2
@@ -183,7 +184,7 @@ record TwoPhaseCommitRecords(
 
   // ---- application
 
-  private long createDirectory(Share.Make m) {
+  private long createDirectory(ParticipantOperation.Make m) {
     PartitionHeader head = tables.head().orElseThrow();
     long inode = tables.inodeOf(head.nextSerial());
     int mode = FileType.DIRECTORY.bits() | (m.mode() & FileType.PERMISSION_MASK);
@@ -212,24 +213,24 @@ record TwoPhaseCommitRecords(
     return inode;
   }
 
-  private void apply(Share share) {
+  private void apply(ParticipantOperation share) {
     switch (share) {
-      case Share.Entry e -> apply(e);
-      case Share.Make m -> {} // The prepare has created the directory.
-      case Share.Link l ->
+      case ParticipantOperation.Entry e -> apply(e);
+      case ParticipantOperation.Make m -> {} // The prepare has created the directory.
+      case ParticipantOperation.Link l ->
           tables
               .inode(l.inode())
               .ifPresent(
                   r ->
                       CreateOperations.addLink(
                           tables, r, l.directory(), l.trees().orElse(r.attributes().trees()), now));
-      case Share.Unlink u ->
+      case ParticipantOperation.Unlink u ->
           tables
               .inode(u.inode())
               .ifPresent(r -> unlinkOperations.dropLink(r, u.directory(), u.trees()));
-      case Share.RemoveDirectory d ->
+      case ParticipantOperation.RemoveDirectory d ->
           tables.inode(d.inode()).ifPresent(unlinkOperations::removeInode);
-      case Share.Move m ->
+      case ParticipantOperation.Move m ->
           tables
               .inode(m.inode())
               .map(r -> r.linked(0, now))
@@ -237,7 +238,7 @@ record TwoPhaseCommitRecords(
     }
   }
 
-  private void apply(Share.Entry e) {
+  private void apply(ParticipantOperation.Entry e) {
     Optional<Dentry> there = tables.dentry(e.directory(), e.name());
     if (there.isEmpty()) {
       boolean entered = tables.addEntry(e.directory(), e.name(), e.to());

@@ -5,7 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -192,7 +192,7 @@ final class UnlinkOperations {
     removeInode(r);
   }
 
-  void discardData(long inode, XLocSet xlocs) {
+  void discardData(long inode, ReplicaLocationList xlocs) {
     tables.addGarbage(inode, xlocs);
     discarded.add(new PartitionTableReader.DeletedFile(inode, xlocs));
   }

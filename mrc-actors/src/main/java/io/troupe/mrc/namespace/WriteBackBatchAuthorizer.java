@@ -1,13 +1,13 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.access.AsyncResults;
-import io.troupe.actors.access.ChangeAuthorizer;
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.Protection;
-import io.troupe.actors.access.Restriction;
-import io.troupe.actors.access.UserIdentity;
+import io.troupe.actors.access.InodePermissions;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.WriteBackAuthorizationContext;
+import io.troupe.actors.ask.AsyncResults;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.permission.NamespaceChangeAuthorizer;
+import io.troupe.actors.permission.UserIdentity;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.HashSet;
 import java.util.Optional;
@@ -21,22 +21,23 @@ import java.util.concurrent.CompletionStage;
  * of the batch have left them. It relies on the gate for the paths to existing inodes, and on the
  * client for nothing.
  */
-final class WriteBackBatchAuthorizer implements ChangeAuthorizer.InodeLookup {
+final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeLookup {
   private static final byte[] NO_ACL = {};
 
   private final PartitionTableReader partitionTableReader;
-  private final Grant grant;
+  private final KeyPermissions grant;
   private final boolean seesAll;
   private final Set<Long> reachable;
 
-  WriteBackBatchAuthorizer(PartitionTableReader partitionTableReader, Restriction restriction) {
+  WriteBackBatchAuthorizer(
+      PartitionTableReader partitionTableReader, WriteBackAuthorizationContext restriction) {
     this.partitionTableReader = partitionTableReader;
-    this.grant = Grant.parse(restriction.grant());
+    this.grant = KeyPermissions.parse(restriction.grant());
     this.seesAll = grant.seesAll();
     this.reachable = new HashSet<>(restriction.reachable());
   }
 
-  Grant grant() {
+  KeyPermissions grant() {
     return grant;
   }
 
@@ -47,42 +48,43 @@ final class WriteBackBatchAuthorizer implements ChangeAuthorizer.InodeLookup {
 
   /** Returns the change with the cluster's user numbers, and without forbidden mode bits. */
   Result<VolumeCommand.Change> authorize(OptionalInt uid, VolumeCommand.Change change) {
-    return new ChangeAuthorizer(grant, uid, this)
+    return new NamespaceChangeAuthorizer(grant, uid, this)
         .authorize(change)
         .toCompletableFuture()
         .join()
-        .map(ChangeAuthorizer.AuthorizedChange::change);
+        .map(NamespaceChangeAuthorizer.AuthorizedChange::change);
   }
 
   boolean mayWrite(long inode) {
-    return new ChangeAuthorizer(grant, OptionalInt.empty(), this)
+    return new NamespaceChangeAuthorizer(grant, OptionalInt.empty(), this)
             .authorizeWrite(inode)
             .toCompletableFuture()
             .join()
-        instanceof Result.Ok<Protection>;
+        instanceof Result.Ok<InodePermissions>;
   }
 
   @Override
-  public CompletionStage<Result<Protection>> find(UserIdentity who, long inode, Name name) {
+  public CompletionStage<Result<InodePermissions>> find(UserIdentity who, long inode, Name name) {
     return seesAll || reachable.contains(inode)
         ? protection(Optional.of(who), inode, name)
         : AsyncResults.denied("the client's key does not reach inode " + inode);
   }
 
   @Override
-  public CompletionStage<Result<Protection>> findUnchecked(long inode) {
+  public CompletionStage<Result<InodePermissions>> findUnchecked(long inode) {
     return protection(Optional.empty(), inode, Name.NONE);
   }
 
   /** No rule looks at the ACL for an owner, which saves a read for most changes. */
-  private CompletionStage<Result<Protection>> protection(
+  private CompletionStage<Result<InodePermissions>> protection(
       Optional<UserIdentity> who, long inode, Name name) {
     return CompletableFuture.completedFuture(
         NamespaceReader.existing(partitionTableReader, inode)
             .map(
                 r ->
                     who.filter(w -> w.owns(r.attributes())).isPresent() && name.equals(Name.NONE)
-                        ? new Protection(r.attributes(), NO_ACL, r.onlyDirectory(), 0, r.xlocs())
+                        ? new InodePermissions(
+                            r.attributes(), NO_ACL, r.onlyDirectory(), 0, r.xlocs())
                         : NamespaceReader.protection(partitionTableReader, r, name)));
   }
 }

@@ -1,7 +1,7 @@
 package io.troupe.mrc.placement;
 
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 
 /** Chooses the OSDs for a new file's data from the current cluster state. */
 @FunctionalInterface
@@ -12,5 +12,5 @@ public interface FilePlacement {
    * @param inode the new file
    * @param replicas the directory's replica count; 0 for the volume's default
    */
-  Result<XLocSet> place(long inode, int replicas);
+  Result<ReplicaLocationList> place(long inode, int replicas);
 }

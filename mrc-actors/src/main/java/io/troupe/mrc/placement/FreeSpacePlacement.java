@@ -3,8 +3,8 @@ package io.troupe.mrc.placement;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import java.util.Comparator;
 import java.util.List;
@@ -28,7 +28,8 @@ public final class FreeSpacePlacement implements PlacementPolicy {
   private static final int BUSY_MIB_PER_SECOND = 64;
 
   @Override
-  public Result<XLocSet> place(StripingPolicy striping, List<Candidate> candidates, long inode) {
+  public Result<ReplicaLocationList> place(
+      StripingPolicy striping, List<Candidate> candidates, long inode) {
     int width = striping.width();
     if (candidates.size() < width) {
       return Result.failed(
@@ -51,7 +52,7 @@ public final class FreeSpacePlacement implements PlacementPolicy {
     if (chosen.size() < width) {
       return Result.failed(Errno.ENOSPC, "fewer than " + width + " OSDs have free space");
     }
-    return Result.ok(new XLocSet(1, List.of(new ReplicaLocation(striping, chosen))));
+    return Result.ok(new ReplicaLocationList(1, List.of(new ReplicaLocation(striping, chosen))));
   }
 
   private static double score(Candidate c, int busiest, long inode) {

@@ -1,8 +1,8 @@
 package io.troupe.mrc.placement;
 
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import java.util.List;
 
@@ -25,5 +25,6 @@ public interface PlacementPolicy {
    * @return EAGAIN if fewer OSDs are online than the stripe width, since others may return soon;
    *     ENOSPC if too few have free space
    */
-  Result<XLocSet> place(StripingPolicy striping, List<Candidate> candidates, long inode);
+  Result<ReplicaLocationList> place(
+      StripingPolicy striping, List<Candidate> candidates, long inode);
 }

@@ -1,11 +1,11 @@
 package io.troupe.mrc.transaction;
 
-import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.time.Backoff;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.Sighting;
+import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.volume.DentryPrecondition;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.mrc.delegation.ChangeAuthor;
 import io.troupe.mrc.namespace.CommitDecision;
 import io.troupe.mrc.namespace.NamespaceWriter;
@@ -41,7 +41,7 @@ final class CrossPartitionTransaction {
   private final TransactionPlanner planner;
   private final TransactionPeers peers;
   private CrossPartitionChange crossPartitionChange;
-  private Optional<Attempt> attempt;
+  private Optional<RequestAttemptContext> attempt;
   private final long startMillis;
   private long lastRequestMillis;
   private int attemptCount;
@@ -62,7 +62,7 @@ final class CrossPartitionTransaction {
       TransactionPeers peers,
       TransactionPlanner planner,
       CrossPartitionChange crossPartitionChange,
-      Optional<Attempt> attempt,
+      Optional<RequestAttemptContext> attempt,
       long asked) {
     this.coordinator = coordinator;
     this.local = local;
@@ -79,7 +79,7 @@ final class CrossPartitionTransaction {
   }
 
   /** Attaches a client's retry, which receives this transaction's result. */
-  void join(Attempt other, Consumer<Result<ReplyCacheEntry.Value>> answer) {
+  void join(RequestAttemptContext other, Consumer<Result<ReplyCacheEntry.Value>> answer) {
     answers.add(answer);
     lastRequestMillis = local.millis();
     attempt = attempt.map(a -> a.joinedBy(other));
@@ -96,7 +96,7 @@ final class CrossPartitionTransaction {
   }
 
   private boolean isRetried() {
-    return attempt.filter(Attempt::again).isPresent();
+    return attempt.filter(RequestAttemptContext::again).isPresent();
   }
 
   /** Tries the change locally first, which suffices if it is local or was already applied. */
@@ -133,20 +133,20 @@ final class CrossPartitionTransaction {
         });
   }
 
-  private List<Sighting> preconditions() {
-    return attempt.map(Attempt::sightings).orElse(List.of());
+  private List<DentryPrecondition> preconditions() {
+    return attempt.map(RequestAttemptContext::sightings).orElse(List.of());
   }
 
   private Result<ReplyCacheEntry.Value> apply(NamespaceWriter n) {
     isOutdated = !n.preconditionsHold(preconditions());
-    return isOutdated ? Sighting.outdated() : crossPartitionChange.apply(n);
+    return isOutdated ? DentryPrecondition.outdated() : crossPartitionChange.apply(n);
   }
 
   private void planned(Result<TransactionPlan> planned) {
     switch (planned) {
       case Result.Failed<TransactionPlan> f -> retryOrFail(f.as());
       case Result.Ok<TransactionPlan>(TransactionPlan plan) when !plan.satisfies(preconditions()) ->
-          answer(Sighting.outdated());
+          answer(DentryPrecondition.outdated());
       case Result.Ok<TransactionPlan>(TransactionPlan plan) -> startAttempt(plan);
     }
   }
@@ -159,7 +159,7 @@ final class CrossPartitionTransaction {
             local,
             peers,
             id,
-            attempt.map(Attempt::operation),
+            attempt.map(RequestAttemptContext::operation),
             author().holder(),
             plan,
             this::isClientWaiting,
@@ -265,7 +265,7 @@ final class CrossPartitionTransaction {
   }
 
   private void answer(Result<ReplyCacheEntry.Value> result) {
-    coordinator.ended(this, attempt.map(Attempt::operation));
+    coordinator.ended(this, attempt.map(RequestAttemptContext::operation));
     answers.forEach(a -> a.accept(result));
     answers.clear();
   }

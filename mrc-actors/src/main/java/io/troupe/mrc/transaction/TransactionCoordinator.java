@@ -1,11 +1,11 @@
 package io.troupe.mrc.transaction;
 
-import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.time.Backoff;
-import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.mrc.namespace.CommitDecision;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -57,7 +57,8 @@ public final class TransactionCoordinator {
    *
    * @return whether such a transaction is running
    */
-  public boolean join(Attempt attempt, Consumer<Result<ReplyCacheEntry.Value>> answer) {
+  public boolean join(
+      RequestAttemptContext attempt, Consumer<Result<ReplyCacheEntry.Value>> answer) {
     CrossPartitionTransaction earlier = operations.get(attempt.operation());
     if (earlier != null) {
       earlier.join(attempt, answer);
@@ -74,7 +75,7 @@ public final class TransactionCoordinator {
    */
   public void begin(
       CrossPartitionChange crossPartitionChange,
-      Optional<Attempt> attempt,
+      Optional<RequestAttemptContext> attempt,
       long requestedMillis,
       Consumer<Result<ReplyCacheEntry.Value>> answer) {
     if (attempt.isPresent() && join(attempt.get(), answer)) {

@@ -1,11 +1,11 @@
 package io.troupe.mrc.transaction;
 
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.across.Vote;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.PrepareVote;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.mrc.delegation.ChangeAuthor;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +41,10 @@ public final class TransactionParticipant {
   }
 
   public void prepare(
-      TransactionId id, List<Share> shares, long holder, Consumer<Result<Vote>> answer) {
+      TransactionId id,
+      List<ParticipantOperation> shares,
+      long holder,
+      Consumer<Result<PrepareVote>> answer) {
     if (shares.stream().anyMatch(TransactionParticipant::needsSpace) && !local.hasSpace()) {
       // The coordinator checks only its own disk.
       answer.accept(Result.failed(Errno.ENOSPC, "the MRC's disk is full"));
@@ -54,14 +57,14 @@ public final class TransactionParticipant {
         answer);
   }
 
-  private static boolean needsSpace(Share share) {
+  private static boolean needsSpace(ParticipantOperation share) {
     return switch (share) {
-      case Share.Entry e -> e.from() == 0 && e.to() != 0;
-      case Share.Make m -> true;
-      case Share.Link l -> false; // only increments a count
-      case Share.Unlink u -> false;
-      case Share.RemoveDirectory d -> false;
-      case Share.Move m -> false;
+      case ParticipantOperation.Entry e -> e.from() == 0 && e.to() != 0;
+      case ParticipantOperation.Make m -> true;
+      case ParticipantOperation.Link l -> false; // only increments a count
+      case ParticipantOperation.Unlink u -> false;
+      case ParticipantOperation.RemoveDirectory d -> false;
+      case ParticipantOperation.Move m -> false;
     };
   }
 

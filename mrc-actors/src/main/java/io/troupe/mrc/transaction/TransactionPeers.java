@@ -1,13 +1,13 @@
 package io.troupe.mrc.transaction;
 
-import io.troupe.actors.across.Climbed;
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.across.Vote;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.transaction.AncestorWalkResult;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.PrepareVote;
+import io.troupe.actors.transaction.TransactionId;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -23,14 +23,17 @@ public interface TransactionPeers {
   void lookup(long parent, Name name, Consumer<Result<Attributes>> answer);
 
   void walkAncestors(
-      TransactionId id, long directory, long lookedFor, Consumer<Result<Climbed>> answer);
+      TransactionId id,
+      long directory,
+      long lookedFor,
+      Consumer<Result<AncestorWalkResult>> answer);
 
   void prepare(
       int partition,
       TransactionId id,
-      List<Share> shares,
+      List<ParticipantOperation> shares,
       long holder,
-      Consumer<Result<Vote>> answer);
+      Consumer<Result<PrepareVote>> answer);
 
   void conclude(
       int partition,

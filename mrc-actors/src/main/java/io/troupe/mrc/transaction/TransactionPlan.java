@@ -1,8 +1,8 @@
 package io.troupe.mrc.transaction;
 
-import io.troupe.actors.across.Share;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.volume.Sighting;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import java.util.List;
 import java.util.Optional;
@@ -14,13 +14,14 @@ import java.util.stream.Stream;
  * @param toPrepare operations that must be prepared first
  * @param withDecision the coordinator's operations, applied in the decision's commit
  * @param cycleChecks paths that must not pass through a moved directory
- * @param inode the inode in the reply; 0 for none, {@link Share#MADE} for the new one
+ * @param inode the inode in the reply; 0 for none, {@link ParticipantOperation#MADE} for the new
+ *     one
  * @param readOnlyResult the reply if nothing changes. It is based on several reads, so the
  *     operations are no-ops that verify that all those reads hold at one instant
  */
 record TransactionPlan(
-    List<Share> toPrepare,
-    List<Share> withDecision,
+    List<ParticipantOperation> toPrepare,
+    List<ParticipantOperation> withDecision,
     List<CycleCheck> cycleChecks,
     long inode,
     Optional<Result<ReplyCacheEntry.Value>> readOnlyResult) {
@@ -34,7 +35,8 @@ record TransactionPlan(
     cycleChecks = List.copyOf(cycleChecks);
   }
 
-  static TransactionPlan of(Share toPrepare, Share withDecision, long inode) {
+  static TransactionPlan of(
+      ParticipantOperation toPrepare, ParticipantOperation withDecision, long inode) {
     return new TransactionPlan(
         List.of(toPrepare), List.of(withDecision), List.of(), inode, Optional.empty());
   }
@@ -42,15 +44,15 @@ record TransactionPlan(
   /** Whether the plan depends on the targets of entries, which may change until they are locked. */
   boolean dependsOnEntries() {
     return Stream.concat(toPrepare.stream(), withDecision.stream())
-        .anyMatch(s -> s instanceof Share.Entry e && e.from() != 0);
+        .anyMatch(s -> s instanceof ParticipantOperation.Entry e && e.from() != 0);
   }
 
   /** Whether the plan expects the same entry targets as these preconditions. */
-  boolean satisfies(List<Sighting> preconditions) {
+  boolean satisfies(List<DentryPrecondition> preconditions) {
     return Stream.concat(toPrepare.stream(), withDecision.stream())
         .noneMatch(
             share ->
-                share instanceof Share.Entry e
+                share instanceof ParticipantOperation.Entry e
                     && preconditions.stream()
                         .anyMatch(
                             s ->
@@ -73,6 +75,6 @@ record TransactionPlan(
    * Whether the decision makes the whole change visible: a new directory exists from its prepare.
    */
   boolean isVisibleOnDecision() {
-    return toPrepare.stream().allMatch(s -> s instanceof Share.Make);
+    return toPrepare.stream().allMatch(s -> s instanceof ParticipantOperation.Make);
   }
 }

@@ -1,9 +1,9 @@
 package io.troupe.mrc.transaction;
 
-import io.troupe.actors.across.Share;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.mrc.namespace.RenameChecks;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
@@ -33,9 +33,10 @@ record TransactionPlanner(
                   answer.accept(
                       Result.ok(
                           TransactionPlan.of(
-                              new Share.Link(
+                              new ParticipantOperation.Link(
                                   t.inode(), t.newParent(), Optional.of(subtreesOf(t.newParent()))),
-                              new Share.Entry(t.newParent(), t.newName(), 0, t.inode(), 0),
+                              new ParticipantOperation.Entry(
+                                  t.newParent(), t.newName(), 0, t.inode(), 0),
                               t.inode()))));
       case CrossPartitionChange.Rename t ->
           ifInSameSubtrees(t.parent(), t.newParent(), answer, () -> rename(t, answer));
@@ -89,7 +90,10 @@ record TransactionPlanner(
             make ->
                 Result.ok(
                     TransactionPlan.of(
-                        make, new Share.Entry(t.parent(), t.name(), 0, Share.MADE, 1), Share.MADE)))
+                        make,
+                        new ParticipantOperation.Entry(
+                            t.parent(), t.name(), 0, ParticipantOperation.MADE, 1),
+                        ParticipantOperation.MADE)))
         .orElse(Result.failed(Errno.ESTALE));
   }
 
@@ -99,8 +103,8 @@ record TransactionPlanner(
         ? Result.failed(Errno.ESTALE)
         : Result.ok(
             TransactionPlan.of(
-                new Share.Unlink(inode, t.parent(), subtreesOf(t.parent())),
-                new Share.Entry(t.parent(), t.name(), inode, 0, 0),
+                new ParticipantOperation.Unlink(inode, t.parent(), subtreesOf(t.parent())),
+                new ParticipantOperation.Entry(t.parent(), t.name(), inode, 0, 0),
                 0));
   }
 
@@ -110,8 +114,8 @@ record TransactionPlanner(
         ? Result.failed(Errno.ESTALE)
         : Result.ok(
             TransactionPlan.of(
-                new Share.RemoveDirectory(inode),
-                new Share.Entry(t.parent(), t.name(), inode, 0, -1),
+                new ParticipantOperation.RemoveDirectory(inode),
+                new ParticipantOperation.Entry(t.parent(), t.name(), inode, 0, -1),
                 0));
   }
 
@@ -168,10 +172,10 @@ record TransactionPlanner(
     if (error.isPresent()) {
       return readOnlyPlan(t, moved.inode(), old.inode(), Result.failed(error.get()));
     }
-    Share removal =
+    ParticipantOperation removal =
         old.isDirectory()
-            ? new Share.RemoveDirectory(old.inode())
-            : new Share.Unlink(old.inode(), t.newParent(), subtreesOf(t.parent()));
+            ? new ParticipantOperation.RemoveDirectory(old.inode())
+            : new ParticipantOperation.Unlink(old.inode(), t.newParent(), subtreesOf(t.parent()));
     return move(t, moved, old.inode(), Optional.of(removal), 0);
   }
 
@@ -183,8 +187,8 @@ record TransactionPlanner(
     TransactionPlan checks =
         divide(
             List.of(
-                new Share.Entry(t.parent(), t.name(), moved, moved, 0),
-                new Share.Entry(t.newParent(), t.newName(), old, old, 0)),
+                new ParticipantOperation.Entry(t.parent(), t.name(), moved, moved, 0),
+                new ParticipantOperation.Entry(t.newParent(), t.newName(), old, old, 0)),
             List.of());
     return Result.ok(
         new TransactionPlan(
@@ -204,15 +208,18 @@ record TransactionPlanner(
       CrossPartitionChange.Rename t,
       Attributes moved,
       long old,
-      Optional<Share> removal,
+      Optional<ParticipantOperation> removal,
       int more) {
     boolean crosses = t.parent() != t.newParent();
-    boolean replacesDirectory = removal.filter(g -> g instanceof Share.RemoveDirectory).isPresent();
-    List<Share> shares = new ArrayList<>();
+    boolean replacesDirectory =
+        removal.filter(g -> g instanceof ParticipantOperation.RemoveDirectory).isPresent();
+    List<ParticipantOperation> shares = new ArrayList<>();
     int less = moved.isDirectory() && (crosses || replacesDirectory) ? -1 : 0;
-    shares.add(new Share.Entry(t.parent(), t.name(), moved.inode(), 0, less));
-    shares.add(new Share.Entry(t.newParent(), t.newName(), old, moved.inode(), crosses ? more : 0));
-    shares.add(new Share.Move(moved.inode(), t.newParent(), t.parent()));
+    shares.add(new ParticipantOperation.Entry(t.parent(), t.name(), moved.inode(), 0, less));
+    shares.add(
+        new ParticipantOperation.Entry(
+            t.newParent(), t.newName(), old, moved.inode(), crosses ? more : 0));
+    shares.add(new ParticipantOperation.Move(moved.inode(), t.newParent(), t.parent()));
     removal.ifPresent(shares::add);
     List<TransactionPlan.CycleCheck> cycleChecks =
         crosses && moved.isDirectory()
@@ -235,10 +242,11 @@ record TransactionPlanner(
     return Result.ok(
         divide(
             List.of(
-                new Share.Entry(t.parent(), t.name(), a.inode(), b.inode(), -more),
-                new Share.Entry(t.newParent(), t.newName(), b.inode(), a.inode(), more),
-                new Share.Move(a.inode(), t.newParent(), t.parent()),
-                new Share.Move(b.inode(), t.parent(), t.newParent())),
+                new ParticipantOperation.Entry(t.parent(), t.name(), a.inode(), b.inode(), -more),
+                new ParticipantOperation.Entry(
+                    t.newParent(), t.newName(), b.inode(), a.inode(), more),
+                new ParticipantOperation.Move(a.inode(), t.newParent(), t.parent()),
+                new ParticipantOperation.Move(b.inode(), t.parent(), t.newParent())),
             cycleChecks));
   }
 
@@ -246,10 +254,11 @@ record TransactionPlanner(
    * Selects the operations to prepare: the remote ones, and also the local ones if a directory
    * changes parent, because nothing may change during the cycle check.
    */
-  private TransactionPlan divide(List<Share> shares, List<TransactionPlan.CycleCheck> cycleChecks) {
-    List<Share> toPrepare = new ArrayList<>();
-    List<Share> last = new ArrayList<>();
-    for (Share share : shares) {
+  private TransactionPlan divide(
+      List<ParticipantOperation> shares, List<TransactionPlan.CycleCheck> cycleChecks) {
+    List<ParticipantOperation> toPrepare = new ArrayList<>();
+    List<ParticipantOperation> last = new ArrayList<>();
+    for (ParticipantOperation share : shares) {
       boolean own = share.partition() == local.partition() && cycleChecks.isEmpty();
       (own ? last : toPrepare).add(share);
     }

@@ -1,12 +1,12 @@
 package io.troupe.mrc.transaction;
 
-import io.troupe.actors.across.Climbed;
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.across.Vote;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.transaction.AncestorWalkResult;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.PrepareVote;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.mrc.delegation.ChangeAuthor;
 import io.troupe.mrc.namespace.CommitDecision;
@@ -74,7 +74,7 @@ final class TwoPhaseCommitAttempt {
   private final long holder;
   private final TransactionPlan plan;
   private final OutcomeListener listener;
-  private final Map<Integer, List<Share>> toPrepare;
+  private final Map<Integer, List<ParticipantOperation>> toPrepare;
   private final Map<Integer, Long> tickets = new TreeMap<>();
   private final BooleanSupplier isClientWaiting;
   private final long deadlineMillis;
@@ -116,7 +116,9 @@ final class TwoPhaseCommitAttempt {
     this.listener = listener;
     this.toPrepare =
         plan.toPrepare().stream()
-            .collect(Collectors.groupingBy(Share::partition, TreeMap::new, Collectors.toList()));
+            .collect(
+                Collectors.groupingBy(
+                    ParticipantOperation::partition, TreeMap::new, Collectors.toList()));
   }
 
   void begin() {
@@ -136,7 +138,7 @@ final class TwoPhaseCommitAttempt {
 
   // ---- prepare phase
 
-  private void prepare(int partition, List<Share> shares) {
+  private void prepare(int partition, List<ParticipantOperation> shares) {
     if (!isFinished) {
       boolean last = tickets.size() == toPrepare.size() - 1;
       peers.prepare(partition, id, shares, holder, vote -> voted(partition, shares, last, vote));
@@ -148,12 +150,13 @@ final class TwoPhaseCommitAttempt {
    *
    * @param last whether all other participants were prepared before this request was sent
    */
-  private void voted(int partition, List<Share> shares, boolean last, Result<Vote> vote) {
+  private void voted(
+      int partition, List<ParticipantOperation> shares, boolean last, Result<PrepareVote> vote) {
     if (isFinished || tickets.containsKey(partition)) {
       return;
     }
     switch (vote) {
-      case Result.Ok<Vote>(Vote.Ready ready) -> {
+      case Result.Ok<PrepareVote>(PrepareVote.Ready ready) -> {
         tickets.put(partition, ready.ticket());
         createdInode = ready.made() == 0 ? createdInode : ready.made();
         if (tickets.size() == toPrepare.size()) {
@@ -162,12 +165,13 @@ final class TwoPhaseCommitAttempt {
           retryRefusedIfLast();
         }
       }
-      case Result.Ok<Vote>(Vote.Held held) ->
+      case Result.Ok<PrepareVote>(PrepareVote.Held held) ->
           waitOrDie(held.by(), () -> prepare(partition, shares));
-      case Result.Failed<Vote> f when f.errno() == Errno.EAGAIN ->
+      case Result.Failed<PrepareVote> f when f.errno() == Errno.EAGAIN ->
           retry(() -> prepare(partition, shares));
-      case Result.Failed<Vote> f when f.errno() == Errno.ESTALE -> abort(f.errno(), f.detail());
-      case Result.Failed<Vote> f -> refused(partition, shares, last, f);
+      case Result.Failed<PrepareVote> f when f.errno() == Errno.ESTALE ->
+          abort(f.errno(), f.detail());
+      case Result.Failed<PrepareVote> f -> refused(partition, shares, last, f);
     }
   }
 
@@ -175,7 +179,11 @@ final class TwoPhaseCommitAttempt {
    * Handles a refusal. It is conclusive only if all other participants were prepared, which fixes
    * the entries' targets. Otherwise the request is repeated once they are.
    */
-  private void refused(int partition, List<Share> shares, boolean last, Result.Failed<Vote> why) {
+  private void refused(
+      int partition,
+      List<ParticipantOperation> shares,
+      boolean last,
+      Result.Failed<PrepareVote> why) {
     if (plan.dependsOnEntries() && !plan.withDecision().isEmpty()) {
       release();
       listener.retryWithAllPrepared();
@@ -239,11 +247,12 @@ final class TwoPhaseCommitAttempt {
           moved,
           next -> {
             switch (next) {
-              case Result.Ok<Climbed>(Climbed.To above) ->
+              case Result.Ok<AncestorWalkResult>(AncestorWalkResult.To above) ->
                   checkCycles(checkIndex, above.directory(), steps - 1);
-              case Result.Ok<Climbed>(Climbed.Held held) ->
+              case Result.Ok<AncestorWalkResult>(AncestorWalkResult.Held held) ->
                   waitOrDie(held.by(), () -> checkCycles(checkIndex, at, steps));
-              case Result.Failed<Climbed> f -> retry(() -> checkCycles(checkIndex, at, steps));
+              case Result.Failed<AncestorWalkResult> f ->
+                  retry(() -> checkCycles(checkIndex, at, steps));
             }
           });
     }
@@ -259,9 +268,9 @@ final class TwoPhaseCommitAttempt {
       confirm(plan.readOnlyResult().get());
       return;
     }
-    List<Share> last =
+    List<ParticipantOperation> last =
         plan.withDecision().stream()
-            .map(s -> s instanceof Share.Entry e ? e.leadingTo(createdInode) : s)
+            .map(s -> s instanceof ParticipantOperation.Entry e ? e.leadingTo(createdInode) : s)
             .toList();
     List<CommitDecision.PreparedParticipant> participants = new ArrayList<>();
     tickets.forEach(
@@ -269,7 +278,8 @@ final class TwoPhaseCommitAttempt {
             participants.add(new CommitDecision.PreparedParticipant(partition, ticket)));
     CommitDecision decision = new CommitDecision(participants);
     ReplyCacheEntry.Value value =
-        new ReplyCacheEntry.Value(plan.inode() == Share.MADE ? createdInode : plan.inode(), false);
+        new ReplyCacheEntry.Value(
+            plan.inode() == ParticipantOperation.MADE ? createdInode : plan.inode(), false);
     local.change(
         new ChangeAuthor(holder, ChangeAuthor.RecallWaitPolicy.FOR_ITS_OWN),
         n -> {
@@ -317,8 +327,8 @@ final class TwoPhaseCommitAttempt {
           if (isFinished) {
             return Result.failed(Errno.ESTALE, "aborted transaction " + id);
           }
-          Result<Vote> seen = n.confirm(id, plan.withDecision());
-          if (seen instanceof Result.Ok<Vote>(Vote.Ready ready)) {
+          Result<PrepareVote> seen = n.confirm(id, plan.withDecision());
+          if (seen instanceof Result.Ok<PrepareVote>(PrepareVote.Ready ready)) {
             listener.storeResult(n, readOnlyResult);
           }
           return seen;
@@ -328,16 +338,17 @@ final class TwoPhaseCommitAttempt {
             return;
           }
           switch (result) {
-            case Result.Ok<Vote>(Vote.Ready ready) -> {
+            case Result.Ok<PrepareVote>(PrepareVote.Ready ready) -> {
               if (listener.confirmed(readOnlyResult)) {
                 release();
               } else {
                 retry(this::decide);
               }
             }
-            case Result.Ok<Vote>(Vote.Held held) -> waitOrDie(held.by(), this::decide);
-            case Result.Failed<Vote> f when f.errno() == Errno.EAGAIN -> retry(this::decide);
-            case Result.Failed<Vote> f -> abort(f.errno(), f.detail());
+            case Result.Ok<PrepareVote>(PrepareVote.Held held) ->
+                waitOrDie(held.by(), this::decide);
+            case Result.Failed<PrepareVote> f when f.errno() == Errno.EAGAIN -> retry(this::decide);
+            case Result.Failed<PrepareVote> f -> abort(f.errno(), f.detail());
           }
         });
   }

@@ -8,11 +8,11 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import java.time.Duration;
 import java.util.List;
@@ -51,12 +51,12 @@ record ActorPartitionContext(
   }
 
   @Override
-  public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
+  public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedSizeAndMtime>> answer) {
     boolean isLost =
-        !osd.isSet() && DirViewCache.get(context.getSystem()).isDecommissioned(osd.node());
-    CompletionStage<Result<SyncedEnd>> request =
+        !osd.isSet() && ClusterViewCache.get(context.getSystem()).isDecommissioned(osd.node());
+    CompletionStage<Result<SyncedSizeAndMtime>> request =
         isLost
-            ? CompletableFuture.completedFuture(Result.ok(SyncedEnd.NONE))
+            ? CompletableFuture.completedFuture(Result.ok(SyncedSizeAndMtime.NONE))
             : entities.ask(osd, file(inode), ReplicaCommand.GetSyncedEnd::new, timeout);
     whenAnswered(request, "OSD " + osd, answer);
   }
@@ -76,7 +76,7 @@ record ActorPartitionContext(
 
   /** Whether the partition does not exist, since clients can send any inode number. */
   private boolean isMissing(int number) {
-    return DirViewCache.get(context.getSystem())
+    return ClusterViewCache.get(context.getSystem())
         .view()
         .volume(partition.volume())
         .filter(v -> v.partition(number).isEmpty())
@@ -114,7 +114,7 @@ record ActorPartitionContext(
 
   @Override
   public void tellFile(long inode, FileCommand command) {
-    entities.tell(DirViewCache.get(context.getSystem()).self(), file(inode), command);
+    entities.tell(ClusterViewCache.get(context.getSystem()).self(), file(inode), command);
   }
 
   @Override
@@ -127,7 +127,7 @@ record ActorPartitionContext(
   public Optional<NodeProcess> process() {
     return Optional.of(
         new NodeProcess(
-            DirViewCache.get(context.getSystem()).self(), context.getSystem().startTime()));
+            ClusterViewCache.get(context.getSystem()).self(), context.getSystem().startTime()));
   }
 
   @Override

@@ -4,9 +4,9 @@ import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.DentryPrecondition;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.Requester;
-import io.troupe.actors.volume.Sighting;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
@@ -20,8 +20,8 @@ import java.util.function.Predicate;
  * authorization was based are unchanged.
  */
 final class ChangeAuditor {
-  private final Consumer<QueuedChange<?>> changes;
-  private final Predicate<Attempt> isInProgress;
+  private final Consumer<QueuedMetadataChange<?>> changes;
+  private final Predicate<RequestAttemptContext> isInProgress;
   private boolean isEnabled;
 
   /**
@@ -29,7 +29,8 @@ final class ChangeAuditor {
    *
    * @param isInProgress whether an earlier attempt has begun a cross-partition transaction
    */
-  ChangeAuditor(Consumer<QueuedChange<?>> changes, Predicate<Attempt> isInProgress) {
+  ChangeAuditor(
+      Consumer<QueuedMetadataChange<?>> changes, Predicate<RequestAttemptContext> isInProgress) {
     this.isInProgress = isInProgress;
     this.changes = changes;
   }
@@ -38,31 +39,37 @@ final class ChangeAuditor {
     isEnabled = isOn;
   }
 
-  private Optional<AuditEntry> entry(VolumeCommand.Repeatable command, Optional<Attempt> attempt) {
+  private Optional<AuditEntry> entry(
+      VolumeCommand.Repeatable command, Optional<RequestAttemptContext> attempt) {
     return isEnabled
-        ? AuditEntry.of(attempt.flatMap(Attempt::requester).orElse(Requester.UNKNOWN), command)
+        ? AuditEntry.of(
+            attempt.flatMap(RequestAttemptContext::requester).orElse(Requester.UNKNOWN), command)
         : Optional.empty();
   }
 
   /** The name of the client for the entries of its deferred changes; empty without a log. */
-  Optional<String> auditedClient(Optional<Attempt> attempt) {
+  Optional<String> auditedClient(Optional<RequestAttemptContext> attempt) {
     return isEnabled
-        ? Optional.of(attempt.flatMap(Attempt::requester).orElse(Requester.UNKNOWN).client())
+        ? Optional.of(
+            attempt.flatMap(RequestAttemptContext::requester).orElse(Requester.UNKNOWN).client())
         : Optional.empty();
   }
 
   /** Adds the precondition check and the audit entry to a command's change. */
-  <T> QueuedChange<T> wrap(
-      QueuedChange<T> change, VolumeCommand.Repeatable command, Optional<Attempt> attempt) {
+  <T> QueuedMetadataChange<T> wrap(
+      QueuedMetadataChange<T> change,
+      VolumeCommand.Repeatable command,
+      Optional<RequestAttemptContext> attempt) {
     Optional<AuditEntry> entry = entry(command, attempt);
-    List<Sighting> preconditions = attempt.map(Attempt::sightings).orElse(List.of());
+    List<DentryPrecondition> preconditions =
+        attempt.map(RequestAttemptContext::sightings).orElse(List.of());
     if (entry.isEmpty() && preconditions.isEmpty()) {
       return change;
     }
     return change.wrappedBy(
         (n, inner) -> {
           if (!n.preconditionsHold(preconditions)) {
-            return Sighting.outdated();
+            return DentryPrecondition.outdated();
           }
           Result<T> result = inner.get();
           if (!(result instanceof Result.Failed<T> f) || !NamespaceWriter.isInterim(f.errno())) {
@@ -79,7 +86,7 @@ final class ChangeAuditor {
   /** Returns a callback that logs a transaction's outcome before it replies. */
   Consumer<Result<ReplyCacheEntry.Value>> auditTransaction(
       VolumeCommand.Change command,
-      Optional<Attempt> attempt,
+      Optional<RequestAttemptContext> attempt,
       Consumer<Result<ReplyCacheEntry.Value>> answer) {
     Optional<AuditEntry> entry = entry(command, attempt);
     return entry.isEmpty()
@@ -101,7 +108,7 @@ final class ChangeAuditor {
    */
   void add(AuditEntry entry, Consumer<Result<Done>> answer) {
     changes.accept(
-        QueuedChange.reclaiming(
+        QueuedMetadataChange.reclaiming(
             n -> {
               if (isEnabled) {
                 n.audit(entry);

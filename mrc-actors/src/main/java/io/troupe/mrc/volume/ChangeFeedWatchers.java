@@ -22,23 +22,23 @@ final class ChangeFeedWatchers {
   private static final int MAX_WAITING = 1_000;
 
   private final PartitionContext context;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final Set<VolumeCommand.Watch> waiting = new LinkedHashSet<>();
 
-  ChangeFeedWatchers(PartitionContext context, Consumer<QueuedChange<?>> changes) {
+  ChangeFeedWatchers(PartitionContext context, Consumer<QueuedMetadataChange<?>> changes) {
     this.context = context;
     this.changes = changes;
   }
 
   void watch(VolumeCommand.Watch c) {
     changes.accept(
-        QueuedChange.<Notices>reclaiming(n -> n.watch(c.from()), found -> found(c, found)));
+        QueuedMetadataChange.<Notices>reclaiming(n -> n.watch(c.from()), found -> found(c, found)));
   }
 
   private void found(VolumeCommand.Watch c, Result<Notices> found) {
     if (found instanceof Result.Ok<Notices>(Notices n) && n.next() != c.from()) {
       changes.accept(
-          QueuedChange.sync(
+          QueuedMetadataChange.sync(
               synced ->
                   c.replyTo().tell(synced instanceof Result.Failed<Done> f ? f.as() : found)));
     } else if (found instanceof Result.Ok<Notices> && c.waits() && waiting.size() < MAX_WAITING) {

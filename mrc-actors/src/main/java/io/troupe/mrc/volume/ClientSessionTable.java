@@ -5,10 +5,10 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.NodeProcess;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
-import io.troupe.actors.time.TickClock;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.time.StallExcludingClock;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.SessionFileRecords;
 import java.time.Duration;
@@ -67,25 +67,25 @@ final class ClientSessionTable implements LockSessionTracker {
   private final PartitionId partition;
   private final SessionSettings settings;
   private final PartitionContext context;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final OpenFileState openState;
   private final Map<UUID, ClientSession> byId = new LinkedHashMap<>();
   private final Map<ActorRef<SessionEvent>, ClientSession> byActor = new HashMap<>();
   private final SessionFileReservations reservedOpens = new SessionFileReservations();
   private final SessionFileReservations reservedLocks = new SessionFileReservations();
-  private final TickClock clock;
+  private final StallExcludingClock clock;
   private boolean isTicking;
 
   ClientSessionTable(
       PartitionId partition,
       SessionSettings settings,
       PartitionContext context,
-      Consumer<QueuedChange<?>> changes,
+      Consumer<QueuedMetadataChange<?>> changes,
       OpenFileState openState) {
     this.partition = partition;
     this.settings = settings;
     this.context = context;
-    this.clock = new TickClock(TICK, context::nanos);
+    this.clock = new StallExcludingClock(TICK, context::nanos);
     this.changes = changes;
     this.openState = openState;
   }
@@ -124,7 +124,8 @@ final class ClientSessionTable implements LockSessionTracker {
    * @param isGraceOver whether files that are neither counted nor reserved are already treated as
    *     closed
    */
-  Result<SessionLease> renew(VolumeCommand.RenewSession c, Incarnation now, boolean isGraceOver) {
+  Result<SessionLease> renew(
+      VolumeCommand.RenewSession c, PartitionServerIncarnation now, boolean isGraceOver) {
     if (c.verify().size() > VolumeCommand.MAX_REOPENED) {
       return Result.failed(Errno.EINVAL, "cannot verify " + c.verify().size() + " files at a time");
     }
@@ -403,8 +404,8 @@ final class ClientSessionTable implements LockSessionTracker {
             .toList();
     inodes.forEach(s.dirty::remove);
     s.writesInFlight++;
-    QueuedChange<Done> change =
-        QueuedChange.reclaiming(
+    QueuedMetadataChange<Done> change =
+        QueuedMetadataChange.reclaiming(
             n -> {
               closed.forEach(inode -> n.removeSessionFile(s.id, inode));
               open.forEach(n::putSessionFile);

@@ -3,7 +3,10 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.pekko.RecordChange;
+import io.troupe.mrc.journal.MetadataBatchCommitter;
+import io.troupe.mrc.journal.MetadataBatchEvent;
 import io.troupe.mrc.namespace.PartitionTableReader;
+import io.troupe.mrc.read.LsmMetadataRecords;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -16,7 +19,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
  * that stops. The Volume receives its notifications as {@link CommitterMessage}, and its end as a
  * termination signal.
  */
-final class CommitterSupervisor implements ChangeBatcher.CommitSink {
+final class CommitterSupervisor implements MetadataChangeBatcher.CommitSink {
   /** Prevents a busy loop on an unreadable disk. */
   private static final Duration RESTART_DELAY = Duration.ofSeconds(1);
 
@@ -95,7 +98,7 @@ final class CommitterSupervisor implements ChangeBatcher.CommitSink {
   }
 
   @Override
-  public void commit(VolumeEvent event) {
+  public void commit(MetadataBatchEvent event) {
     written = event.changes();
     committer.tell(new MetadataBatchCommitter.Commit(event));
   }

@@ -1,21 +1,22 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.across.Climbed;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.transaction.AncestorWalkResult;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.ChangeAuthor;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import io.troupe.mrc.placement.DirectoryPlacement;
+import io.troupe.mrc.read.DirectoryEntryResolver;
 import io.troupe.mrc.transaction.CrossPartitionChange;
 import io.troupe.mrc.transaction.TransactionContext;
 import io.troupe.mrc.transaction.TransactionCoordinator;
@@ -43,7 +44,7 @@ final class CrossPartitionHandler implements TransactionContext {
   private final int maxBlocked;
   private final NamespaceReader namespace;
   private final PartitionContext context;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final Consumer<VolumeCommand.Asked> retry;
   private final BooleanSupplier hasSpace;
   private final Clock clock;
@@ -76,7 +77,7 @@ final class CrossPartitionHandler implements TransactionContext {
       NamespaceReader namespace,
       DirectoryPlacement directories,
       PartitionContext context,
-      Consumer<QueuedChange<?>> changes,
+      Consumer<QueuedMetadataChange<?>> changes,
       Consumer<VolumeCommand.Asked> retry,
       BooleanSupplier hasSpace,
       ChangeAuditor changeAuditor,
@@ -148,7 +149,7 @@ final class CrossPartitionHandler implements TransactionContext {
    */
   boolean takesOver(
       VolumeCommand.Change change,
-      Optional<Attempt> attempt,
+      Optional<RequestAttemptContext> attempt,
       long requestedMillis,
       Result<?> result) {
     VolumeCommand.Asked command =
@@ -226,12 +227,12 @@ final class CrossPartitionHandler implements TransactionContext {
     }
   }
 
-  boolean isInProgress(Attempt attempt) {
+  boolean isInProgress(RequestAttemptContext attempt) {
     return coordinator.isInProgress(attempt.operation());
   }
 
   /** Attaches a retry to the running transaction of an earlier attempt; false if there is none. */
-  boolean joins(VolumeCommand.Change change, Attempt attempt) {
+  boolean joins(VolumeCommand.Change change, RequestAttemptContext attempt) {
     return isInProgress(attempt)
         && coordinator.join(attempt, transactionRequest(change).orElseThrow().answer());
   }
@@ -285,7 +286,7 @@ final class CrossPartitionHandler implements TransactionContext {
               .tell(
                   namespace
                       .walkAncestors(c.transaction(), c.directory(), c.lookedFor())
-                      .<Result<Climbed>>map(Result::ok)
+                      .<Result<AncestorWalkResult>>map(Result::ok)
                       .orElse(Result.failed(Errno.EAGAIN, c.directory() + " is gone")));
       case VolumeCommand.Prepare c ->
           participant.prepare(c.transaction(), c.shares(), c.holder(), c.replyTo()::tell);
@@ -303,7 +304,7 @@ final class CrossPartitionHandler implements TransactionContext {
   // ---- for transactions
 
   void useProtocol(int protocol) {
-    peersCheckLinks = protocol >= Protocol.RESILIENCE;
+    peersCheckLinks = protocol >= ProtocolVersions.RESILIENCE;
   }
 
   @Override
@@ -331,7 +332,7 @@ final class CrossPartitionHandler implements TransactionContext {
       ChangeAuthor author,
       Function<NamespaceWriter, Result<T>> change,
       Consumer<Result<T>> answer) {
-    changes.accept(QueuedChange.transactional(change, answer).by(author));
+    changes.accept(QueuedMetadataChange.transactional(change, answer).by(author));
   }
 
   @Override

@@ -1,18 +1,18 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.delegation.DelegationKeys;
+import io.troupe.actors.delegation.DelegationCacheKeys;
+import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.delegation.Recall;
-import io.troupe.actors.delegation.Term;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.time.TickClock;
+import io.troupe.actors.time.StallExcludingClock;
 import io.troupe.actors.volume.DirectoryPage;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.DelegationSafetyRule;
 import io.troupe.mrc.delegation.DelegationTable;
@@ -39,10 +39,10 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
   private final PartitionId partition;
   private final NamespaceReader namespace;
   private final PartitionContext context;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final DelegationTable delegations;
   private final ExclusiveDelegationTable exclusiveDelegationTable;
-  private final TickClock clock;
+  private final StallExcludingClock clock;
   private final FileSizeRecovery sizes;
   private final Supplier<OptionalLong> inFlightBatch;
   private OptionalLong batchAtLastTick = OptionalLong.empty();
@@ -52,11 +52,11 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
       PartitionId partition,
       NamespaceReader namespace,
       PartitionContext context,
-      Consumer<QueuedChange<?>> changes,
+      Consumer<QueuedMetadataChange<?>> changes,
       Supplier<OptionalLong> inFlightBatch,
       ExplicitMtimeTracker touched,
       Consumer<Runnable> guarded,
-      Incarnation incarnation,
+      PartitionServerIncarnation incarnation,
       Duration claimTimeout,
       Set<DelegationSafetyRule> rules) {
     this.partition = partition;
@@ -64,7 +64,7 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
     this.context = context;
     this.changes = changes;
     this.inFlightBatch = inFlightBatch;
-    this.clock = new TickClock(DelegationTable.TICK, context::nanos);
+    this.clock = new StallExcludingClock(DelegationTable.TICK, context::nanos);
     this.exclusiveDelegationTable =
         new ExclusiveDelegationTable(claimTimeout, clock::millis, rules, this::timedOut);
     this.delegations =
@@ -100,7 +100,7 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
   /** Starts a batch if the claims have changed. Every batch carries their records along. */
   void saveClaims() {
     if (!exclusiveDelegationTable.isSaved()) {
-      changes.accept(QueuedChange.reclaiming(n -> Result.ok(Done.DONE), result -> {}));
+      changes.accept(QueuedMetadataChange.reclaiming(n -> Result.ok(Done.DONE), result -> {}));
     }
   }
 
@@ -127,7 +127,7 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
   }
 
   void renew(VolumeCommand.RenewTerm c) {
-    Term term = delegations.renew(c);
+    DelegationLease term = delegations.renew(c);
     scheduleTick();
     if (delegations.isRecorded(c.holder())) {
       c.replyTo().tell(Result.ok(term));
@@ -135,7 +135,7 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
     }
     // Synced: after a power loss, the next Volume recalls only from the holders on record.
     changes.accept(
-        QueuedChange.<Done>reclaiming(
+        QueuedMetadataChange.<Done>reclaiming(
                 n -> n.addHolder(c.holder()),
                 recorded -> {
                   if (recorded instanceof Result.Ok<Done>
@@ -156,7 +156,8 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
     delegations.end(c);
     long upTo = delegations.hasLease(c.holder()) ? 0 : Long.MAX_VALUE;
     changes.accept(
-        QueuedChange.reclaiming(n -> n.allowances().release(c.holder(), upTo), c.replyTo()::tell));
+        QueuedMetadataChange.reclaiming(
+            n -> n.allowances().release(c.holder(), upTo), c.replyTo()::tell));
   }
 
   @Override
@@ -167,7 +168,7 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
   /** If this commit fails, the next Volume waits for the holder once, and then retries. */
   @Override
   public void holderRemoved(long holder) {
-    changes.accept(QueuedChange.reclaiming(n -> n.removeHolder(holder), result -> {}));
+    changes.accept(QueuedMetadataChange.reclaiming(n -> n.removeHolder(holder), result -> {}));
   }
 
   @Override
@@ -216,7 +217,7 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
    * so the reply waits for it.
    */
   private List<Long> cacheKeys(VolumeCommand.Lookup c) {
-    long name = c.name().isDots() ? c.parent() : DelegationKeys.ofName(c.parent(), c.name());
+    long name = c.name().isDots() ? c.parent() : DelegationCacheKeys.ofName(c.parent(), c.name());
     long target = c.name().length() > Name.MAX_BYTES ? 0 : namespace.target(c.parent(), c.name());
     return isLocal(target) ? List.of(name, target) : List.of(name);
   }
@@ -244,7 +245,7 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
     List<Long> cacheKeys = new ArrayList<>(2 * page.entries().size() + 1);
     cacheKeys.add(directory);
     for (DirectoryEntry e : page.entries()) {
-      cacheKeys.add(DelegationKeys.ofName(directory, e.name()));
+      cacheKeys.add(DelegationCacheKeys.ofName(directory, e.name()));
       if (isLocal(e.attributes().inode())) {
         cacheKeys.add(e.attributes().inode());
       }

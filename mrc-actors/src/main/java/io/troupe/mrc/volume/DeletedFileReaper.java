@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -10,7 +10,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.PartitionTableReader.DeletedFile;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -82,7 +82,7 @@ final class DeletedFileReaper {
   private final NamespaceReader namespace;
   private final ActorRef<VolumeCommand> volume;
   private final Entities entities;
-  private final DirViewCache dirViewCache;
+  private final ClusterViewCache dirViewCache;
   private final MrcSettings settings;
   private final Set<Long> inFlight = new HashSet<>();
   private final Deque<DeletedFile> todo = new ArrayDeque<>();
@@ -115,7 +115,7 @@ final class DeletedFileReaper {
     this.namespace = namespace;
     this.volume = volume;
     this.entities = entities;
-    this.dirViewCache = DirViewCache.get(context.getSystem());
+    this.dirViewCache = ClusterViewCache.get(context.getSystem());
     this.settings = settings;
   }
 
@@ -282,7 +282,7 @@ final class DeletedFileReaper {
 
   /** Returns the files that the OSD has deleted in bulk. The others are requested individually. */
   private CompletableFuture<Set<Long>> bulkDelete(OsdId osd, List<Long> inodes) {
-    if (inodes.size() < MIN_BULK_DELETE || dirViewCache.view().protocol() < Protocol.BULK) {
+    if (inodes.size() < MIN_BULK_DELETE || dirViewCache.view().protocol() < ProtocolVersions.BULK) {
       return CompletableFuture.completedFuture(Set.of());
     }
     return entities

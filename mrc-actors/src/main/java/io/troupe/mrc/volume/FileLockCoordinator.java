@@ -5,9 +5,9 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
@@ -71,7 +71,7 @@ final class FileLockCoordinator {
       LockSessionTracker sessions,
       ReopenGracePeriod grace,
       LongPredicate entityMayCountOpens,
-Set<SharedLockArbiter.LockSafetyRule> rules) {
+      Set<SharedLockArbiter.LockSafetyRule> rules) {
     this.partition = partition;
     this.openCounts = openCounts;
     this.sessions = sessions;
@@ -226,13 +226,13 @@ Set<SharedLockArbiter.LockSafetyRule> rules) {
   void handleReport(VolumeCommand.TellLocks c) {
     long inode = c.inode();
     ActorRef<SessionEvent> session = c.session();
-    Optional<Result<LocksTold>> refusal =
+    Optional<Result<FileLockReply>> refusal =
         c.epoch() == sessions.epoch(session) ? refusal(inode, session) : Optional.of(staleEpoch());
     if (refusal.isPresent()) {
       c.replyTo().tell(refusal.get());
       return;
     }
-    revokeOverdueConflicts(inode, session, c.wishes().stream().map(LockWish::lock).toList());
+    revokeOverdueConflicts(inode, session, c.wishes().stream().map(FileLockRequest::lock).toList());
     // A client without a durable session claims only files on which no other client has locks.
     boolean hadClaim = !isDurable(session) && hasClaim(inode, session);
     boolean isSettled = hadClaim || !mayBeLocked(inode);
@@ -252,7 +252,7 @@ Set<SharedLockArbiter.LockSafetyRule> rules) {
    *
    * @param isSettled whether all clients that may have held locks earlier have reported
    */
-  private Result<LocksTold> applyReport(VolumeCommand.TellLocks c, boolean isSettled) {
+  private Result<FileLockReply> applyReport(VolumeCommand.TellLocks c, boolean isSettled) {
     long inode = c.inode();
     ActorRef<SessionEvent> session = c.session();
     if (openCounts.opens(inode, session) == 0) {
@@ -266,14 +266,14 @@ Set<SharedLockArbiter.LockSafetyRule> rules) {
       sessions.locksReported(inode, session);
       return Result.ok(blocked(c)); // a claimant with too many locks to share can still add some
     }
-    Result<LocksTold> reply =
+    Result<FileLockReply> reply =
         shared.applyReport(
             c,
             isSettled,
             isBlocked,
             openCounts.lastLockSequence(session),
             openCounts.clientId(session));
-    if (reply instanceof Result.Failed<LocksTold>) {
+    if (reply instanceof Result.Failed<FileLockReply>) {
       return reply;
     }
     openCounts.lastLockSequence(session, c.number());
@@ -285,15 +285,16 @@ Set<SharedLockArbiter.LockSafetyRule> rules) {
   }
 
   /** Asks the claimants to report. A silent one counts as holding the whole file. */
-  private LocksTold blocked(VolumeCommand.TellLocks c) {
+  private FileLockReply blocked(VolumeCommand.TellLocks c) {
     List<ActorRef<SessionEvent>> claimants = otherClaimants(c.inode(), c.session());
     wakeLater(c.inode(), c.session());
     claimants.forEach(claimant -> wake(c.inode(), claimant));
     if (!sessions.awaitsSilent(c.inode(), claimants)) {
-      return LocksTold.UNSETTLED;
+      return FileLockReply.UNSETTLED;
     }
-    List<Long> waiting = c.wishes().stream().filter(LockWish::waits).map(LockWish::number).toList();
-    return new LocksTold(true, List.of(), waiting, List.of());
+    List<Long> waiting =
+        c.wishes().stream().filter(FileLockRequest::waits).map(FileLockRequest::number).toList();
+    return new FileLockReply(true, List.of(), waiting, List.of());
   }
 
   private void wakeLater(long inode, ActorRef<SessionEvent> session) {

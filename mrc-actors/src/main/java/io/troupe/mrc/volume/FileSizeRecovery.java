@@ -5,13 +5,13 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.SyncedEnd;
-import io.troupe.actors.stream.ObjectPosition;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
+import io.troupe.actors.stream.FilePositionCodec;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.mrc.delegation.DelegationTable;
+import io.troupe.mrc.namespace.DirtyFileSizeRecords.Mark;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
-import io.troupe.mrc.namespace.SizeMarkRecords.Mark;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,8 +23,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Recovers the size and modification time of a {@linkplain io.troupe.mrc.namespace.SizeMarkRecords
- * marked file} from its OSDs, when the writer has lost its delegation without a last report.
+ * Recovers the size and modification time of a {@linkplain
+ * io.troupe.mrc.namespace.DirtyFileSizeRecords marked file} from its OSDs, when the writer has lost
+ * its delegation without a last report.
  *
  * <p>Requests about the file wait for the recovery as they would for a recall. If an OSD does not
  * answer in time, lookups and listings go on with the last reported size, so that the directory
@@ -41,7 +42,7 @@ final class FileSizeRecovery {
   private final DelegationTable delegations;
   private final PartitionContext context;
   private final ExplicitMtimeTracker touched;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final Consumer<Runnable> guarded;
   private final Map<Long, Mark> marks = new LinkedHashMap<>();
   private final Map<Long, RecoveryRun> running = new HashMap<>();
@@ -56,7 +57,7 @@ final class FileSizeRecovery {
       DelegationTable delegations,
       PartitionContext context,
       ExplicitMtimeTracker touched,
-      Consumer<QueuedChange<?>> changes,
+      Consumer<QueuedMetadataChange<?>> changes,
       Consumer<Runnable> guarded) {
     this.namespace = namespace;
     this.delegations = delegations;
@@ -124,17 +125,18 @@ final class FileSizeRecovery {
     long inode = run.mark().inode();
     if (run.equals(running.get(inode))) {
       Optional<ReplicaLocation> location =
-          namespace.describe(inode) instanceof Result.Ok<FileDescription>(FileDescription file)
+          namespace.describe(inode)
+                  instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout file)
               ? file.xlocs().map(xlocs -> xlocs.first())
               : Optional.empty();
       collect(
           run,
           new ArrayDeque<>(location.map(ReplicaLocation::osds).orElse(List.of())),
-          SyncedEnd.NONE);
+          SyncedSizeAndMtime.NONE);
     }
   }
 
-  private void collect(RecoveryRun run, Deque<OsdId> osds, SyncedEnd soFar) {
+  private void collect(RecoveryRun run, Deque<OsdId> osds, SyncedSizeAndMtime soFar) {
     if (osds.isEmpty()) {
       commit(run, soFar);
       return;
@@ -143,7 +145,7 @@ final class FileSizeRecovery {
         osds.remove(),
         run.mark().inode(),
         answer -> {
-          if (answer instanceof Result.Ok<SyncedEnd>(SyncedEnd end)) {
+          if (answer instanceof Result.Ok<SyncedSizeAndMtime>(SyncedSizeAndMtime end)) {
             collect(run, osds, soFar.and(end));
           } else {
             attemptAfter(RETRY_DELAY, run);
@@ -151,10 +153,10 @@ final class FileSizeRecovery {
         });
   }
 
-  private void commit(RecoveryRun run, SyncedEnd end) {
+  private void commit(RecoveryRun run, SyncedSizeAndMtime end) {
     Mark mark = run.mark();
     changes.accept(
-        QueuedChange.<Boolean>reclaimingAndOpening(
+        QueuedMetadataChange.<Boolean>reclaimingAndOpening(
             n -> Result.ok(n.removeSizeMark(mark) && report(n, mark, end)),
             (result, recalled) -> {
               changed(mark.inode());
@@ -163,15 +165,16 @@ final class FileSizeRecovery {
   }
 
   /** Returns whether the writer had synced anything under the mark. */
-  private boolean report(NamespaceWriter n, Mark mark, SyncedEnd end) {
+  private boolean report(NamespaceWriter n, Mark mark, SyncedSizeAndMtime end) {
     long inode = mark.inode();
     if (end.mtime().compareTo(mark.since()) <= 0
-        || !(namespace.describe(inode) instanceof Result.Ok<FileDescription>(FileDescription file))
+        || !(namespace.describe(inode)
+            instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout file))
         || file.attributes().truncateEpoch() != end.truncateEpoch()) {
       return false;
     }
     int objectSizeBytes = file.xlocs().orElseThrow().first().striping().objectSizeBytes();
-    long sizeBytes = ObjectPosition.offset(end.position(), objectSizeBytes);
+    long sizeBytes = FilePositionCodec.offset(end.position(), objectSizeBytes);
     Optional<FileTime> mtime = Optional.of(end.mtime()).filter(t -> !touched.wasSetSince(inode, t));
     return n.reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false)
         instanceof Result.Ok<?>;

@@ -14,7 +14,7 @@ import java.util.function.LongPredicate;
  */
 final class LockedFileMarkers implements FileLockCoordinator.LockMarkers {
   private final NamespaceReader namespace;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final LongPredicate isLocked;
 
   /** The number of marker writes in flight for each file. */
@@ -29,7 +29,9 @@ final class LockedFileMarkers implements FileLockCoordinator.LockMarkers {
    * @param isLocked whether a file is locked now
    */
   LockedFileMarkers(
-      NamespaceReader namespace, Consumer<QueuedChange<?>> changes, LongPredicate isLocked) {
+      NamespaceReader namespace,
+      Consumer<QueuedMetadataChange<?>> changes,
+      LongPredicate isLocked) {
     this.namespace = namespace;
     this.changes = changes;
     this.isLocked = isLocked;
@@ -48,7 +50,7 @@ final class LockedFileMarkers implements FileLockCoordinator.LockMarkers {
     }
     writing.merge(inode, 1, Integer::sum);
     changes.accept(
-        QueuedChange.<Done>reclaiming(
+        QueuedMetadataChange.<Done>reclaiming(
                 n -> {
                   n.markLocked(inode, true);
                   return Result.ok(Done.DONE);
@@ -64,7 +66,7 @@ final class LockedFileMarkers implements FileLockCoordinator.LockMarkers {
   public void remove(long inode) {
     removing.merge(inode, 1, Integer::sum);
     changes.accept(
-        QueuedChange.<Done>reclaiming(
+        QueuedMetadataChange.<Done>reclaiming(
             n -> {
               if (!isLocked.test(inode) && !writing.containsKey(inode)) {
                 n.markLocked(inode, false);

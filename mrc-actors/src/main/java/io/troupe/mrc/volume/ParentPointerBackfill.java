@@ -5,7 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.time.Backoff;
-import io.troupe.actors.volume.LinkPage;
+import io.troupe.actors.volume.DentryScanPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.StoreException;
 import io.troupe.mrc.namespace.MissingParentScanner;
@@ -39,7 +39,7 @@ final class ParentPointerBackfill {
   private final int partitions;
   private final NamespaceReader namespace;
   private final PartitionContext context;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final NavigableMap<Long, MissingParentScanner.LinkTally> tallies = new TreeMap<>();
   private boolean isEnabled;
   private boolean isRunning;
@@ -50,7 +50,7 @@ final class ParentPointerBackfill {
       int partitions,
       NamespaceReader namespace,
       PartitionContext context,
-      Consumer<QueuedChange<?>> changes) {
+      Consumer<QueuedMetadataChange<?>> changes) {
     this.partition = partition;
     this.partitions = partitions;
     this.namespace = namespace;
@@ -93,7 +93,7 @@ final class ParentPointerBackfill {
     }
     if (!missing.inodes().isEmpty()) {
       LOG.info("partition={} event=parent-backfill round={}", partition, rounds + 1);
-      resolveLocal(LinkPage.START);
+      resolveLocal(DentryScanPage.START);
     } else if (!missing.last()) {
       context.schedule(Duration.ZERO, () -> check(missing.lastSeen()));
     } else {
@@ -118,10 +118,11 @@ final class ParentPointerBackfill {
     }
   }
 
-  private void resolveLocal(LinkPage after) {
+  private void resolveLocal(DentryScanPage after) {
     commit(
         n -> {
-          LinkPage page = n.parents().links(0, Long.MAX_VALUE, after.directory(), after.cookie());
+          DentryScanPage page =
+              n.parents().links(0, Long.MAX_VALUE, after.directory(), after.cookie());
           page.links()
               .forEach(
                   l ->
@@ -151,26 +152,26 @@ final class ParentPointerBackfill {
         missing -> {
           Runnable next = missing.last() ? this::nextRound : () -> select(missing.lastSeen());
           if (missing.last() || tallies.size() >= MAX_TALLIES) {
-            tally(0, LinkPage.START, next);
+            tally(0, DentryScanPage.START, next);
           } else {
             next.run();
           }
         });
   }
 
-  private void tally(int source, LinkPage after, Runnable next) {
+  private void tally(int source, DentryScanPage after, Runnable next) {
     if (source == partitions || tallies.isEmpty()) {
       store(next);
       return;
     }
     long first = tallies.firstKey();
     long last = tallies.lastKey();
-    context.<LinkPage>ask(
+    context.<DentryScanPage>ask(
         source,
         r -> new VolumeCommand.FindLinks(first, last, after.directory(), after.cookie(), r),
         answer -> {
-          if (answer instanceof Result.Ok<LinkPage>(LinkPage page)) {
-            for (LinkPage.Link link : page.links()) {
+          if (answer instanceof Result.Ok<DentryScanPage>(DentryScanPage page)) {
+            for (DentryScanPage.Link link : page.links()) {
               tallies.computeIfPresent(link.inode(), (inode, t) -> t.plus(link.directory()));
             }
             if (!page.last()) {
@@ -179,7 +180,7 @@ final class ParentPointerBackfill {
             }
           }
           // An unavailable partition only leaves the tallies of its own names incomplete.
-          tally(source + 1, LinkPage.START, next);
+          tally(source + 1, DentryScanPage.START, next);
         });
   }
 
@@ -209,7 +210,7 @@ final class ParentPointerBackfill {
   /** Continues after the requests that have arrived meanwhile. A failure ends the round. */
   private <T> void commit(Function<NamespaceWriter, T> step, Consumer<T> next) {
     changes.accept(
-        QueuedChange.<T>reclaiming(
+        QueuedMetadataChange.<T>reclaiming(
             n -> n.isLive() ? Result.ok(step.apply(n)) : Result.failed(Errno.ENOENT),
             result -> {
               if (result instanceof Result.Ok<T>(T value)) {

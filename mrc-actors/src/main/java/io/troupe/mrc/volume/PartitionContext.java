@@ -3,10 +3,11 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.read.DirectoryEntryResolver;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -47,7 +48,7 @@ interface PartitionContext extends DirectoryEntryResolver.RemotePartitions {
       long inode, Function<ActorRef<Result<T>>, FileCommand> command);
 
   /** Asks an OSD about one of the partition's files. Answers once, on this partition's thread. */
-  void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer);
+  void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedSizeAndMtime>> answer);
 
   long random();
 

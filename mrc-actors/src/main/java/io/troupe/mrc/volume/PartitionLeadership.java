@@ -1,8 +1,8 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.sharding.group.GroupLeadership;
-import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,19 +26,19 @@ class PartitionLeadership {
 
   private final GroupLeadership leadership;
   private final InstantSource clock;
-  private Mastership soleLease = Mastership.NONE;
+  private GroupMasterLease soleLease = GroupMasterLease.NONE;
 
   PartitionLeadership(GroupLeadership leadership, InstantSource clock) {
     this.leadership = leadership;
     this.clock = clock;
   }
 
-  void onLeaseGranted(Epoch epoch, Instant until) {
-    soleLease = new Mastership(epoch, until.minus(MARGIN));
+  void onLeaseGranted(MasterEpoch epoch, Instant until) {
+    soleLease = new GroupMasterLease(epoch, until.minus(MARGIN));
   }
 
   void onLeaseLost() {
-    soleLease = new Mastership(soleLease.epoch(), Instant.MIN);
+    soleLease = new GroupMasterLease(soleLease.epoch(), Instant.MIN);
   }
 
   /** Whether no other node can serve the partition. */
@@ -47,7 +47,7 @@ class PartitionLeadership {
   }
 
   /** Returns the epoch that clients see, or NONE if this node may not start serving yet. */
-  Epoch epoch() {
+  MasterEpoch epoch() {
     return isSole() ? soleLease.epoch() : logEpoch();
   }
 
@@ -55,8 +55,8 @@ class PartitionLeadership {
    * Returns the epoch that fences writes based on the current records. A lease epoch would not do,
    * since it may equal the epoch of a log that is created later.
    */
-  Epoch logEpoch() {
-    return leadership.tryBegin() ? leadership.epoch() : Epoch.NONE;
+  MasterEpoch logEpoch() {
+    return leadership.tryBegin() ? leadership.epoch() : MasterEpoch.NONE;
   }
 
   /** Once this is false, the Volume's state may be stale, because another node may have served. */

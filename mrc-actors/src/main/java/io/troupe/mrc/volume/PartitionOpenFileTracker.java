@@ -6,14 +6,14 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
-import io.troupe.actors.volume.OpenCount;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
@@ -36,7 +36,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * beyond it. An unlinked file is deleted when neither counts an open. After a restart the clients
  * report their open files, and every file counts as open until the {@link ReopenGracePeriod} ends.
  */
-final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
+final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHooks {
   /** Files released per batch when the grace is over. */
   private static final int RELEASE_STEP = 64;
 
@@ -49,10 +49,10 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
   private final MrcSettings settings;
   private final NamespaceReader namespace;
   private final RetryDeduplicator retryDeduplicator;
-  private final Incarnation incarnation;
+  private final PartitionServerIncarnation incarnation;
   private final PartitionContext context;
   private final Clock clock;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final Consumer<VolumeCommand.Asked> retry;
   private final PartitionOpenCounts openCounts;
   private final ClientSessionTable clientSessionTable;
@@ -87,11 +87,12 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
       MrcSettings settings,
       NamespaceReader namespace,
       RetryDeduplicator retryDeduplicator,
-      Incarnation incarnation,
+      PartitionServerIncarnation incarnation,
       PartitionContext context,
       Clock clock,
-      Consumer<QueuedChange<?>> changes,
-      Consumer<VolumeCommand.Asked> retry, Set<SharedLockArbiter.LockSafetyRule> lockRules) {
+      Consumer<QueuedMetadataChange<?>> changes,
+      Consumer<VolumeCommand.Asked> retry,
+      Set<SharedLockArbiter.LockSafetyRule> lockRules) {
     this.partition = partition;
     this.settings = settings;
     this.namespace = namespace;
@@ -113,7 +114,8 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
             openCounts,
             clientSessionTable,
             grace,
-            this::entityMayCountOpens, lockRules);
+            this::entityMayCountOpens,
+            lockRules);
   }
 
   // ---- sessions
@@ -155,7 +157,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
 
   // ---- opens and closes
 
-  void open(VolumeCommand.OpenFile c, Optional<Attempt> attempt) {
+  void open(VolumeCommand.OpenFile c, Optional<RequestAttemptContext> attempt) {
     if (releasing.contains(c.inode()) || truncating.contains(c.inode())) {
       if (blockedOpens.size() < settings.maxPending()) {
         blockedOpens.add(
@@ -165,9 +167,9 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
       }
       return;
     }
-    Optional<OperationId> id = attempt.map(Attempt::operation);
-    Result<FileDescription> described = namespace.describe(c.inode());
-    if (described instanceof Result.Ok<FileDescription>(FileDescription d)
+    Optional<OperationId> id = attempt.map(RequestAttemptContext::operation);
+    Result<AttributesAndLayout> described = namespace.describe(c.inode());
+    if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.xlocs().isPresent()) {
       if (openCounts.isFull() && !retryDeduplicator.wasCounted(id)) {
         markEntityCountsOpens(Set.of(c.inode()));
@@ -187,7 +189,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
    *
    * @param isBusy identifies further files that cannot be opened now
    */
-  Result<List<FileDescription>> openAll(
+  Result<List<AttributesAndLayout>> openAll(
       VolumeCommand.OpenFiles c, Optional<OperationId> id, LongPredicate isBusy) {
     if (c.inodes().size() > VolumeCommand.OpenFiles.MAX) {
       return Result.failed(Errno.EINVAL, "cannot open " + c.inodes().size() + " files at a time");
@@ -199,11 +201,12 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
                     i -> releasing.contains(i) || truncating.contains(i) || isBusy.test(i)))) {
       return Result.failed(Errno.EBUSY, "the files have to be opened one by one");
     }
-    List<FileDescription> files =
+    List<AttributesAndLayout> files =
         c.inodes().stream()
             .distinct()
             .map(namespace::describe)
-            .filter(r -> r instanceof Result.Ok<FileDescription>(var d) && d.xlocs().isPresent())
+            .filter(
+                r -> r instanceof Result.Ok<AttributesAndLayout>(var d) && d.xlocs().isPresent())
             .map(Result::orThrow)
             .toList();
     if (retryDeduplicator.tryCountOpen(id)) {
@@ -221,7 +224,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
   }
 
   /** Whether the client has timed out, and would therefore never close an open counted now. */
-  private boolean isExpired(Optional<Attempt> attempt) {
+  private boolean isExpired(Optional<RequestAttemptContext> attempt) {
     return attempt.filter(a -> a.isOver(clock.instant())).isPresent();
   }
 
@@ -318,10 +321,11 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
 
   // ---- creates that open what they create
 
-  Result<CreatedFile> create(VolumeCommand.CreateFile c, NamespaceWriter n) {
-    Result<CreatedFile> result =
+  Result<CreateFileReply> create(VolumeCommand.CreateFile c, NamespaceWriter n) {
+    Result<CreateFileReply> result =
         n.createFile(c.parent(), c.name(), c.mode(), c.caller(), c.exclusive());
-    if (result instanceof Result.Ok<CreatedFile>(CreatedFile created) && c.opener().isPresent()) {
+    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply created)
+        && c.opener().isPresent()) {
       creating.add(created.file().attributes().inode());
     }
     return result;
@@ -330,14 +334,14 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
   /** Completes a create that has committed or failed. The open is counted before the reply. */
   void created(
       VolumeCommand.CreateFile c,
-      Optional<Attempt> attempt,
-      Result<CreatedFile> result,
+      Optional<RequestAttemptContext> attempt,
+      Result<CreateFileReply> result,
       Executor recalled) {
-    Optional<OperationId> id = attempt.map(Attempt::operation);
-    if (result instanceof Result.Ok<CreatedFile>(CreatedFile made) && made.created()) {
+    Optional<OperationId> id = attempt.map(RequestAttemptContext::operation);
+    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply made) && made.created()) {
       grace.fileCreated(made.file().attributes().inode());
     }
-    if (result instanceof Result.Ok<CreatedFile>(CreatedFile created)
+    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply created)
         && created.file().xlocs().isPresent()
         && c.opener().isPresent()
         && !retryDeduplicator.wasCounted(id)
@@ -348,7 +352,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
       }
       long inode = created.file().attributes().inode();
       if (openCounts.isFull()) {
-        CompletionStage<Result<CreatedFile>> opened = openedByEntity(inode, c, id, result);
+        CompletionStage<Result<CreateFileReply>> opened = openedByEntity(inode, c, id, result);
         recalled.execute(() -> opened.thenAccept(c.replyTo()::tell));
         return;
       }
@@ -362,21 +366,21 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
    * Whether a delayed first attempt found the file created by its own retry, perhaps at another
    * Volume. The client may have closed the file since, so counting the open would leak it.
    */
-  private boolean isOvertaken(Optional<Attempt> attempt, long inode) {
+  private boolean isOvertaken(Optional<RequestAttemptContext> attempt, long inode) {
     return attempt.filter(a -> !a.again()).isPresent() && !creating.contains(inode);
   }
 
-  private CompletionStage<Result<CreatedFile>> openedByEntity(
+  private CompletionStage<Result<CreateFileReply>> openedByEntity(
       long inode,
       VolumeCommand.CreateFile c,
       Optional<OperationId> id,
-      Result<CreatedFile> result) {
+      Result<CreateFileReply> result) {
     markEntityCountsOpens(Set.of(inode));
-    CompletionStage<Result<FileDescription>> opened =
+    CompletionStage<Result<AttributesAndLayout>> opened =
         context.askFile(inode, r -> new FileCommand.Open(c.opener().orElseThrow(), id, r));
     return opened.handle(
         (open, failure) ->
-            failure == null && open instanceof Result.Ok<FileDescription>
+            failure == null && open instanceof Result.Ok<AttributesAndLayout>
                 ? result
                 : Result.failed(Errno.EAGAIN, "the file's entity does not answer"));
   }
@@ -461,7 +465,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
   /** Deletes an orphan. If the change is refused, the reaper triggers a retry. */
   private void release(long inode) {
     changes.accept(
-        QueuedChange.<Done>reclaiming(
+        QueuedMetadataChange.<Done>reclaiming(
             n -> isOpenOrReserved(inode) ? Result.ok(Done.DONE) : n.releaseOrphan(inode),
             result -> {}));
   }
@@ -489,7 +493,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
   private void markEntityCountsOpens(Set<Long> inodes) {
     if (pendingEntityFlags.addAll(inodes)) {
       changes.accept(
-          QueuedChange.<Done>reclaiming(
+          QueuedMetadataChange.<Done>reclaiming(
               n -> {
                 inodes.forEach(n::markEntityCountsOpens);
                 return Result.ok(Done.DONE);
@@ -520,7 +524,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
     }
     CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
     if (openCounts.acceptRound(c.session(), c.round())) {
-      for (OpenCount f : c.files()) {
+      for (SessionOpenCount f : c.files()) {
         all = all.thenCombine(reopen(f, c.session()), PartitionOpenFileTracker::both);
       }
     }
@@ -535,13 +539,14 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
    * Restores one file's opens. Those that an earlier Volume counted may now belong to the File
    * entity, except for the ones already counted here.
    */
-  private CompletionStage<Result<Done>> reopen(OpenCount open, ActorRef<SessionEvent> session) {
+  private CompletionStage<Result<Done>> reopen(
+      SessionOpenCount open, ActorRef<SessionEvent> session) {
     long inode = open.inode();
     if (releasing.contains(inode)) {
       return CompletableFuture.completedFuture(
           Result.failed(Errno.EAGAIN, "file " + inode + " is being deleted"));
     }
-    if (namespace.describe(inode) instanceof Result.Ok<FileDescription>(FileDescription d)
+    if (namespace.describe(inode) instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.xlocs().isPresent()) {
       // Locks are released on the last close that is counted here. The entity's duplicate counts
       // remain until the session ends, and at worst delay the deletion of an orphan.
@@ -583,7 +588,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
     }
     List<Long> open = new ArrayList<>();
     changes.accept(
-        QueuedChange.<Done>reclaiming(
+        QueuedMetadataChange.<Done>reclaiming(
             n -> {
               for (long inode : some) {
                 if (isOpenOrReserved(inode)) {
@@ -609,5 +614,7 @@ final class PartitionOpenFileTracker implements ChangeBatcher.OpenFileHooks {
     return openCounts.openers();
   }
 
-int openCount(long inode) { return openers().stream().mapToInt(session -> openCounts.opens(inode, session)).sum(); }
+  int openCount(long inode) {
+    return openers().stream().mapToInt(session -> openCounts.opens(inode, session)).sum();
+  }
 }

@@ -16,14 +16,14 @@ final class PartitionPurger {
   private static final int STEP = 200;
 
   private final NamespaceReader namespace;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final PartitionContext context;
   private final ActorRef<DeletedFileReaper.Command> reaper;
   private final List<ActorRef<Result<Done>>> requesters = new ArrayList<>();
 
   PartitionPurger(
       NamespaceReader namespace,
-      Consumer<QueuedChange<?>> changes,
+      Consumer<QueuedMetadataChange<?>> changes,
       PartitionContext context,
       ActorRef<DeletedFileReaper.Command> reaper) {
     this.namespace = namespace;
@@ -41,7 +41,7 @@ final class PartitionPurger {
 
   private void step() {
     changes.accept(
-        QueuedChange.<Boolean>reclaiming(
+        QueuedMetadataChange.<Boolean>reclaiming(
             n -> Result.ok(n.destroyStep(STEP)),
             result -> context.schedule(Duration.ZERO, () -> onStepDone(result))));
   }
@@ -56,7 +56,7 @@ final class PartitionPurger {
         replyToAll(Result.failed(Errno.EAGAIN, "objects are still being deleted"));
       } else {
         changes.accept(
-            QueuedChange.<Done>reclaiming(
+            QueuedMetadataChange.<Done>reclaiming(
                     n -> {
                       n.removeHead();
                       return Result.ok(Done.DONE);

@@ -1,17 +1,17 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.access.Protection;
-import io.troupe.actors.delegation.Taken;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.access.InodePermissions;
+import io.troupe.actors.delegation.WriteBackBatchAck;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.file.Noted;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.session.PartitionServerIncarnation;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.LocationUpdateAck;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
@@ -19,11 +19,14 @@ import io.troupe.lsm.StoreException;
 import io.troupe.mrc.delegation.ChangeAuthor;
 import io.troupe.mrc.delegation.DelegationSafetyRule;
 import io.troupe.mrc.delegation.DelegationTable;
+import io.troupe.mrc.journal.BatchSyncPolicy;
 import io.troupe.mrc.namespace.MetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
+import io.troupe.mrc.read.CorruptRecordReporter;
+import io.troupe.mrc.read.MetadataReadDispatcher;
 import java.time.Clock;
 import java.util.EnumSet;
 import java.util.List;
@@ -33,9 +36,9 @@ import java.util.function.LongPredicate;
 
 /**
  * Serves one partition on its master: the logic of {@link VolumeEntity}, without the actor. Reads
- * are answered immediately from the committed records, and changes go to the {@link ChangeBatcher}.
- * {@link PartitionOpenFileTracker} tracks open files, and {@link CrossPartitionHandler} deals with
- * other partitions.
+ * are answered immediately from the committed records, and changes go to the {@link
+ * MetadataChangeBatcher}. {@link PartitionOpenFileTracker} tracks open files, and {@link
+ * CrossPartitionHandler} deals with other partitions.
  *
  * <p>Single-threaded, with no I/O and an injected clock.
  */
@@ -43,11 +46,11 @@ final class PartitionServer {
   private final PartitionId partition;
   private final NamespaceReader namespace;
   private final Clock clock;
-  private final Incarnation incarnation;
+  private final PartitionServerIncarnation incarnation;
   private final PartitionLeadership leadership;
   private final PartitionOpenFileTracker partitionOpenFileTracker;
-  private final QueuedChangeFactory changes;
-  private final ChangeBatcher changeBatcher;
+  private final QueuedMetadataChangeFactory changes;
+  private final MetadataChangeBatcher changeBatcher;
   private final CrossPartitionHandler crossPartitionHandler;
   private final DelegationHandler delegationHandler;
   private final FileSizeRecovery sizes;
@@ -75,9 +78,9 @@ final class PartitionServer {
       DirectoryPlacement directories,
       PartitionLeadership leadership,
       Clock clock,
-      Incarnation incarnation,
+      PartitionServerIncarnation incarnation,
       PartitionContext context,
-      ChangeBatcher.CommitSink disk) {
+      MetadataChangeBatcher.CommitSink disk) {
     this(
         partition,
         settings,
@@ -89,7 +92,8 @@ final class PartitionServer {
         incarnation,
         context,
         disk,
-        EnumSet.allOf(DelegationSafetyRule.class), EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
+        EnumSet.allOf(DelegationSafetyRule.class),
+        EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
   }
 
   PartitionServer(
@@ -100,10 +104,11 @@ final class PartitionServer {
       DirectoryPlacement directories,
       PartitionLeadership leadership,
       Clock clock,
-      Incarnation incarnation,
+      PartitionServerIncarnation incarnation,
       PartitionContext context,
-      ChangeBatcher.CommitSink disk,
-      Set<DelegationSafetyRule> rules, Set<SharedLockArbiter.LockSafetyRule> lockRules) {
+      MetadataChangeBatcher.CommitSink disk,
+      Set<DelegationSafetyRule> rules,
+      Set<SharedLockArbiter.LockSafetyRule> lockRules) {
     this.partition = partition;
     this.clock = clock;
     this.namespace = new NamespaceReader(partition, records);
@@ -121,7 +126,8 @@ final class PartitionServer {
             context,
             clock,
             this::change,
-            this::answer, lockRules);
+            this::answer,
+            lockRules);
     this.crossPartitionHandler =
         new CrossPartitionHandler(
             partition,
@@ -149,7 +155,8 @@ final class PartitionServer {
             rules);
     this.sizes = delegationHandler.sizes();
     this.changes =
-        new QueuedChangeFactory(partitionOpenFileTracker, crossPartitionHandler, touched, sizes);
+        new QueuedMetadataChangeFactory(
+            partitionOpenFileTracker, crossPartitionHandler, touched, sizes);
     this.quotaRebalancer =
         new QuotaRebalancer(
             partition,
@@ -183,7 +190,7 @@ final class PartitionServer {
             partition, directories.partitions(), namespace, context, this::change);
     this.watchers = new ChangeFeedWatchers(context, this::change);
     this.changeBatcher =
-        new ChangeBatcher(
+        new MetadataChangeBatcher(
             partition,
             settings,
             records,
@@ -211,22 +218,22 @@ final class PartitionServer {
     policy.durability().ifPresent(changeBatcher::setDurability);
     quotaRequestHandler.setEnabled(policy.features().contains(VolumeFeature.QUOTAS));
     changeAuditor.setEnabled(policy.features().contains(VolumeFeature.AUDIT));
-    if (protocol >= Protocol.GRANTS) {
+    if (protocol >= ProtocolVersions.GRANTS) {
       changeBatcher.recordParents(parents::relinked);
     }
-    if (protocol >= Protocol.RESILIENCE) {
+    if (protocol >= ProtocolVersions.RESILIENCE) {
       delegations().claims().startRecording();
     }
-    if (isUpgrade && protocol >= Protocol.RESILIENCE) {
+    if (isUpgrade && protocol >= ProtocolVersions.RESILIENCE) {
       changeBatcher.whenRecovered(() -> runGuarded(parents::enable), Optional.empty());
     }
   }
 
-  private boolean isInProgress(Attempt attempt) {
+  private boolean isInProgress(RequestAttemptContext attempt) {
     return crossPartitionHandler.isInProgress(attempt);
   }
 
-  ChangeBatcher batches() {
+  MetadataChangeBatcher batches() {
     return changeBatcher;
   }
 
@@ -242,7 +249,7 @@ final class PartitionServer {
     return namespace;
   }
 
-  void change(QueuedChange<?> operation) {
+  void change(QueuedMetadataChange<?> operation) {
     changeBatcher.add(operation);
   }
 
@@ -320,15 +327,17 @@ final class PartitionServer {
       case VolumeCommand.Watch c -> watchers.watch(c);
       case VolumeCommand.Enclose c ->
           change(
-              QueuedChange.<Integer>growing(
+              QueuedMetadataChange.<Integer>growing(
                       n -> n.addToSubtree(c.tree(), c.parent(), c.inodes()), c.replyTo()::tell)
                   .by(ChangeAuthor.ANONYMOUS));
       case VolumeCommand.CountLinks c ->
           change(
-              QueuedChange.<Done>growing(n -> n.countLinks(c.tree(), c.counts()), c.replyTo()::tell)
+              QueuedMetadataChange.<Done>growing(
+                      n -> n.countLinks(c.tree(), c.counts()), c.replyTo()::tell)
                   .by(ChangeAuthor.ANONYMOUS));
       case VolumeCommand.SetQuota c -> quotaRequestHandler.set(c);
-      case VolumeCommand.Vouch c when c.preallocates() && clusterProtocol >= Protocol.RESILIENCE ->
+      case VolumeCommand.Vouch c
+          when c.preallocates() && clusterProtocol >= ProtocolVersions.RESILIENCE ->
           quotaRequestHandler.preallocate(c);
       case VolumeCommand.Vouch c -> quotaRequestHandler.issueVoucher(c);
       case VolumeCommand.ReturnVoucher c -> quotaRequestHandler.returnVoucher(c);
@@ -358,38 +367,41 @@ final class PartitionServer {
       }
 
       case VolumeCommand.Initialize c ->
-          change(QueuedChange.growing(n -> n.initialize(c.policy()), c.replyTo()::tell).synced());
+          change(
+              QueuedMetadataChange.growing(n -> n.initialize(c.policy()), c.replyTo()::tell)
+                  .synced());
       case VolumeCommand.Change c -> change(operation(c, Optional.empty()));
       case VolumeCommand.Durable(VolumeCommand.Change c) ->
           change(operation(c, Optional.empty()).synced());
-      case VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable c)
+      case VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable c)
           when attempt.isForOther(incarnation) ->
           c.refuse(Errno.EAGAIN, "partition " + partition + " has restarted");
-      case VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable c)
+      case VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable c)
           when attempt.isOver(clock.instant()) ->
           c.refuse(Errno.EAGAIN, PartitionOpenFileTracker.CLIENT_TIMED_OUT);
-      case VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable c) -> once(attempt, c);
-      case VolumeCommand.Sync c -> change(QueuedChange.sync(c.replyTo()::tell));
+      case VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable c) ->
+          once(attempt, c);
+      case VolumeCommand.Sync c -> change(QueuedMetadataChange.sync(c.replyTo()::tell));
 
       case VolumeCommand.Across c -> crossPartitionHandler.receive(c);
 
       case VolumeCommand.BeginTruncate c -> change(truncate(c).by(ChangeAuthor.ANONYMOUS));
       case VolumeCommand.EndTruncate c ->
           change(
-              QueuedChange.reclaiming(
+              QueuedMetadataChange.reclaiming(
                   n -> n.endTruncate(c.inode(), c.truncateEpoch()), c.replyTo()::tell));
       case VolumeCommand.Relocate c when sizes.isMarked(c.inode()) -> settleSize(c);
       case VolumeCommand.Relocate c ->
           // Synced, because the source OSD is about to forget the file.
           change(
-              QueuedChange.<Done>reclaiming(
+              QueuedMetadataChange.<Done>reclaiming(
                       n -> n.relocate(c.inode(), c.view(), c.from(), c.to()),
                       result ->
                           c.replyTo()
                               .tell(
                                   result.map(
                                       done ->
-                                          new Noted(
+                                          new LocationUpdateAck(
                                               !partitionOpenFileTracker.mayDelete(c.inode())))))
                   .synced());
       case VolumeCommand.FindFiles c ->
@@ -404,7 +416,7 @@ final class PartitionServer {
       case VolumeCommand.ReleaseOrphan c -> {
         // Checked within the batch, since a client may open the file before then.
         change(
-            QueuedChange.<Done>reclaiming(
+            QueuedMetadataChange.<Done>reclaiming(
                 n ->
                     partitionOpenFileTracker.mayDelete(c.inode())
                         ? n.releaseOrphan(c.inode())
@@ -434,9 +446,9 @@ final class PartitionServer {
                 c.inode(), delegationHandler.delegations().session(reader));
         c.replyTo().tell(namespace.describe(c.inode()).map(d -> d.withNoOtherOpener(isSoleOpener)));
       } else if (read instanceof VolumeCommand.GetProtection c) {
-        Result<Protection> found = namespace.protection(c.inode(), c.name());
+        Result<InodePermissions> found = namespace.protection(c.inode(), c.name());
         c.replyTo().tell(found);
-        if (found instanceof Result.Ok<Protection>(Protection p) && p.lacksParent()) {
+        if (found instanceof Result.Ok<InodePermissions>(InodePermissions p) && p.lacksParent()) {
           parents.start();
         }
       } else {
@@ -458,8 +470,10 @@ final class PartitionServer {
   }
 
   private void open(
-      VolumeCommand.OpenFile c, Optional<Attempt> attempt, VolumeCommand.Asked original) {
-    long reader = attempt.map(Attempt::holder).orElse(0L);
+      VolumeCommand.OpenFile c,
+      Optional<RequestAttemptContext> attempt,
+      VolumeCommand.Asked original) {
+    long reader = attempt.map(RequestAttemptContext::holder).orElse(0L);
     if (delegationHandler.admits(
         reader, new VolumeCommand.Describe(c.inode(), c.replyTo()), () -> handle(original))) {
       partitionOpenFileTracker.open(c, attempt);
@@ -477,11 +491,11 @@ final class PartitionServer {
     }
   }
 
-  private void once(Attempt attempt, VolumeCommand.Repeatable command) {
+  private void once(RequestAttemptContext attempt, VolumeCommand.Repeatable command) {
     switch (command) {
       case VolumeCommand.Change c -> {
         if (!crossPartitionHandler.joins(c, attempt)) {
-          QueuedChange<?> operation = operation(c, Optional.of(attempt));
+          QueuedMetadataChange<?> operation = operation(c, Optional.of(attempt));
           change(BatchSyncPolicy.requiresSync(attempt) ? operation.synced() : operation);
         }
       }
@@ -496,24 +510,26 @@ final class PartitionServer {
                   .wrap(truncate(c), c, Optional.of(attempt))
                   .once(attempt, ReplyCacheCodec.DESCRIBED));
       case VolumeCommand.HandOver c -> {
-        QueuedChange<Taken> replay = replayBacklog(c, Optional.of(attempt));
+        QueuedMetadataChange<WriteBackBatchAck> replay = replayBacklog(c, Optional.of(attempt));
         change(BatchSyncPolicy.requiresSync(attempt) ? replay.synced() : replay);
       }
     }
   }
 
-  private QueuedChange<Taken> replayBacklog(VolumeCommand.HandOver c, Optional<Attempt> attempt) {
+  private QueuedMetadataChange<WriteBackBatchAck> replayBacklog(
+      VolumeCommand.HandOver c, Optional<RequestAttemptContext> attempt) {
     return writeBackRequestHandler.replayBacklog(c, attempt, changeAuditor.auditedClient(attempt));
   }
 
-  private QueuedChange<?> operation(VolumeCommand.Change c, Optional<Attempt> attempt) {
+  private QueuedMetadataChange<?> operation(
+      VolumeCommand.Change c, Optional<RequestAttemptContext> attempt) {
     return changeAuditor.wrap(changes.operation(c, attempt), c, attempt);
   }
 
   /** Synced before the OSDs truncate, which cannot be undone. */
-  private QueuedChange<FileDescription> truncate(VolumeCommand.BeginTruncate c) {
+  private QueuedMetadataChange<AttributesAndLayout> truncate(VolumeCommand.BeginTruncate c) {
     partitionOpenFileTracker.entityTakesOver(c.inode());
-    return QueuedChange.reclaiming(
+    return QueuedMetadataChange.reclaiming(
             n -> {
               if (sizes.isRunning(c.inode())) {
                 return FileSizeRecovery.refusal(c.inode());
@@ -530,7 +546,7 @@ final class PartitionServer {
   /** Removes the garbage record of a file whose objects all OSDs have deleted. */
   void reaped(long inode) {
     change(
-        QueuedChange.<Done>reclaiming(
+        QueuedMetadataChange.<Done>reclaiming(
             n -> {
               n.removeGarbage(inode);
               return Result.ok(Done.DONE);

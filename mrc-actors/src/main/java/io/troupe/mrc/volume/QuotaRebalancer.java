@@ -6,9 +6,9 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.Lent;
-import io.troupe.actors.quota.Returned;
-import io.troupe.actors.time.TickClock;
+import io.troupe.actors.quota.QuotaGrantReply;
+import io.troupe.actors.quota.QuotaReclaimReply;
+import io.troupe.actors.time.StallExcludingClock;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.QuotaRecords;
@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
  * first, which collects their unused quota when it runs short, and refuses a request only after
  * that.
  */
-final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
+final class QuotaRebalancer implements MetadataChangeBatcher.QuotaSource {
   /** Coalesces the overdrafts of a recursive chown into few rounds. */
   private static final Duration SETTLE_DELAY = Duration.ofMillis(200);
 
@@ -41,20 +41,21 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
   private static final Duration SCARCITY_PERIOD = Duration.ofSeconds(3);
 
   /** A request that waits for a round, and the quota that it needs. */
-  private record Waiter(Amount needed, Consumer<Lent.Verdict> answer) {}
+  private record Waiter(Amount needed, Consumer<QuotaGrantReply.Verdict> answer) {}
 
   private final int self;
   private final int partitions;
   private final QuotaRecords records;
   private final OrphanQuotaTracker orphans;
   private final PartitionContext context;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
 
   /** The accounts with a running round, and the requests that wait for the next one. */
   private final Map<Account, List<Waiter>> nextRoundWaiters = new HashMap<>();
 
   /** The waiters for each pending request to the first partition. */
-  private final Map<QuotaShortfall, List<Consumer<Lent.Verdict>>> borrowing = new HashMap<>();
+  private final Map<QuotaShortfall, List<Consumer<QuotaGrantReply.Verdict>>> borrowing =
+      new HashMap<>();
 
   private final Set<Account> overdrawn = new HashSet<>();
 
@@ -72,7 +73,7 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
       QuotaRecords records,
       OrphanQuotaTracker orphans,
       PartitionContext context,
-      Consumer<QueuedChange<?>> changes) {
+      Consumer<QueuedMetadataChange<?>> changes) {
     this.self = partition.number();
     this.partitions = partitions;
     this.records = records;
@@ -82,7 +83,7 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
   }
 
   @Override
-  public void find(QuotaShortfall shortfall, Consumer<Lent.Verdict> answer) {
+  public void find(QuotaShortfall shortfall, Consumer<QuotaGrantReply.Verdict> answer) {
     context.schedule(
         Duration.ZERO,
         () -> {
@@ -96,8 +97,9 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
 
   @Override
   public void pause(LongConsumer action) {
-    TickClock waited = new TickClock(QueuedChange.QUOTA_RETRY_DELAY, context::nanos);
-    context.schedule(QueuedChange.QUOTA_RETRY_DELAY, () -> action.accept(waited.millis()));
+    StallExcludingClock waited =
+        new StallExcludingClock(QueuedMetadataChange.QUOTA_RETRY_DELAY, context::nanos);
+    context.schedule(QueuedMetadataChange.QUOTA_RETRY_DELAY, () -> action.accept(waited.millis()));
   }
 
   @Override
@@ -141,7 +143,7 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
                     find(
                         shortfall,
                         verdict -> {
-                          if (verdict == Lent.Verdict.UNKNOWN) {
+                          if (verdict == QuotaGrantReply.Verdict.UNKNOWN) {
                             settle(account);
                           }
                         }));
@@ -151,14 +153,14 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
 
   // ---- in the other partitions
 
-  private void borrow(QuotaShortfall shortfall, Consumer<Lent.Verdict> answer) {
-    List<Consumer<Lent.Verdict>> waiting =
+  private void borrow(QuotaShortfall shortfall, Consumer<QuotaGrantReply.Verdict> answer) {
+    List<Consumer<QuotaGrantReply.Verdict>> waiting =
         borrowing.computeIfAbsent(shortfall, l -> new ArrayList<>());
     waiting.add(answer);
     if (waiting.size() > 1) {
       return;
     }
-    Consumer<Lent.Verdict> all =
+    Consumer<QuotaGrantReply.Verdict> all =
         verdict -> {
           borrowing.remove(shortfall);
           waiting.forEach(w -> w.accept(verdict));
@@ -168,7 +170,7 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
         n -> n.accounts().records().balance(shortfall.account()).given(),
         all,
         returned ->
-            context.<Lent>ask(
+            context.<QuotaGrantReply>ask(
                 0,
                 r ->
                     new VolumeCommand.Borrow(
@@ -176,10 +178,11 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
                 lent -> borrowed(shortfall.account(), lent, all)));
   }
 
-  private void borrowed(Account account, Result<Lent> answer, Consumer<Lent.Verdict> then) {
-    if (answer instanceof Result.Ok<Lent>(Lent lent)) {
+  private void borrowed(
+      Account account, Result<QuotaGrantReply> answer, Consumer<QuotaGrantReply.Verdict> then) {
+    if (answer instanceof Result.Ok<QuotaGrantReply>(QuotaGrantReply lent)) {
       changes.accept(
-          QueuedChange.<Done>reclaiming(
+          QueuedMetadataChange.<Done>reclaiming(
               n -> {
                 n.loans().borrowed(account, lent.total());
                 return Result.ok(Done.DONE);
@@ -188,16 +191,16 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
                   then.accept(
                       recorded instanceof Result.Ok<Done>
                           ? lent.verdict()
-                          : Lent.Verdict.UNKNOWN)));
+                          : QuotaGrantReply.Verdict.UNKNOWN)));
     } else {
-      then.accept(Lent.Verdict.UNKNOWN);
+      then.accept(QuotaGrantReply.Verdict.UNKNOWN);
     }
   }
 
   void returnUnused(VolumeCommand.Collect c) {
     markScarce(c.account());
     changes.accept(
-        QueuedChange.<Returned>reclaiming(
+        QueuedMetadataChange.<QuotaReclaimReply>reclaiming(
                 n ->
                     Result.ok(
                         n.loans().returnUnused(c.account(), c.lent(), orphans.usage(c.account()))),
@@ -208,9 +211,9 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
   // ---- in the first partition
 
   void lend(VolumeCommand.Borrow c) {
-    Consumer<Lent.Verdict> failed =
+    Consumer<QuotaGrantReply.Verdict> failed =
         verdict -> c.refuse(Errno.EAGAIN, "the quota transfer could not be committed");
-    Consumer<Lent.Verdict> afterAll =
+    Consumer<QuotaGrantReply.Verdict> afterAll =
         otherwise ->
             commit(
                 n -> n.loans().lend(c, 0),
@@ -219,16 +222,16 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
                     c.replyTo()
                         .tell(
                             Result.ok(
-                                lent.verdict() == Lent.Verdict.GIVEN
+                                lent.verdict() == QuotaGrantReply.Verdict.GIVEN
                                     ? lent
-                                    : new Lent(lent.total(), otherwise))));
+                                    : new QuotaGrantReply(lent.total(), otherwise))));
     // Quota that a round has just collected must not be lent out again as surplus.
     int surplusDivisor = nextRoundWaiters.containsKey(c.account()) ? 0 : 2 * partitions;
     commit(
         n -> n.loans().lend(c, surplusDivisor),
         failed,
         lent -> {
-          if (lent.verdict() == Lent.Verdict.GIVEN) {
+          if (lent.verdict() == QuotaGrantReply.Verdict.GIVEN) {
             c.replyTo().tell(Result.ok(lent));
           } else {
             collect(c.account(), c.needed(), afterAll);
@@ -242,7 +245,7 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
    * @param needed 0 for a resource that is not exhausted
    * @param answer receives the result that applies if the collected quota is insufficient
    */
-  void collect(Account account, Amount needed, Consumer<Lent.Verdict> answer) {
+  void collect(Account account, Amount needed, Consumer<QuotaGrantReply.Verdict> answer) {
     Waiter waiter = new Waiter(needed, answer);
     List<Waiter> waiting = nextRoundWaiters.get(account);
     if (waiting == null) {
@@ -256,7 +259,7 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
   private final class CollectionRound {
     private final Account account;
     private final List<Waiter> waiting;
-    private final Map<Integer, Returned> answers = new TreeMap<>();
+    private final Map<Integer, QuotaReclaimReply> answers = new TreeMap<>();
     private final int others = partitions - 1;
     private int replyCount;
 
@@ -282,14 +285,14 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
               IntStream.rangeClosed(1, others)
                   .forEach(
                       p ->
-                          context.<Returned>ask(
+                          context.<QuotaReclaimReply>ask(
                               p,
                               r -> new VolumeCommand.Collect(account, lent.get(p - 1), r),
                               answer -> onReply(p, answer))));
     }
 
-    private void onReply(int partition, Result<Returned> answer) {
-      if (answer instanceof Result.Ok<Returned>(Returned returned)) {
+    private void onReply(int partition, Result<QuotaReclaimReply> answer) {
+      if (answer instanceof Result.Ok<QuotaReclaimReply>(QuotaReclaimReply returned)) {
         answers.put(partition, returned);
       }
       if (++replyCount == others) {
@@ -304,7 +307,7 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
       }
       return Optional.of(
           answers.values().stream()
-              .map(Returned::vouched)
+              .map(QuotaReclaimReply::vouched)
               .reduce(n.accounts().records().balance(account).reserved(), Amount::plus)
               .plus(orphans.usage(account)));
     }
@@ -327,24 +330,26 @@ final class QuotaRebalancer implements ChangeBatcher.QuotaSource {
                     .map(
                         v ->
                             v.within(w.needed()).isNone()
-                                ? Lent.Verdict.REFUSED
-                                : Lent.Verdict.NOT_YET)
-                    .orElse(Lent.Verdict.UNKNOWN));
+                                ? QuotaGrantReply.Verdict.REFUSED
+                                : QuotaGrantReply.Verdict.NOT_YET)
+                    .orElse(QuotaGrantReply.Verdict.UNKNOWN));
       }
     }
   }
 
   /** Continues when the change, and everything that it has read, is durable. */
   private <T> void commit(
-      Function<NamespaceWriter, T> change, Consumer<Lent.Verdict> failed, Consumer<T> done) {
+      Function<NamespaceWriter, T> change,
+      Consumer<QuotaGrantReply.Verdict> failed,
+      Consumer<T> done) {
     changes.accept(
-        QueuedChange.<T>reclaiming(
+        QueuedMetadataChange.<T>reclaiming(
                 n -> Result.ok(change.apply(n)),
                 result -> {
                   if (result instanceof Result.Ok<T>(T value)) {
                     done.accept(value);
                   } else {
-                    failed.accept(Lent.Verdict.UNKNOWN);
+                    failed.accept(QuotaGrantReply.Verdict.UNKNOWN);
                   }
                 })
             .synced());

@@ -5,8 +5,8 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.Lent;
-import io.troupe.actors.quota.Voucher;
+import io.troupe.actors.quota.QuotaGrantReply;
+import io.troupe.actors.quota.WriteQuotaVoucher;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.QuotaRecords;
 import java.time.Duration;
@@ -34,7 +34,7 @@ final class QuotaRequestHandler {
   private final QuotaRebalancer quotaRebalancer;
   private final LongPredicate mayBeOpen;
   private final PartitionContext context;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
 
   /** Files that may have vouchers, least recently swept first. */
   private final SequencedSet<Long> filesWithVouchers = new LinkedHashSet<>();
@@ -50,7 +50,7 @@ final class QuotaRequestHandler {
       QuotaRebalancer quotaRebalancer,
       LongPredicate mayBeOpen,
       PartitionContext context,
-      Consumer<QueuedChange<?>> changes) {
+      Consumer<QueuedMetadataChange<?>> changes) {
     this.partition = partition;
     this.records = records;
     this.quotaRebalancer = quotaRebalancer;
@@ -85,7 +85,7 @@ final class QuotaRequestHandler {
       return;
     }
     changes.accept(
-        QueuedChange.<Boolean>reclaiming(
+        QueuedMetadataChange.<Boolean>reclaiming(
                 n -> {
                   if (!n.isLive()) {
                     return Result.failed(Errno.ENOENT, "the volume is being removed");
@@ -103,7 +103,7 @@ final class QuotaRequestHandler {
       quotaRebalancer.collect(
           c.account(),
           Amount.NONE,
-          verdict -> c.replyTo().tell(Result.ok(verdict != Lent.Verdict.UNKNOWN)));
+          verdict -> c.replyTo().tell(Result.ok(verdict != QuotaGrantReply.Verdict.UNKNOWN)));
     } else {
       c.replyTo().tell(result);
       count();
@@ -119,7 +119,7 @@ final class QuotaRequestHandler {
 
   private void step() {
     changes.accept(
-        QueuedChange.<Boolean>reclaiming(
+        QueuedMetadataChange.<Boolean>reclaiming(
             n -> Result.ok(!n.isLive() || n.accounts().countMore(STEP)),
             result -> {
               if (result.equals(Result.ok(true))) {
@@ -133,10 +133,10 @@ final class QuotaRequestHandler {
 
   void issueVoucher(VolumeCommand.Vouch c) {
     changes.accept(
-        QueuedChange.<Voucher>growing(
+        QueuedMetadataChange.<WriteQuotaVoucher>growing(
                 n -> n.vouchers().issue(c.writer(), c.reachBytes(), c.spareBytes()),
                 result -> {
-                  if (result instanceof Result.Ok<Voucher>) {
+                  if (result instanceof Result.Ok<WriteQuotaVoucher>) {
                     trackVoucher(c.writer().inode());
                   }
                   c.replyTo().tell(result);
@@ -147,7 +147,7 @@ final class QuotaRequestHandler {
   /** Synced, because a later fsync of the unchanged file does not reach the MRC. */
   void preallocate(VolumeCommand.Vouch c) {
     changes.accept(
-        QueuedChange.<Voucher>growing(
+        QueuedMetadataChange.<WriteQuotaVoucher>growing(
                 n -> n.vouchers().preallocate(c.writer().inode(), c.reachBytes()),
                 c.replyTo()::tell)
             .waitingForVouchers()
@@ -163,7 +163,7 @@ final class QuotaRequestHandler {
   /** Synced: if a power failure lost the allowance, its holder would exceed the limit. */
   void grantAllowance(VolumeCommand.Allow c) {
     changes.accept(
-        QueuedChange.<Amount>growing(
+        QueuedMetadataChange.<Amount>growing(
                 n ->
                     !n.isLive() || c.scope().accounts().stream().anyMatch(quotaRebalancer::isScarce)
                         ? Result.ok(Amount.NONE)
@@ -177,7 +177,8 @@ final class QuotaRequestHandler {
   }
 
   void release(long holder, long upTo, Consumer<Result<Done>> answer) {
-    changes.accept(QueuedChange.reclaiming(n -> n.allowances().release(holder, upTo), answer));
+    changes.accept(
+        QueuedMetadataChange.reclaiming(n -> n.allowances().release(holder, upTo), answer));
   }
 
   private void sweepAllowancesLater() {
@@ -189,7 +190,7 @@ final class QuotaRequestHandler {
 
   private void sweepAllowances() {
     changes.accept(
-        QueuedChange.<Boolean>reclaiming(
+        QueuedMetadataChange.<Boolean>reclaiming(
             n -> Result.ok(n.allowances().sweep()),
             anyLeft -> {
               isSweepingAllowances = false;
@@ -201,7 +202,7 @@ final class QuotaRequestHandler {
 
   void returnVoucher(VolumeCommand.ReturnVoucher c) {
     changes.accept(
-        QueuedChange.reclaiming(
+        QueuedMetadataChange.reclaiming(
             n -> n.vouchers().release(c.writer(), c.reachBytes()), c.replyTo()::tell));
   }
 
@@ -219,7 +220,7 @@ final class QuotaRequestHandler {
             .limit(Math.min(Math.min(files, STEP), filesWithVouchers.size()))
             .toList();
     changes.accept(
-        QueuedChange.<List<Long>>reclaiming(
+        QueuedMetadataChange.<List<Long>>reclaiming(
             n ->
                 Result.ok(
                     some.stream()

@@ -17,11 +17,12 @@ final class ReplyCacheSweeper {
   /** Outcomes scanned per batch. */
   private static final int STEP = 1_000;
 
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final PartitionContext context;
   private final Clock clock;
 
-  ReplyCacheSweeper(Consumer<QueuedChange<?>> changes, PartitionContext context, Clock clock) {
+  ReplyCacheSweeper(
+      Consumer<QueuedMetadataChange<?>> changes, PartitionContext context, Clock clock) {
     this.changes = changes;
     this.context = context;
     this.clock = clock;
@@ -35,7 +36,7 @@ final class ReplyCacheSweeper {
   private void step(Optional<byte[]> after) {
     long before = clock.instant().minus(RETENTION).getEpochSecond();
     changes.accept(
-        QueuedChange.<Optional<byte[]>>reclaiming(
+        QueuedMetadataChange.<Optional<byte[]>>reclaiming(
             n -> Result.ok(n.expireOutcomes(after, before, STEP)),
             result -> {
               // A failed step is left to the next sweep.

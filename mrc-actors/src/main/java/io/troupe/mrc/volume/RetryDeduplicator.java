@@ -15,7 +15,7 @@ final class RetryDeduplicator {
 
   private record ClientSlot(UUID client, int number) {}
 
-  private final Map<OperationId, QueuedChange<?>> waiting = new HashMap<>();
+  private final Map<OperationId, QueuedMetadataChange<?>> waiting = new HashMap<>();
 
   /** The last operation of each slot whose open was counted. */
   private final Map<ClientSlot, Long> counted =
@@ -33,8 +33,8 @@ final class RetryDeduplicator {
    * already in a batch cannot be joined: if it changes nothing, it stores no outcome for later
    * ones.
    */
-  boolean join(QueuedChange<?> attempt, Instant now) {
-    QueuedChange<?> earlier = attempt.id().map(waiting::get).orElse(null);
+  boolean join(QueuedMetadataChange<?> attempt, Instant now) {
+    QueuedMetadataChange<?> earlier = attempt.id().map(waiting::get).orElse(null);
     if (earlier == null) {
       return false;
     }
@@ -43,11 +43,11 @@ final class RetryDeduplicator {
     return true;
   }
 
-  void markQueued(QueuedChange<?> operation) {
+  void markQueued(QueuedMetadataChange<?> operation) {
     operation.id().ifPresent(id -> waiting.put(id, operation));
   }
 
-  void markDequeued(QueuedChange<?> operation) {
+  void markDequeued(QueuedMetadataChange<?> operation) {
     operation.id().ifPresent(waiting::remove);
   }
 

@@ -2,11 +2,11 @@ package io.troupe.mrc.volume;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.locks.FileLocks;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
+import io.troupe.actors.locks.FileLockTable;
 import io.troupe.actors.locks.Lock;
-import io.troupe.actors.locks.LockTable;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.locks.PerFileLockQueue;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
@@ -80,15 +80,15 @@ final class SharedLockArbiter {
     /**
      * Combines held and granted locks. A downgrade counts only once the client has confirmed it.
      */
-    FileLocks<ClientLockState> all() {
-      FileLocks<ClientLockState> all = new FileLocks<>();
+    PerFileLockQueue<ClientLockState> all() {
+      PerFileLockQueue<ClientLockState> all = new PerFileLockQueue<>();
       held.forEach(all::put);
       granted.values().forEach(all::add);
       return all;
     }
 
     boolean excludesAny(List<Lock> requested) {
-      FileLocks<ClientLockState> all = all();
+      PerFileLockQueue<ClientLockState> all = all();
       return requested.stream().anyMatch(lock -> all.conflict(lock.of(0)).isPresent());
     }
   }
@@ -110,7 +110,7 @@ final class SharedLockArbiter {
   private static final int INITIAL_WAKE_THRESHOLD = 8;
 
   private final Map<Long, SharedFile> files = new HashMap<>();
-  private final LockTable<WaitingRequest> table = new LockTable<>(this::granted, false);
+  private final FileLockTable<WaitingRequest> table = new FileLockTable<>(this::granted, false);
   private final BiConsumer<Long, ActorRef<SessionEvent>> wake;
   private final Set<LockSafetyRule> rules;
 
@@ -143,7 +143,7 @@ final class SharedLockArbiter {
    *     may have closed this one meanwhile
    * @param clientId the client's id, the same for all files
    */
-  Result<LocksTold> applyReport(
+  Result<FileLockReply> applyReport(
       VolumeCommand.TellLocks c,
       boolean isSettled,
       boolean isBlocked,
@@ -164,18 +164,18 @@ final class SharedLockArbiter {
     client.lastSequence = c.number();
     client.conflictCount = 0;
     file.isSettled |= isSettled || !rules.contains(LockSafetyRule.WAIT_FOR_ALL);
-    Map<Long, LockWish> requests = new LinkedHashMap<>();
+    Map<Long, FileLockRequest> requests = new LinkedHashMap<>();
     c.wishes().forEach(w -> requests.put(w.number(), w));
     replaceState(c, client, requests);
     return Result.ok(
-        file.isSettled && !isBlocked ? answer(c, file, client, requests) : LocksTold.UNSETTLED);
+        file.isSettled && !isBlocked ? answer(c, file, client, requests) : FileLockReply.UNSETTLED);
   }
 
   /**
    * Replaces the client's state, and frees the locks that it has released or no longer requests.
    */
   private void replaceState(
-      VolumeCommand.TellLocks c, ClientLockState client, Map<Long, LockWish> requests) {
+      VolumeCommand.TellLocks c, ClientLockState client, Map<Long, FileLockRequest> requests) {
     client
         .granted
         .keySet()
@@ -190,13 +190,13 @@ final class SharedLockArbiter {
     table.grant(c.inode());
   }
 
-  private LocksTold answer(
+  private FileLockReply answer(
       VolumeCommand.TellLocks c,
       SharedFile file,
       ClientLockState client,
-      Map<Long, LockWish> requests) {
+      Map<Long, FileLockRequest> requests) {
     List<Long> deadlocked = new ArrayList<>();
-    for (LockWish w : requests.values()) {
+    for (FileLockRequest w : requests.values()) {
       if (!client.granted.containsKey(w.number())) {
         Lock lock = w.lock().of(client.clientId);
         if (!grant(c, client, w, lock)) {
@@ -208,12 +208,13 @@ final class SharedLockArbiter {
             .ifPresent(l -> countConflict(c.inode(), file, l.owner().client()));
       }
     }
-    return new LocksTold(
+    return new FileLockReply(
         true, List.copyOf(client.granted.keySet()), List.copyOf(client.waiting), deadlocked);
   }
 
   /** Grants or queues a request if possible. Returns false on a deadlock. */
-  private boolean grant(VolumeCommand.TellLocks c, ClientLockState client, LockWish w, Lock lock) {
+  private boolean grant(
+      VolumeCommand.TellLocks c, ClientLockState client, FileLockRequest w, Lock lock) {
     if (client.waiting.contains(w.number())) {
       if (!table.isDeadlock(c.inode(), lock)) {
         return true;
@@ -226,14 +227,14 @@ final class SharedLockArbiter {
       return false;
     }
     WaitingRequest waitingRequest = new WaitingRequest(c.session(), c.inode(), w.number(), lock);
-    LockTable.LockResult lockResult =
+    FileLockTable.LockResult lockResult =
         w.waits() ? table.await(c.inode(), lock, waitingRequest) : table.set(c.inode(), lock);
     switch (lockResult) {
       case GRANTED -> client.granted.put(w.number(), lock);
       case WAITS -> client.waiting.add(w.number());
       case DEADLOCK, HELD, FULL -> {}
     }
-    return lockResult != LockTable.LockResult.DEADLOCK;
+    return lockResult != FileLockTable.LockResult.DEADLOCK;
   }
 
   /**

@@ -1,14 +1,14 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.across.Climbed;
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.across.Vote;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.transaction.AncestorWalkResult;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.PrepareVote;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.transaction.TransactionPeers;
 import java.util.List;
@@ -36,8 +36,11 @@ record TransactionPeerClient(PartitionContext context) implements TransactionPee
 
   @Override
   public void walkAncestors(
-      TransactionId id, long directory, long lookedFor, Consumer<Result<Climbed>> answer) {
-    context.<Climbed>ask(
+      TransactionId id,
+      long directory,
+      long lookedFor,
+      Consumer<Result<AncestorWalkResult>> answer) {
+    context.<AncestorWalkResult>ask(
         PartitionId.numberOf(directory),
         r -> new VolumeCommand.Climb(id, directory, lookedFor, r),
         answer);
@@ -47,10 +50,11 @@ record TransactionPeerClient(PartitionContext context) implements TransactionPee
   public void prepare(
       int partition,
       TransactionId id,
-      List<Share> operations,
+      List<ParticipantOperation> operations,
       long holder,
-      Consumer<Result<Vote>> answer) {
-    context.<Vote>ask(partition, r -> new VolumeCommand.Prepare(id, operations, r, holder), answer);
+      Consumer<Result<PrepareVote>> answer) {
+    context.<PrepareVote>ask(
+        partition, r -> new VolumeCommand.Prepare(id, operations, r, holder), answer);
   }
 
   @Override

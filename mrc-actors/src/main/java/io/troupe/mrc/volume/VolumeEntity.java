@@ -4,21 +4,23 @@ import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.actors.metrics.ClientOperationMetrics;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.ProposalException;
+import io.troupe.mrc.journal.MetadataBatchCommitter;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.PlacementPolicy;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.mrc.read.LsmMetadataRecords;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.group.GroupLeadership;
 import java.time.Clock;
@@ -96,7 +98,7 @@ public final class VolumeEntity {
   private final ActorRef<DeletedFileReaper.Command> reaper;
   private final PartitionServer server;
   private final CommitterSupervisor committerSupervisor;
-  private final ChangeBatcher changeBatcher;
+  private final MetadataChangeBatcher changeBatcher;
   private final PartitionPurger partitionPurger;
   private final ReplyCacheSweeper replyCacheSweeper;
 
@@ -106,7 +108,7 @@ public final class VolumeEntity {
   private final PartitionLease lease;
 
   /** The epoch in which the entity began to serve. */
-  private final Epoch epoch;
+  private final MasterEpoch epoch;
 
   private boolean stopping;
 
@@ -149,12 +151,12 @@ public final class VolumeEntity {
             partition,
             settings,
             records,
-            new RegistryFilePlacement(
-                partition, records, DirViewCache.get(context.getSystem()), policy),
+            new ClusterViewFilePlacement(
+                partition, records, ClusterViewCache.get(context.getSystem()), policy),
             directories,
             leadership,
             clock,
-            new Incarnation(epoch, partitionContext.random()),
+            new PartitionServerIncarnation(epoch, partitionContext.random()),
             partitionContext,
             committerSupervisor);
     this.changeBatcher = server.batches();
@@ -233,7 +235,7 @@ public final class VolumeEntity {
       ActorRef<LeaseReply> replies) {
     void request() {
       if (leadership.isSole()) {
-        CellId cell = CellId.ofPartition(partition);
+        LeasedResourceId cell = LeasedResourceId.ofPartition(partition);
         entities.tellHere(cell, new LeaseCommand.Acquire(cell, duration, replies));
       }
     }
@@ -273,14 +275,14 @@ public final class VolumeEntity {
             }
             case Begin b -> {}
             default -> {
-              if (!leadership.isSole() && leadership.epoch().equals(Epoch.NONE)) {
+              if (!leadership.isSole() && leadership.epoch().equals(MasterEpoch.NONE)) {
                 refuse(partition, command); // another member may be serving
               } else {
                 startupRequestStash.add(command);
               }
             }
           }
-          return leadership.epoch().equals(Epoch.NONE)
+          return leadership.epoch().equals(MasterEpoch.NONE)
               ? Behaviors.same()
               : startupRequestStash.replay(entity.get().begin(timers));
         });
@@ -362,7 +364,7 @@ public final class VolumeEntity {
       case RecheckOrphan n -> server.runGuarded(() -> server.opens().recheckOrphan(n.inode()));
       case SyncForReaper s ->
           server.change(
-              QueuedChange.sync(
+              QueuedMetadataChange.sync(
                   result ->
                       reaper.tell(
                           new DeletedFileReaper.Synced(result instanceof Result.Ok<Done>))));
@@ -398,7 +400,7 @@ public final class VolumeEntity {
   }
 
   private void applyDirView() {
-    DirectoryView view = DirViewCache.get(context.getSystem()).view();
+    DirectoryView view = ClusterViewCache.get(context.getSystem()).view();
     view.volume(partition.volume()).ifPresent(v -> server.applyPolicy(v.policy(), view.protocol()));
   }
 

@@ -1,20 +1,20 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.delegation.Claimed;
-import io.troupe.actors.delegation.Deferred;
-import io.troupe.actors.delegation.Reserved;
-import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.delegation.ExclusiveDelegationGrant;
+import io.troupe.actors.delegation.ReservedInodeRange;
+import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.ChangeAuthor;
 import io.troupe.mrc.delegation.DelegationTable;
-import io.troupe.mrc.namespace.BacklogOwner;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.WriteBackQueueOwner;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.time.Clock;
 import java.util.HashSet;
@@ -38,7 +38,7 @@ final class WriteBackRequestHandler {
   private final DelegationTable delegations;
   private final PartitionOpenFileTracker partitionOpenFileTracker;
   private final ExplicitMtimeTracker touched;
-  private final Consumer<QueuedChange<?>> changes;
+  private final Consumer<QueuedMetadataChange<?>> changes;
   private final Supplier<DiskSpaceStatus> diskSpace;
   private final Clock clock;
   private final QuotaRequestHandler quotaRequestHandler;
@@ -49,7 +49,7 @@ final class WriteBackRequestHandler {
       DelegationHandler delegationHandler,
       PartitionOpenFileTracker partitionOpenFileTracker,
       ExplicitMtimeTracker touched,
-      Consumer<QueuedChange<?>> changes,
+      Consumer<QueuedMetadataChange<?>> changes,
       Supplier<DiskSpaceStatus> diskSpace,
       QuotaRequestHandler quotaRequestHandler,
       Clock clock) {
@@ -79,7 +79,7 @@ final class WriteBackRequestHandler {
         delegations.claim(c.holder(), c.number(), possible).stream()
             .map(inode -> namespace.attributes(inode).orThrow())
             .toList();
-    c.replyTo().tell(Result.ok(new Claimed(given, FileTime.of(clock.instant()))));
+    c.replyTo().tell(Result.ok(new ExclusiveDelegationGrant(given, FileTime.of(clock.instant()))));
     delegationHandler.saveClaims(); // the holder does not wait for this commit
   }
 
@@ -88,12 +88,13 @@ final class WriteBackRequestHandler {
       c.refuse(Errno.EOPNOTSUPP, "the volume has quotas, which this client does not support");
       return;
     }
-    QueuedChange<Reserved> change = QueuedChange.growing(n -> reserve(c, n), c.replyTo()::tell);
+    QueuedMetadataChange<ReservedInodeRange> change =
+        QueuedMetadataChange.growing(n -> reserve(c, n), c.replyTo()::tell);
     // If a power failure lost the record, the key's new files would be refused.
     changes.accept(c.grant().isEmpty() ? change : change.synced());
   }
 
-  private Result<Reserved> reserve(VolumeCommand.Reserve c, NamespaceWriter n) {
+  private Result<ReservedInodeRange> reserve(VolumeCommand.Reserve c, NamespaceWriter n) {
     if (!allowsWriteBack()) {
       return Result.failed(Errno.ENOSPC, "the MRC has too many open files or a full disk");
     }
@@ -107,35 +108,38 @@ final class WriteBackRequestHandler {
    *
    * @param auditedClient the client's name, if the volume has an audit log
    */
-  QueuedChange<Taken> replayBacklog(
-      VolumeCommand.HandOver c, Optional<Attempt> attempt, Optional<String> auditedClient) {
+  QueuedMetadataChange<WriteBackBatchAck> replayBacklog(
+      VolumeCommand.HandOver c,
+      Optional<RequestAttemptContext> attempt,
+      Optional<String> auditedClient) {
     Set<Long> created = new HashSet<>();
     Set<Long> filesWithVouchers = new HashSet<>();
     delegations.claims().markAlive(c.holder());
-    return QueuedChange.<Taken>reclaimingAndOpening(
+    return QueuedMetadataChange.<WriteBackBatchAck>reclaimingAndOpening(
             n -> {
               created.clear(); // the batch may be rebuilt
               partitionOpenFileTracker.expectOpens(c.opens());
-              Result<Taken> taken =
+              Result<WriteBackBatchAck> taken =
                   n.replayBacklog(
                       c, new BatchOwner(c.holder(), created, filesWithVouchers), auditedClient);
               filesWithVouchers.removeIf(inode -> !n.vouchers().exist(inode));
               return taken;
             },
             (result, recalled) -> {
-              if (result instanceof Result.Ok<Taken>) {
+              if (result instanceof Result.Ok<WriteBackBatchAck>) {
                 partitionOpenFileTracker.backlogCommitted(
-                    c, attempt.map(Attempt::operation), created);
+                    c, attempt.map(RequestAttemptContext::operation), created);
                 filesWithVouchers.forEach(quotaRequestHandler::trackVoucher);
               }
               c.replyTo()
                   .tell(
-                      result instanceof Result.Failed<Taken> f && f.errno() != Errno.ESTALE
+                      result instanceof Result.Failed<WriteBackBatchAck> f
+                              && f.errno() != Errno.ESTALE
                           ? Result.failed(
                               Errno.EAGAIN, f.detail()) // the holder can only resend the changes
                           : result.map(
                               t ->
-                                  new Taken(
+                                  new WriteBackBatchAck(
                                       t.upTo(),
                                       t.conflicts(),
                                       allowsWriteBack(),
@@ -146,7 +150,7 @@ final class WriteBackRequestHandler {
   }
 
   /** The holder of one batch. Collects the inodes that the batch creates or issues vouchers for. */
-  private final class BatchOwner implements BacklogOwner {
+  private final class BatchOwner implements WriteBackQueueOwner {
     private final long holder;
     private final Set<Long> created;
     private final Set<Long> filesWithVouchers;
@@ -175,13 +179,14 @@ final class WriteBackRequestHandler {
     }
 
     @Override
-    public void applied(Deferred change) {
-      if (change instanceof Deferred.Make c) {
+    public void applied(BufferedMetadataChange change) {
+      if (change instanceof BufferedMetadataChange.Make c) {
         created.add(c.inode());
         delegations.claims().created(holder, c.inode());
-      } else if (change instanceof Deferred.Vouch c) {
+      } else if (change instanceof BufferedMetadataChange.Vouch c) {
         filesWithVouchers.add(c.writer().inode());
-      } else if (change instanceof Deferred.SetAttributes c && c.change().mtime().isPresent()) {
+      } else if (change instanceof BufferedMetadataChange.SetAttributes c
+          && c.change().mtime().isPresent()) {
         touched.add(c.inode(), c.at());
       }
     }

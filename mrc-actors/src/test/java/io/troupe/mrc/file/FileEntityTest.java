@@ -6,29 +6,29 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.file.Noted;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.MoveStatus;
+import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.LocationUpdateAck;
 import io.troupe.actors.volume.OperationId;
-import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.PendingTruncate;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.EntityIds;
+import io.troupe.sharding.ShardedEntityIds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -62,7 +62,7 @@ final class FileEntityTest {
   private Entities entities;
   private FileId file;
   private ActorRef<FileCommand> entity;
-  private TestProbe<Result<FileDescription>> answers;
+  private TestProbe<Result<AttributesAndLayout>> answers;
   private TestProbe<Result<Done>> closes;
   private TestProbe<SessionEvent> session;
 
@@ -83,7 +83,7 @@ final class FileEntityTest {
   }
 
   private ActorRef<FileCommand> entity() {
-    return node.kit().spawn(FileEntity.create(file, entities, TIMEOUT, () -> new Epoch(1)));
+    return node.kit().spawn(FileEntity.create(file, entities, TIMEOUT, () -> new MasterEpoch(1)));
   }
 
   private void restart() {
@@ -99,33 +99,33 @@ final class FileEntityTest {
         file.inode(), FileType.REGULAR.bits() | 0644, 1, 0, 0, 0, size, epoch, t, t, t);
   }
 
-  private Result<FileDescription> described(long size, int epoch) {
+  private Result<AttributesAndLayout> described(long size, int epoch) {
     return Result.ok(
-        new FileDescription(
+        new AttributesAndLayout(
             attributes(size, epoch),
-            Optional.of(new XLocSet(1, List.of(REPLICA))),
+            Optional.of(new ReplicaLocationList(1, List.of(REPLICA))),
             Optional.empty()));
   }
 
-  private Result<FileDescription> withPendingTruncate(long size, int epoch, long cut) {
+  private Result<AttributesAndLayout> withPendingTruncate(long size, int epoch, long cut) {
     return Result.ok(
-        new FileDescription(
+        new AttributesAndLayout(
             attributes(size, epoch),
-            Optional.of(new XLocSet(1, List.of(REPLICA))),
-            Optional.of(new PendingCut(epoch, cut))));
+            Optional.of(new ReplicaLocationList(1, List.of(REPLICA))),
+            Optional.of(new PendingTruncate(epoch, cut))));
   }
 
   private void requestOpen(TestProbe<SessionEvent> opener) {
     entity.tell(new FileCommand.Open(opener.ref(), Optional.empty(), answers.ref()));
   }
 
-  private void describe(Result<FileDescription> answer) {
+  private void describe(Result<AttributesAndLayout> answer) {
     VolumeCommand.Describe d = entityProbes.expectVolumeCommand(VolumeCommand.Describe.class);
     assertThat(d.inode()).isEqualTo(file.inode());
     d.replyTo().tell(answer);
   }
 
-  private void begin(long size, Result<FileDescription> answer) {
+  private void begin(long size, Result<AttributesAndLayout> answer) {
     VolumeCommand.Once once = entityProbes.expectVolumeCommand(VolumeCommand.Once.class);
     VolumeCommand.BeginTruncate b = (VolumeCommand.BeginTruncate) once.command();
     assertThat(once.attempt()).isEqualTo(attempt);
@@ -143,8 +143,8 @@ final class FileEntityTest {
   /** Expects the truncate at both OSDs, and sends their replies. */
   private void expectOsdTruncates(int epoch, long size, Result<Done> first, Result<Done> second) {
     Map<String, Result<Done>> ids = new HashMap<>();
-    ids.put(EntityIds.replica(FIRST, FIRST.node(), file), first);
-    ids.put(EntityIds.replica(SECOND, SECOND.node(), file), second);
+    ids.put(ShardedEntityIds.replica(FIRST, FIRST.node(), file), first);
+    ids.put(ShardedEntityIds.replica(SECOND, SECOND.node(), file), second);
     for (int i = 0; i < 2; i++) {
       ShardingEnvelope<ReplicaCommand> e = entityProbes.expectReplicaCommand();
       Result<Done> answer = ids.remove(e.entityId());
@@ -161,7 +161,7 @@ final class FileEntityTest {
     }
   }
 
-  private Result<FileDescription> answer() {
+  private Result<AttributesAndLayout> answer() {
     return answers.receiveMessage(MrcNodeFixture.TIMEOUT);
   }
 
@@ -244,38 +244,38 @@ final class FileEntityTest {
   }
 
   /** Reports a migration, and confirms it when the entity checks that the report is current. */
-  private void moved(OsdId to, TestProbe<Result<Noted>> osd) {
+  private void moved(OsdId to, TestProbe<Result<LocationUpdateAck>> osd) {
     entity.tell(new FileCommand.Moved(FIRST, osd.ref()));
     describe(described(0, 0));
     ReplicaCommand.Move asked = (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();
     assertThat(asked.to()).isEmpty();
-    asked.replyTo().tell(Result.ok(new MoveStatus(Optional.of(to), true, 0)));
+    asked.replyTo().tell(Result.ok(new FileMigrationProgress(Optional.of(to), true, 0)));
     VolumeCommand.Relocate r = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
     assertThat(r).isEqualTo(new VolumeCommand.Relocate(file.inode(), 1, FIRST, to, r.replyTo()));
-    r.replyTo().tell(Result.ok(new Noted(false)));
+    r.replyTo().tell(Result.ok(new LocationUpdateAck(false)));
   }
 
   @Test
   void sourceOsdMayDropRedirectAfterLastClose() {
     OsdId third = OsdId.ofSet(3);
-    TestProbe<Result<Noted>> osd = node.probe();
+    TestProbe<Result<LocationUpdateAck>> osd = node.probe();
     opened(session);
 
     moved(third, osd);
-    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new Noted(true)));
+    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new LocationUpdateAck(true)));
     close(session);
     moved(third, osd);
 
-    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new Noted(false)));
+    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new LocationUpdateAck(false)));
   }
 
   @Test
   void staleMigrationNoticeIsIgnored() {
-    TestProbe<Result<Noted>> osd = node.probe();
+    TestProbe<Result<LocationUpdateAck>> osd = node.probe();
     entity.tell(new FileCommand.Moved(FIRST, osd.ref()));
     describe(described(0, 0));
     ReplicaCommand.Move asked = (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();
-    asked.replyTo().tell(Result.ok(new MoveStatus(Optional.empty(), false, 0)));
+    asked.replyTo().tell(Result.ok(new FileMigrationProgress(Optional.empty(), false, 0)));
 
     assertThat(osd.receiveMessage(MrcNodeFixture.TIMEOUT)).isInstanceOf(Result.Failed.class);
     notReleased();
@@ -540,7 +540,8 @@ final class FileEntityTest {
 
   // ---- truncates
 
-  private final Attempt attempt = new Attempt(new OperationId(new UUID(9, 9), 0, 1), false);
+  private final RequestAttemptContext attempt =
+      new RequestAttemptContext(new OperationId(new UUID(9, 9), 0, 1), false);
 
   private void truncate(long size) {
     entity.tell(
@@ -626,7 +627,7 @@ final class FileEntityTest {
 
   @Test
   void truncateCommittedBeforeOsdOutageSucceeds() {
-    Attempt again = new Attempt(attempt.operation(), true);
+    RequestAttemptContext again = new RequestAttemptContext(attempt.operation(), true);
     for (boolean wasCommitted : new boolean[] {false, true}) {
       entity.tell(new FileCommand.Truncate(again, 100, Optional.empty(), 0, answers.ref()));
       describe(described(10, 0));
@@ -752,7 +753,7 @@ final class FileEntityTest {
 
   @Test
   void requestsBeyondQueueLimitAreRefusedAndNotCounted() {
-    TestProbe<Result<FileDescription>> refused = node.probe();
+    TestProbe<Result<AttributesAndLayout>> refused = node.probe();
     requestOpen(session);
     VolumeCommand.Describe first = entityProbes.expectVolumeCommand(VolumeCommand.Describe.class);
     for (int i = 0; i < 1_024; i++) {

@@ -4,34 +4,34 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.file.Noted;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.MoveStatus;
+import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.ReplicaDescription;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.replica.ReplicaObjectSummary;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.LocationUpdateAck;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.placement.FreeSpacePlacement;
-import io.troupe.sharding.DirViewCache;
-import io.troupe.sharding.EntityIds;
+import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.ShardedEntityIds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,7 +52,8 @@ final class FileMigrationDriverTest {
   private static final OsdId SOURCE = new OsdId(new UUID(7, 1));
   private static final OsdId LARGE = new OsdId(new UUID(7, 2));
   private static final OsdId SMALL = new OsdId(new UUID(7, 3));
-  private static final MoveStatus NOTHING = new MoveStatus(Optional.empty(), false, 0);
+  private static final FileMigrationProgress NOTHING =
+      new FileMigrationProgress(Optional.empty(), false, 0);
   private static final long SIZE = 3L << 30;
 
   @TempDir static Path dir;
@@ -73,11 +74,12 @@ final class FileMigrationDriverTest {
     TruncateProtocol file =
         new TruncateProtocol(FILE, entityProbes.entities(), Duration.ofSeconds(30));
     fileMigrationDriver =
-        new FileMigrationDriver(file, DirViewCache.get(node.system()), new FreeSpacePlacement());
+        new FileMigrationDriver(
+            file, ClusterViewCache.get(node.system()), new FreeSpacePlacement());
   }
 
   private static ServiceStatus osd(OsdId id, long freeBytes, boolean drains) {
-    Build build = new Build("1", Protocol.NEWEST, Instant.EPOCH);
+    Build build = new Build("1", ProtocolVersions.NEWEST, Instant.EPOCH);
     ServiceRecord record =
         new ServiceRecord(
             id.node(),
@@ -91,7 +93,7 @@ final class FileMigrationDriverTest {
   }
 
   private static void publishView(boolean drains, long roomy, long small) {
-    DirViewCache.get(node.system())
+    ClusterViewCache.get(node.system())
         .publish(
             new DirectoryView(
                 new ViewVersion(2, ++views),
@@ -101,7 +103,7 @@ final class FileMigrationDriverTest {
                     osd(SMALL, small, false)),
                 List.of(),
                 Optional.empty(),
-                Protocol.NEWEST));
+                ProtocolVersions.NEWEST));
   }
 
   private void describe(int view, OsdId at) {
@@ -111,11 +113,11 @@ final class FileMigrationDriverTest {
         .replyTo()
         .tell(
             Result.ok(
-                new FileDescription(
+                new AttributesAndLayout(
                     new Attributes(
                         FILE.inode(), FileType.REGULAR.bits() | 0644, 1, 0, 0, 0, SIZE, 0, t, t, t),
                     Optional.of(
-                        new XLocSet(
+                        new ReplicaLocationList(
                             view,
                             List.of(
                                 new ReplicaLocation(new StripingPolicy(4096, 1), List.of(at))))),
@@ -123,9 +125,9 @@ final class FileMigrationDriverTest {
   }
 
   /** Expects a status query, or a request to start a migration, at an OSD. */
-  private void expectMove(OsdId osd, Optional<OsdId> to, MoveStatus answer) {
+  private void expectMove(OsdId osd, Optional<OsdId> to, FileMigrationProgress answer) {
     ShardingEnvelope<ReplicaCommand> asked = entityProbes.expectReplicaCommand();
-    assertThat(EntityIds.replica(asked.entityId()).osd()).isEqualTo(osd);
+    assertThat(ShardedEntityIds.replica(asked.entityId()).osd()).isEqualTo(osd);
     ReplicaCommand.Move move = (ReplicaCommand.Move) asked.message();
     assertThat(move.to()).isEqualTo(to);
     move.replyTo().tell(Result.ok(answer));
@@ -150,9 +152,9 @@ final class FileMigrationDriverTest {
     CompletableFuture<Result<ReplicasStatus>> answer = oneCopy();
     describe(1, SOURCE);
     expectMove(SOURCE, Optional.empty(), NOTHING);
-    expectMove(LARGE, Optional.empty(), new MoveStatus(Optional.of(SOURCE), true, 0));
+    expectMove(LARGE, Optional.empty(), new FileMigrationProgress(Optional.of(SOURCE), true, 0));
     expectMove(SMALL, Optional.empty(), NOTHING);
-    expectMove(SOURCE, Optional.of(SMALL), new MoveStatus(Optional.of(SMALL), false, 5));
+    expectMove(SOURCE, Optional.of(SMALL), new FileMigrationProgress(Optional.of(SMALL), false, 5));
 
     assertThat(answer.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 0, 5)));
   }
@@ -162,11 +164,11 @@ final class FileMigrationDriverTest {
     publishView(true, 1L << 40, 1L << 40);
     CompletableFuture<Result<ReplicasStatus>> answer = oneCopy();
     describe(4, SOURCE);
-    expectMove(SOURCE, Optional.empty(), new MoveStatus(Optional.of(SMALL), true, 5));
+    expectMove(SOURCE, Optional.empty(), new FileMigrationProgress(Optional.of(SMALL), true, 5));
     VolumeCommand.Relocate noted = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
     assertThat(noted)
         .isEqualTo(new VolumeCommand.Relocate(FILE.inode(), 4, SOURCE, SMALL, noted.replyTo()));
-    noted.replyTo().tell(Result.ok(new Noted(true)));
+    noted.replyTo().tell(Result.ok(new LocationUpdateAck(true)));
     describe(5, SMALL);
 
     assertThat(answer.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 1, 5)));
@@ -181,7 +183,7 @@ final class FileMigrationDriverTest {
     // The file may be sparse.
     ReplicaCommand.Describe d =
         (ReplicaCommand.Describe) entityProbes.expectReplicaCommand().message();
-    d.replyTo().tell(Result.ok(new ReplicaDescription(0, 1, List.of(0L), 2L << 30)));
+    d.replyTo().tell(Result.ok(new ReplicaObjectSummary(0, 1, List.of(0L), 2L << 30)));
 
     assertThat(answer.join())
         .isEqualTo(Result.failed(Errno.ENOSPC, "no other OSD has 2048 MiB free for the file"));

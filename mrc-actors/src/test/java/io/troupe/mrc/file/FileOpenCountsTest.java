@@ -47,7 +47,7 @@ class FileOpenCountsTest {
           model.remove(s);
         }
         default -> {
-          FileState stored = real.snapshot();
+          PersistedFileOpenState stored = real.snapshot();
           real = new FileOpenCounts();
           real.restore(stored);
         }
@@ -65,7 +65,8 @@ class FileOpenCountsTest {
   void restoreReplacesExistingCounts() {
     table.open(SESSIONS.get(0));
 
-    table.restore(new FileState(List.of(new FileState.Holder(SESSIONS.get(1), 2))));
+    table.restore(
+        new PersistedFileOpenState(List.of(new PersistedFileOpenState.Holder(SESSIONS.get(1), 2))));
 
     assertThat(table.sessions()).containsExactly(SESSIONS.get(1));
     assertThat(table.close(SESSIONS.get(1))).isFalse();
@@ -75,12 +76,12 @@ class FileOpenCountsTest {
   @Test
   void aSnapshotDoesNotChangeAfterwards() {
     table.open(SESSIONS.get(0));
-    FileState snapshot = table.snapshot();
+    PersistedFileOpenState snapshot = table.snapshot();
 
     table.open(SESSIONS.get(0));
     table.open(SESSIONS.get(1));
 
     assertThat(new ArrayList<>(snapshot.holders()))
-        .containsExactly(new FileState.Holder(SESSIONS.get(0), 1));
+        .containsExactly(new PersistedFileOpenState.Holder(SESSIONS.get(0), 1));
   }
 }

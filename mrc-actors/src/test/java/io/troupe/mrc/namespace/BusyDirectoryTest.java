@@ -2,13 +2,13 @@ package io.troupe.mrc.namespace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.across.Vote;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.PrepareVote;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import java.util.List;
@@ -29,10 +29,11 @@ class BusyDirectoryTest {
   }
 
   private void prepare(int number) {
-    Share.Entry entry =
-        new Share.Entry(done, Name.of("f" + number), 0, (1L << 48) | (number + 1), 0);
-    Vote vote = volume.commit(n -> n.prepare(id(number), List.of(entry), number));
-    assertThat(vote).isInstanceOf(Vote.Ready.class);
+    ParticipantOperation.Entry entry =
+        new ParticipantOperation.Entry(
+            done, Name.of("f" + number), 0, (1L << 48) | (number + 1), 0);
+    PrepareVote vote = volume.commit(n -> n.prepare(id(number), List.of(entry), number));
+    assertThat(vote).isInstanceOf(PrepareVote.Ready.class);
   }
 
   private void commit(int number) {
@@ -76,7 +77,8 @@ class BusyDirectoryTest {
                 Name.of("done"),
                 RenameMode.REPLACE));
     volume.assertRefused(
-        Errno.ENOTEMPTY, n -> n.prepare(id(99), List.of(new Share.RemoveDirectory(done)), 99));
+        Errno.ENOTEMPTY,
+        n -> n.prepare(id(99), List.of(new ParticipantOperation.RemoveDirectory(done)), 99));
     assertThat(volume.namespace().attributes(other)).isInstanceOf(Result.Ok.class);
   }
 }

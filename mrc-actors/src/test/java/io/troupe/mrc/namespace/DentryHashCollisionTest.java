@@ -2,11 +2,11 @@ package io.troupe.mrc.namespace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.DirectoryCookies;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,12 +28,13 @@ class DentryHashCollisionTest {
   private static final Name NAME = Name.of("name");
   private static final long FIRST = DirectoryCookies.first(NAME);
 
-  private BatchOverlay overlay = new BatchOverlay(new InMemoryMetadataRecords());
+  private UncommittedRecordOverlay overlay =
+      new UncommittedRecordOverlay(new InMemoryMetadataRecords());
   private PartitionTableWriter tables = new PartitionTableWriter(PARTITION, overlay);
 
   @BeforeTry
   void emptyDirectory() {
-    overlay = new BatchOverlay(new InMemoryMetadataRecords());
+    overlay = new UncommittedRecordOverlay(new InMemoryMetadataRecords());
     tables = new PartitionTableWriter(PARTITION, overlay);
   }
 
@@ -78,7 +79,7 @@ class DentryHashCollisionTest {
     for (int i = 0; i < DirectoryCookies.MAX_ORDINAL; i++) {
       plantCollision(i);
     }
-    Share prepared = new Share.Entry(DIRECTORY, NAME, 0, 7, 0);
+    ParticipantOperation prepared = new ParticipantOperation.Entry(DIRECTORY, NAME, 0, 7, 0);
     tables.lock(prepared, new TransactionId(1, 2, 3));
 
     // Any other name with this hash would need the same slot.

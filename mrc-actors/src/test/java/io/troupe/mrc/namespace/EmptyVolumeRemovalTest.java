@@ -1,10 +1,10 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -36,7 +36,8 @@ class EmptyVolumeRemovalTest {
   @Test
   void waitsForOpenTransaction() {
     TransactionId id = new TransactionId(1, 1, 1);
-    Share entry = new Share.Entry(NamespaceFixture.ROOT, NAME, 0, (1L << 48) | 1, 0);
+    ParticipantOperation entry =
+        new ParticipantOperation.Entry(NamespaceFixture.ROOT, NAME, 0, (1L << 48) | 1, 0);
     volume.commit(n -> n.prepare(id, List.of(entry), 5));
 
     volume.assertRefused(Errno.EBUSY, NamespaceWriter::retire);

@@ -9,7 +9,7 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.RenameMode;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class FileSizeOperationsTest {
     return volume.namespace().attributes(file).orThrow();
   }
 
-  private PendingCut pendingTruncate() {
+  private PendingTruncate pendingTruncate() {
     return volume.namespace().describe(file).orThrow().pendingCut().orElseThrow();
   }
 
@@ -35,11 +35,11 @@ class FileSizeOperationsTest {
     volume.commit(n -> n.beginTruncate(file, 700, Long.MAX_VALUE));
 
     volume.commit(n -> n.beginTruncate(file, 9_000, Long.MAX_VALUE));
-    assertThat(pendingTruncate()).isEqualTo(new PendingCut(2, 700));
+    assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(2, 700));
     assertThat(attributes().sizeBytes()).isEqualTo(9_000);
 
     volume.commit(n -> n.beginTruncate(file, 5, Long.MAX_VALUE));
-    assertThat(pendingTruncate()).isEqualTo(new PendingCut(3, 5));
+    assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(3, 5));
   }
 
   @Test
@@ -53,7 +53,7 @@ class FileSizeOperationsTest {
 
     volume.commit(n -> n.beginTruncate(file, 16_384, 0));
 
-    assertThat(pendingTruncate()).isEqualTo(new PendingCut(1, 4_096));
+    assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(1, 4_096));
     assertThat(attributes().sizeBytes()).isEqualTo(16_384);
   }
 
@@ -63,7 +63,7 @@ class FileSizeOperationsTest {
 
     volume.commit(n -> n.beginTruncate(file, 16_384, 9_000));
 
-    assertThat(pendingTruncate()).isEqualTo(new PendingCut(1, 9_000));
+    assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(1, 9_000));
   }
 
   @Test
@@ -81,7 +81,7 @@ class FileSizeOperationsTest {
 
     volume.grow(file, 5_000);
 
-    assertThat(pendingTruncate()).isEqualTo(new PendingCut(1, 0));
+    assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(1, 0));
     assertThat(attributes().sizeBytes()).isEqualTo(5_000);
   }
 
@@ -93,7 +93,7 @@ class FileSizeOperationsTest {
 
     volume.commit(n -> n.endTruncate(file, 1));
 
-    assertThat(pendingTruncate()).isEqualTo(new PendingCut(2, 2));
+    assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(2, 2));
   }
 
   @Test

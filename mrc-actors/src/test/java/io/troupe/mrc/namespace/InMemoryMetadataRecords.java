@@ -44,7 +44,7 @@ public final class InMemoryMetadataRecords implements MetadataRecords {
     return ReplyCacheEntry.decode(value);
   }
 
-  public void commit(BatchOverlay overlay) {
+  public void commit(UncommittedRecordOverlay overlay) {
     overlay.forEach(
         (table, key, value) -> {
           if (value.isPresent()) {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.volume.NameFound;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.ReverseLookupResult;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -16,8 +16,8 @@ final class InodeNameSearchTest {
 
   private final NamespaceFixture volume = new NamespaceFixture();
 
-  private NameFound search(long inode) {
-    NameFound at = volume.namespace().nameOf(inode, 0, 0);
+  private ReverseLookupResult search(long inode) {
+    ReverseLookupResult at = volume.namespace().nameOf(inode, 0, 0);
     while (at.name().isEmpty() && !at.isLast()) {
       at = volume.namespace().nameOf(inode, at.directory(), at.cookie());
     }
@@ -25,7 +25,7 @@ final class InodeNameSearchTest {
   }
 
   private void assertName(long inode, long directory, String name) {
-    NameFound found = search(inode);
+    ReverseLookupResult found = search(inode);
     assertThat(found.name()).contains(Name.of(name));
     assertThat(found.directory()).isEqualTo(directory);
   }
@@ -64,6 +64,6 @@ final class InodeNameSearchTest {
     assertName(file, directory, "x");
 
     volume.commit(n -> n.unlink(directory, Name.of("x")));
-    assertThat(search(file)).extracting(NameFound::name).isEqualTo(Optional.empty());
+    assertThat(search(file)).extracting(ReverseLookupResult::name).isEqualTo(Optional.empty());
   }
 }

@@ -8,11 +8,11 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
+import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.XattrMode;
 import java.util.Map;
@@ -41,7 +41,7 @@ final class ModelFileSystem {
     FileTime ctime = FileTime.EPOCH;
     FileTime btime = FileTime.EPOCH;
     Optional<Long> pendingTruncate = Optional.empty();
-    Optional<XLocSet> xlocs = Optional.empty();
+    Optional<ReplicaLocationList> xlocs = Optional.empty();
     Optional<byte[]> target = Optional.empty();
     final Map<Name, Long> entries = new TreeMap<>();
     final Map<Name, byte[]> xattrs = new TreeMap<>();
@@ -85,10 +85,10 @@ final class ModelFileSystem {
   }
 
   final TreeMap<Long, Node> nodes = new TreeMap<>();
-  final TreeMap<Long, XLocSet> garbage = new TreeMap<>();
+  final TreeMap<Long, ReplicaLocationList> garbage = new TreeMap<>();
   long nextInode = 2;
   FileTime now = FileTime.EPOCH;
-  LongFunction<Result<XLocSet>> placement = i -> Result.failed(Errno.EIO);
+  LongFunction<Result<ReplicaLocationList>> placement = i -> Result.failed(Errno.EIO);
 
   static ModelFileSystem withRoot(int mode, int uid, int gid, FileTime now) {
     ModelFileSystem fs = new ModelFileSystem();
@@ -153,10 +153,12 @@ final class ModelFileSystem {
         Optional.of(n.btime));
   }
 
-  FileDescription describe(long inode) {
+  AttributesAndLayout describe(long inode) {
     Node n = node(inode);
-    return new FileDescription(
-        attributes(inode), n.xlocs, n.pendingTruncate.map(size -> new PendingCut(n.epoch, size)));
+    return new AttributesAndLayout(
+        attributes(inode),
+        n.xlocs,
+        n.pendingTruncate.map(size -> new PendingTruncate(n.epoch, size)));
   }
 
   SortedSet<Long> orphans() {
@@ -212,7 +214,7 @@ final class ModelFileSystem {
 
   // ---- creation
 
-  Result<CreatedFile> createFile(
+  Result<CreateFileReply> createFile(
       long parent, Name name, int mode, Caller caller, boolean exclusive) {
     Node d = nodes.get(parent);
     if (d != null && d.isDirectory() && isDots(name) && !exclusive) {
@@ -222,10 +224,10 @@ final class ModelFileSystem {
     if (there != null && !exclusive) {
       return node(there).isDirectory()
           ? error(Errno.EISDIR)
-          : Result.ok(new CreatedFile(describe(there), false));
+          : Result.ok(new CreateFileReply(describe(there), false));
     }
     return make(parent, name, FileType.REGULAR.bits() | mode, 0, caller, Optional.empty())
-        .map(a -> new CreatedFile(describe(a.inode()), true));
+        .map(a -> new CreateFileReply(describe(a.inode()), true));
   }
 
   Result<Attributes> make(
@@ -237,9 +239,9 @@ final class ModelFileSystem {
     Node n = new Node();
     n.mode = mode;
     if (n.isRegular()) {
-      Result<XLocSet> placed = placement.apply(nextInode);
-      if (!(placed instanceof Result.Ok<XLocSet>(XLocSet x))) {
-        return error(((Result.Failed<XLocSet>) placed).errno());
+      Result<ReplicaLocationList> placed = placement.apply(nextInode);
+      if (!(placed instanceof Result.Ok<ReplicaLocationList>(ReplicaLocationList x))) {
+        return error(((Result.Failed<ReplicaLocationList>) placed).errno());
       }
       n.xlocs = Optional.of(x);
     }
@@ -498,7 +500,7 @@ final class ModelFileSystem {
     return Result.ok(attributes(inode));
   }
 
-  Result<FileDescription> beginTruncate(long inode, long size) {
+  Result<AttributesAndLayout> beginTruncate(long inode, long size) {
     Optional<Errno> e = checkResizable(nodes.get(inode), size);
     if (e.isPresent()) {
       return error(e.get());

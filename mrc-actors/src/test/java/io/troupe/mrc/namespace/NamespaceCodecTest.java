@@ -3,17 +3,17 @@ package io.troupe.mrc.namespace;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.across.Share;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.volume.DirectoryCookies;
 import io.troupe.actors.volume.VolumePolicy;
 import java.nio.ByteBuffer;
@@ -87,10 +87,10 @@ class NamespaceCodecTest {
 
   @Property
   void xlocSetRoundTrips(@ForAll long seed) {
-    XLocSet x = xlocs(new Random(seed));
-    ByteBuffer stored = ByteBuffer.wrap(XLocCodec.encode(x));
+    ReplicaLocationList x = xlocs(new Random(seed));
+    ByteBuffer stored = ByteBuffer.wrap(ReplicaLocationCodec.encode(x));
 
-    assertThat(XLocCodec.decode(stored)).isEqualTo(x);
+    assertThat(ReplicaLocationCodec.decode(stored)).isEqualTo(x);
     assertThat(stored.hasRemaining()).isFalse();
   }
 
@@ -114,13 +114,14 @@ class NamespaceCodecTest {
             r.nextLong(),
             r.nextLong(),
             List.of(
-                new Share.Entry(r.nextLong(), Name.of(name), r.nextLong(), r.nextLong(), -1),
-                new Share.Make(
+                new ParticipantOperation.Entry(
+                    r.nextLong(), Name.of(name), r.nextLong(), r.nextLong(), -1),
+                new ParticipantOperation.Make(
                     0xffff, r.nextLong(), r.nextInt(), r.nextInt(), r.nextInt(), r.nextInt(8)),
-                new Share.Link(r.nextLong()),
-                new Share.Unlink(r.nextLong()),
-                new Share.RemoveDirectory(r.nextLong()),
-                new Share.Move(r.nextLong(), r.nextLong())));
+                new ParticipantOperation.Link(r.nextLong()),
+                new ParticipantOperation.Unlink(r.nextLong()),
+                new ParticipantOperation.RemoveDirectory(r.nextLong()),
+                new ParticipantOperation.Move(r.nextLong(), r.nextLong())));
     CommitDecision decision =
         new CommitDecision(
             List.of(
@@ -207,7 +208,7 @@ class NamespaceCodecTest {
     return new StripingPolicy(4096 << r.nextInt(9), 1 + r.nextInt(256));
   }
 
-  private static XLocSet xlocs(Random r) {
+  private static ReplicaLocationList xlocs(Random r) {
     List<ReplicaLocation> replicas = new ArrayList<>();
     for (int n = 1 + r.nextInt(3); n > 0; n--) {
       StripingPolicy striping = striping(r);
@@ -217,6 +218,6 @@ class NamespaceCodecTest {
       }
       replicas.add(new ReplicaLocation(striping, osds));
     }
-    return new XLocSet(r.nextInt(), replicas);
+    return new ReplicaLocationList(r.nextInt(), replicas);
   }
 }

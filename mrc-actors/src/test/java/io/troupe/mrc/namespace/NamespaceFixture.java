@@ -8,8 +8,8 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -25,8 +25,8 @@ import java.util.function.Function;
 final class NamespaceFixture {
   static final long ROOT = FileId.ROOT_INODE;
   static final VolumePolicy POLICY = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
-  static final XLocSet XLOCS =
-      new XLocSet(
+  static final ReplicaLocationList XLOCS =
+      new ReplicaLocationList(
           1, List.of(new ReplicaLocation(POLICY.striping(), List.of(new OsdId(new UUID(9, 9))))));
 
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(1, 2)), 0);
@@ -51,7 +51,7 @@ final class NamespaceFixture {
   }
 
   <T> T commit(Function<NamespaceWriter, Result<T>> operation) {
-    BatchOverlay overlay = new BatchOverlay(committed);
+    UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
     T value = operation.apply(changeOf(overlay)).orThrow();
     committed.commit(overlay);
     return value;
@@ -59,7 +59,7 @@ final class NamespaceFixture {
 
   /** Asserts that the operation fails with this error and changes nothing. */
   void assertRefused(Errno errno, Function<NamespaceWriter, Result<?>> operation) {
-    BatchOverlay overlay = new BatchOverlay(committed);
+    UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
     NamespaceWriter change = changeOf(overlay);
     Result<?> result = operation.apply(change);
 
@@ -70,7 +70,7 @@ final class NamespaceFixture {
     assertThat(change.discarded()).isEmpty();
   }
 
-  private NamespaceWriter changeOf(BatchOverlay overlay) {
+  private NamespaceWriter changeOf(UncommittedRecordOverlay overlay) {
     return new NamespaceWriter(
         PARTITION,
         overlay,
@@ -80,7 +80,7 @@ final class NamespaceFixture {
         inode -> true);
   }
 
-  private Result<XLocSet> place(long inode, int replicas) {
+  private Result<ReplicaLocationList> place(long inode, int replicas) {
     requestedReplicas = replicas;
     return Result.ok(XLOCS);
   }

@@ -10,9 +10,9 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.fs.VolumeUsage;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -126,7 +126,7 @@ class NamespaceModelTest {
   /** One volume and its model. */
   private static final class ModelComparison {
     private final InMemoryMetadataRecords committed = new InMemoryMetadataRecords();
-    private BatchOverlay overlay = new BatchOverlay(committed);
+    private UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
     private ModelFileSystem durable;
     private ModelFileSystem model;
     private long clock = 1;
@@ -147,7 +147,7 @@ class NamespaceModelTest {
         switch (op.kind()) {
           case COMMIT -> commit();
           case LOSE -> {
-            overlay = new BatchOverlay(committed);
+            overlay = new UncommittedRecordOverlay(committed);
             model = durable.copy();
             assertMatchesModel(committed);
           }
@@ -160,7 +160,7 @@ class NamespaceModelTest {
     private void commit() {
       assertMatchesModel(overlay);
       committed.commit(overlay);
-      overlay = new BatchOverlay(committed);
+      overlay = new UncommittedRecordOverlay(committed);
       durable = model.copy();
       assertMatchesModel(committed);
       assertNoLeakedRecords();
@@ -297,11 +297,11 @@ class NamespaceModelTest {
       return (b & 64) != 0 ? c.withClearPrivileges() : c;
     }
 
-    private static Result<XLocSet> placed(long inode, boolean full) {
+    private static Result<ReplicaLocationList> placed(long inode, boolean full) {
       return full
           ? Result.failed(Errno.ENOSPC)
           : Result.ok(
-              new XLocSet(
+              new ReplicaLocationList(
                   1,
                   List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(1, inode)))))));
     }

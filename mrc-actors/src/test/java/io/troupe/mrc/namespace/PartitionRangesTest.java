@@ -9,19 +9,19 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.mrc.PartitionRanges;
+import io.troupe.mrc.PartitionKeyRanges;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,11 +48,12 @@ class PartitionRangesTest {
           new PartitionId(NEXT, 0),
           new PartitionId(NEXT, 0xff));
   private static final List<GroupRanges> RANGES =
-      PARTITIONS.stream().map(PartitionRanges::of).toList();
+      PARTITIONS.stream().map(PartitionKeyRanges::of).toList();
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
   private static final VolumePolicy POLICY = new VolumePolicy(STRIPING, 0755, 0, 0);
-  private static final XLocSet XLOCS =
-      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
+  private static final ReplicaLocationList XLOCS =
+      new ReplicaLocationList(
+          1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
   private static final List<Name> NAMES =
       List.of(Name.of("a"), Name.of("b"), Name.of("\uffff".repeat(80)));
   private static final List<UUID> CLIENTS =
@@ -99,14 +100,14 @@ class PartitionRangesTest {
   void partitionWritesOnlyItsOwnRanges(@ForAll("workload") List<Op> workload) {
     InMemoryMetadataRecords committed = new InMemoryMetadataRecords();
     for (PartitionId partition : PARTITIONS) {
-      BatchOverlay overlay = new BatchOverlay(committed);
+      UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
       begin(partition, overlay);
       check(partition, overlay);
       committed.commit(overlay);
     }
     for (Op op : workload) {
       PartitionId partition = PARTITIONS.get(op.partition());
-      BatchOverlay overlay = new BatchOverlay(committed);
+      UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
       Optional<PartitionHeader> head = new PartitionTableReader(partition, committed).head();
       if (head.isEmpty()) {
         begin(partition, overlay);
@@ -120,7 +121,7 @@ class PartitionRangesTest {
     }
   }
 
-  private static void check(PartitionId partition, BatchOverlay overlay) {
+  private static void check(PartitionId partition, UncommittedRecordOverlay overlay) {
     overlay.forEach(
         (table, key, value) -> {
           List<PartitionId> owners =
@@ -137,7 +138,7 @@ class PartitionRangesTest {
   }
 
   /** Creates a header, and a directory with the partition's first inode number. */
-  private static void begin(PartitionId partition, BatchOverlay overlay) {
+  private static void begin(PartitionId partition, UncommittedRecordOverlay overlay) {
     if (partition.number() == 0) {
       new NamespaceWriter(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS))
           .initialize(POLICY)
@@ -164,7 +165,7 @@ class PartitionRangesTest {
   }
 
   /** Picks one of the partition's inodes. */
-  private static long pick(PartitionId partition, BatchOverlay overlay, int place) {
+  private static long pick(PartitionId partition, UncommittedRecordOverlay overlay, int place) {
     NamespaceKeys keys = new NamespaceKeys(partition.volume());
     List<Long> found = new ArrayList<>();
     overlay.scan(
@@ -176,14 +177,14 @@ class PartitionRangesTest {
   }
 
   /** Continues a removal, which excludes other changes and ends by deleting the header. */
-  private static void remove(PartitionId partition, BatchOverlay overlay, int more) {
+  private static void remove(PartitionId partition, UncommittedRecordOverlay overlay, int more) {
     var n = new NamespaceWriter(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS));
     if (!n.destroyStep(1 + more)) {
       n.removeHead();
     }
   }
 
-  private static void step(PartitionId partition, BatchOverlay overlay, Op op) {
+  private static void step(PartitionId partition, UncommittedRecordOverlay overlay, Op op) {
     FileTime now = new FileTime(1_000 + op.x(), 0);
     var n = new NamespaceWriter(partition, overlay, now, i -> Result.ok(XLOCS));
     long x = pick(partition, overlay, op.x());
@@ -210,7 +211,7 @@ class PartitionRangesTest {
           case RELEASE -> n.releaseOrphan(x);
           case ONCE ->
               n.applyOnce(
-                  new Attempt(id, op.y() > 2),
+                  new RequestAttemptContext(id, op.y() > 2),
                   ReplyCacheCodec.ATTRIBUTES,
                   change -> change.makeDirectory(x, name, 0755, Caller.ROOT));
           case FORGET -> n.expireOutcomes(Optional.empty(), 1_003, 2);

@@ -1,9 +1,9 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.volume.BufferedMetadataChange;
 
 /** A holder that has claimed everything or nothing. */
-final class StubBacklogOwner implements BacklogOwner {
+final class StubBacklogOwner implements WriteBackQueueOwner {
   private final boolean hasClaims;
   private boolean isEvicted;
 
@@ -27,5 +27,5 @@ final class StubBacklogOwner implements BacklogOwner {
   }
 
   @Override
-  public void applied(Deferred change) {}
+  public void applied(BufferedMetadataChange change) {}
 }

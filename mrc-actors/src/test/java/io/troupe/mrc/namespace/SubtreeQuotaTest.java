@@ -2,8 +2,6 @@ package io.troupe.mrc.namespace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -13,6 +11,8 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.Requester;
@@ -112,13 +112,13 @@ final class SubtreeQuotaTest {
   void parentIsTrackedAcrossPartitions() {
     long file = fileIn(ROOT, A);
     long far = 1L << PartitionId.INODE_BITS | 5;
-    List<Share> shares =
+    List<ParticipantOperation> shares =
         List.of(
-            new Share.Link(file, far),
-            new Share.Move(file, far + 1, far),
-            new Share.Unlink(file, ROOT));
+            new ParticipantOperation.Link(file, far),
+            new ParticipantOperation.Move(file, far + 1, far),
+            new ParticipantOperation.Unlink(file, ROOT));
 
-    for (Share share : shares) {
+    for (ParticipantOperation share : shares) {
       TransactionId id = new TransactionId(1, 1, shares.indexOf(share));
       volume.commit(n -> n.prepare(id, List.of(share), 1));
       volume.commit(n -> n.conclude(id, 1, true));

@@ -8,8 +8,8 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -26,8 +26,9 @@ import net.jqwik.api.lifecycle.BeforeTry;
 /** Tests the removal of a volume in steps, each with its own commit. */
 class VolumeDestructionTest {
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
-  private static final XLocSet XLOCS =
-      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
+  private static final ReplicaLocationList XLOCS =
+      new ReplicaLocationList(
+          1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
 
   private InMemoryMetadataRecords committed = new InMemoryMetadataRecords();
 
@@ -40,12 +41,12 @@ class VolumeDestructionTest {
     return new PartitionId(new VolumeId(new UUID(volume, 0)), 0);
   }
 
-  private static NamespaceWriter change(PartitionId partition, BatchOverlay overlay) {
+  private static NamespaceWriter change(PartitionId partition, UncommittedRecordOverlay overlay) {
     return new NamespaceWriter(partition, overlay, FileTime.EPOCH, inode -> Result.ok(XLOCS));
   }
 
   private void fill(PartitionId partition, int files) {
-    BatchOverlay overlay = new BatchOverlay(committed);
+    UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
     NamespaceWriter change = change(partition, overlay);
     change.initialize(new VolumePolicy(STRIPING, 0755, 0, 0)).orThrow();
     for (int i = 0; i < files; i++) {
@@ -75,12 +76,12 @@ class VolumeDestructionTest {
     boolean more = true;
     int steps = 0;
     while (more) {
-      BatchOverlay overlay = new BatchOverlay(committed);
+      UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
       more = change(partition(2), overlay).destroyStep(perStep);
       committed.commit(overlay);
       assertThat(new PartitionTableReader(partition(2), committed).isLive()).isFalse();
       assertThat(
-              change(partition(2), new BatchOverlay(committed))
+              change(partition(2), new UncommittedRecordOverlay(committed))
                   .initialize(new VolumePolicy(STRIPING, 0755, 0, 0)))
           .as("a volume on its way out is not made again")
           .isInstanceOfSatisfying(
@@ -90,7 +91,7 @@ class VolumeDestructionTest {
     NamespaceReader left = new NamespaceReader(partition(2), committed);
     assertThat(left.garbage(0, 1000)).hasSize(files).allMatch(g -> g.xlocs().equals(XLOCS));
 
-    BatchOverlay overlay = new BatchOverlay(committed);
+    UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
     NamespaceWriter change = change(partition(2), overlay);
     left.garbage(0, 1000).forEach(g -> change.removeGarbage(g.inode()));
     change.removeHead();
@@ -102,6 +103,7 @@ class VolumeDestructionTest {
     assertThat(committed.table(NamespaceTable.XATTR)).hasSize(2 * 2);
     assertThat(committed.table(NamespaceTable.ORPHAN)).hasSize(2 * 1);
     assertThat(committed.table(NamespaceTable.GARBAGE)).isEmpty();
-    assertThat(change(partition(2), new BatchOverlay(committed)).destroyStep(perStep)).isFalse();
+    assertThat(change(partition(2), new UncommittedRecordOverlay(committed)).destroyStep(perStep))
+        .isFalse();
   }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import io.troupe.mrc.placement.PlacementPolicy.Candidate;
 import java.util.ArrayList;
@@ -33,7 +33,8 @@ class FreeSpacePlacementTest {
   }
 
   private List<OsdId> placed(int width, List<Candidate> candidates, long inode) {
-    Result<XLocSet> r = policy.place(new StripingPolicy(4096, width), candidates, inode);
+    Result<ReplicaLocationList> r =
+        policy.place(new StripingPolicy(4096, width), candidates, inode);
     return r.orThrow().first().osds();
   }
 
@@ -58,7 +59,7 @@ class FreeSpacePlacementTest {
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 9) int width) {
     List<Candidate> few = candidates(new Random(seed), width - 1);
 
-    Result<XLocSet> result = policy.place(new StripingPolicy(4096, width), few, 1);
+    Result<ReplicaLocationList> result = policy.place(new StripingPolicy(4096, width), few, 1);
 
     assertThat(result)
         .isEqualTo(
@@ -73,8 +74,8 @@ class FreeSpacePlacementTest {
     for (long inode = 0; inode < 100; inode++) {
       assertThat(placed(2, candidates, inode)).doesNotContain(candidates.get(1).osd());
     }
-    Result<XLocSet> three = policy.place(new StripingPolicy(4096, 3), candidates, 1);
-    assertThat(((Result.Failed<XLocSet>) three).errno()).isEqualTo(Errno.ENOSPC);
+    Result<ReplicaLocationList> three = policy.place(new StripingPolicy(4096, 3), candidates, 1);
+    assertThat(((Result.Failed<ReplicaLocationList>) three).errno()).isEqualTo(Errno.ENOSPC);
   }
 
   @Example

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -52,7 +52,7 @@ final class PlacementCandidatesTest {
         Stream.of(1, 2, 3).map(n -> new ServiceStatus(osd(n), true, 0)).toList(),
         List.of(),
         Optional.empty(),
-        Protocol.NEWEST,
+        ProtocolVersions.NEWEST,
         List.of(sets));
   }
 

@@ -2,10 +2,6 @@ package io.troupe.mrc.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.across.Climbed;
-import io.troupe.actors.across.Share;
-import io.troupe.actors.across.TransactionId;
-import io.troupe.actors.across.Vote;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -16,12 +12,16 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.transaction.AncestorWalkResult;
+import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.PrepareVote;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.delegation.ChangeAuthor;
-import io.troupe.mrc.namespace.BatchOverlay;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -39,7 +39,8 @@ class TransactionParticipantTest {
       new TransactionParticipant(local, new StubCoordinators(), () -> {});
 
   private void prepareFor(int coordinator, long since) {
-    Share name = new Share.Entry(FileId.ROOT_INODE, Name.of("name" + since), 0, 0, 0);
+    ParticipantOperation name =
+        new ParticipantOperation.Entry(FileId.ROOT_INODE, Name.of("name" + since), 0, 0, 0);
     participant.prepare(
         new TransactionId(since, coordinator, 0), List.of(name), 0, vote -> vote.orThrow());
   }
@@ -95,7 +96,7 @@ class TransactionParticipantTest {
         ChangeAuthor author,
         Function<NamespaceWriter, Result<T>> change,
         Consumer<Result<T>> answer) {
-      BatchOverlay overlay = new BatchOverlay(records);
+      UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
       Result<T> result =
           change.apply(
               new NamespaceWriter(
@@ -148,7 +149,10 @@ class TransactionParticipantTest {
 
     @Override
     public void walkAncestors(
-        TransactionId id, long directory, long lookedFor, Consumer<Result<Climbed>> answer) {
+        TransactionId id,
+        long directory,
+        long lookedFor,
+        Consumer<Result<AncestorWalkResult>> answer) {
       throw new AssertionError("asks nobody for the parent of " + directory);
     }
 
@@ -156,9 +160,9 @@ class TransactionParticipantTest {
     public void prepare(
         int partition,
         TransactionId id,
-        List<Share> shares,
+        List<ParticipantOperation> shares,
         long holder,
-        Consumer<Result<Vote>> answer) {
+        Consumer<Result<PrepareVote>> answer) {
       throw new AssertionError("asks nobody to promise " + shares);
     }
 

@@ -8,7 +8,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
 import java.util.Optional;
@@ -17,35 +17,35 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Sends a request to a Volume and waits for the reply. */
-record BlockingVolumeClient(MrcNodeFixture node, ActorRef<VolumeCommand> volume) {
-  static final long ROOT = FileId.ROOT_INODE;
+public record BlockingVolumeClient(MrcNodeFixture node, ActorRef<VolumeCommand> volume) {
+  public static final long ROOT = FileId.ROOT_INODE;
 
-  <T> Result<T> ask(Function<ActorRef<Result<T>>, VolumeCommand> command) {
+  public <T> Result<T> ask(Function<ActorRef<Result<T>>, VolumeCommand> command) {
     TestProbe<Result<T>> probe = node.probe();
     volume.tell(command.apply(probe.ref()));
     return probe.receiveMessage(MrcNodeFixture.TIMEOUT);
   }
 
-  <T> T askOk(Function<ActorRef<Result<T>>, VolumeCommand> command) {
+  public <T> T askOk(Function<ActorRef<Result<T>>, VolumeCommand> command) {
     return ask(command).orThrow();
   }
 
-  <T> void assertRefused(Errno errno, Function<ActorRef<Result<T>>, VolumeCommand> command) {
+  public <T> void assertRefused(Errno errno, Function<ActorRef<Result<T>>, VolumeCommand> command) {
     assertFailed(errno, ask(command));
   }
 
-  static void assertFailed(Errno errno, Result<?> result) {
+  public static void assertFailed(Errno errno, Result<?> result) {
     assertThat(result)
         .isInstanceOfSatisfying(Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(errno));
   }
 
-  static VolumeCommand create(String name, ActorRef<Result<CreatedFile>> replyTo) {
+  static VolumeCommand create(String name, ActorRef<Result<CreateFileReply>> replyTo) {
     return new VolumeCommand.CreateFile(
         ROOT, Name.of(name), 0644, Caller.ROOT, true, Optional.empty(), replyTo);
   }
 
   long file(String name) {
-    return this.<CreatedFile>askOk(r -> create(name, r)).file().attributes().inode();
+    return this.<CreateFileReply>askOk(r -> create(name, r)).file().attributes().inode();
   }
 
   Result<Attributes> lookup(String name) {

@@ -9,29 +9,29 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.EntityIds;
-import io.troupe.sharding.EntityTypes;
+import io.troupe.sharding.ShardedEntityIds;
+import io.troupe.sharding.ShardedEntityTypes;
 import io.troupe.sharding.group.GroupLeadership;
-import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -91,7 +91,7 @@ final class CrossPartitionHandlerTest {
             .spawn(
                 Behaviors.receiveMessage(
                     envelope -> {
-                      volume(EntityIds.volume(envelope.entityId())).tell(envelope.message());
+                      volume(ShardedEntityIds.volume(envelope.entityId())).tell(envelope.message());
                       return Behaviors.same();
                     }));
     ActorRef<ShardingEnvelope<LeaseCommand>> leases =
@@ -108,7 +108,7 @@ final class CrossPartitionHandlerTest {
         Entities.over(
             node.system(),
             MrcNodeFixture.SELF,
-            Map.of(EntityTypes.VOLUME, volumes, EntityTypes.LEASE, leases));
+            Map.of(ShardedEntityTypes.VOLUME, volumes, ShardedEntityTypes.LEASE, leases));
     for (int number = 0; number < 2; number++) {
       PartitionId partition = new PartitionId(VOLUME, number);
       VOLUMES.put(
@@ -135,8 +135,8 @@ final class CrossPartitionHandlerTest {
 
   private static final class ElectedMember implements ReplicationGroup {
     @Override
-    public Mastership mastership() {
-      return new Mastership(new Epoch(3), NOW.plusSeconds(15));
+    public GroupMasterLease mastership() {
+      return new GroupMasterLease(new MasterEpoch(3), NOW.plusSeconds(15));
     }
 
     @Override
@@ -145,8 +145,8 @@ final class CrossPartitionHandlerTest {
     }
   }
 
-  private static LeaseReply granted(CellId cell) {
-    return new LeaseReply.Granted(cell, new Epoch(3), NOW.plusSeconds(15));
+  private static LeaseReply granted(LeasedResourceId cell) {
+    return new LeaseReply.Granted(cell, new MasterEpoch(3), NOW.plusSeconds(15));
   }
 
   @AfterAll
@@ -226,7 +226,7 @@ final class CrossPartitionHandlerTest {
   void retriedRenameIsAppliedOnce() {
     long near = makeDirectory(FileId.ROOT_INODE, "a-near").orThrow().inode();
     long far = makeDirectory(FileId.ROOT_INODE, "b-far").orThrow().inode();
-    CreatedFile file =
+    CreateFileReply file =
         of(near)
             .askOk(
                 r ->
@@ -236,8 +236,10 @@ final class CrossPartitionHandlerTest {
 
     of(near)
         .<Done>askOk(
-            r -> new VolumeCommand.Once(new Attempt(id, false), rename(near, "f", far, "g", r)));
-    CreatedFile next =
+            r ->
+                new VolumeCommand.Once(
+                    new RequestAttemptContext(id, false), rename(near, "f", far, "g", r)));
+    CreateFileReply next =
         of(near)
             .askOk(
                 r ->
@@ -245,7 +247,9 @@ final class CrossPartitionHandlerTest {
                         near, Name.of("f"), 0644, Caller.ROOT, true, Optional.empty(), r));
     of(near)
         .<Done>askOk(
-            r -> new VolumeCommand.Once(new Attempt(id, true), rename(near, "f", far, "g", r)));
+            r ->
+                new VolumeCommand.Once(
+                    new RequestAttemptContext(id, true), rename(near, "f", far, "g", r)));
 
     assertThat(lookup(far, "g").orThrow().inode()).isEqualTo(file.file().attributes().inode());
     assertThat(lookup(near, "f").orThrow().inode()).isEqualTo(next.file().attributes().inode());
@@ -256,27 +260,31 @@ final class CrossPartitionHandlerTest {
     OperationId id = new OperationId(new UUID(3, 3), 2, 1);
 
     Attributes made =
-        at(0).askOk(r -> new VolumeCommand.Once(new Attempt(id, false), makeAgain(r)));
+        at(0)
+            .askOk(r -> new VolumeCommand.Once(new RequestAttemptContext(id, false), makeAgain(r)));
 
     assertThat(PartitionId.numberOf(made.inode())).isEqualTo(1);
     assertThat(
             at(0)
                 .<Attributes>askOk(
-                    r -> new VolumeCommand.Once(new Attempt(id, true), makeAgain(r))))
+                    r -> new VolumeCommand.Once(new RequestAttemptContext(id, true), makeAgain(r))))
         .isEqualTo(made);
   }
 
   @Test
   void retriedRemoteMkdirFailsAfterRemoval() {
     OperationId id = new OperationId(new UUID(3, 3), 4, 1);
-    at(0).<Attributes>askOk(r -> new VolumeCommand.Once(new Attempt(id, false), makeGone(r)));
+    at(0)
+        .<Attributes>askOk(
+            r -> new VolumeCommand.Once(new RequestAttemptContext(id, false), makeGone(r)));
     at(0)
         .<Done>askOk(
             r -> new VolumeCommand.RemoveDirectory(FileId.ROOT_INODE, Name.of("b-gone"), r));
 
     at(0)
         .<Attributes>assertRefused(
-            Errno.ENOENT, r -> new VolumeCommand.Once(new Attempt(id, true), makeGone(r)));
+            Errno.ENOENT,
+            r -> new VolumeCommand.Once(new RequestAttemptContext(id, true), makeGone(r)));
   }
 
   private static VolumeCommand.MakeDirectory makeGone(ActorRef<Result<Attributes>> replyTo) {

@@ -10,9 +10,9 @@ import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceTable;
@@ -58,7 +58,6 @@ final class CrossPartitionSim {
   private static final int END = 200_000;
   private static final List<Name> NAMES = List.of(Name.of("a"), Name.of("b"), Name.of("c"));
 
-
   /** An applied operation and its client. */
   private record Step(long at, SimNamespaceChange op, int client) {}
 
@@ -70,7 +69,7 @@ final class CrossPartitionSim {
 
   final List<SimTransactionPartition> partitions = new ArrayList<>();
   final SimEventLoop events;
-private final SimNetworkLink network;
+  private final SimNetworkLink network;
   private final Map<OperationId, SimNamespaceChange> requested = new HashMap<>();
   private final Set<OperationId> applied = new HashSet<>();
 
@@ -115,16 +114,16 @@ private final SimNetworkLink network;
   /** Creates a simulation without random faults. */
   CrossPartitionSim() {
     this(1, TwoPhaseCommitMutant.NONE, 0);
-network.makeReliable();
+    network.makeReliable();
   }
 
   private CrossPartitionSim(long seed, TwoPhaseCommitMutant mutant, int faultsEnd) {
     this.random = new Random(seed);
     this.events = new SimEventLoop(random);
- this.network = new SimNetworkLink(events);
-network.setProfile(new SimNetworkLink.Profile(3, 5, 20, 2_500, 20));
-after(faultsEnd, network::makeReliable);
-this.faultsEnd = faultsEnd;
+    this.network = new SimNetworkLink(events);
+    network.setProfile(new SimNetworkLink.Profile(3, 5, 20, 2_500, 20));
+    after(faultsEnd, network::makeReliable);
+    this.faultsEnd = faultsEnd;
     this.mutant = mutant;
     this.movesDirectories = random.nextInt(3) == 0;
     int count = 2 + random.nextInt(3);
@@ -163,17 +162,27 @@ this.faultsEnd = faultsEnd;
       Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
       Consumer<Result<T>> answer) {
     CompletableFuture<Result<T>> first = new CompletableFuture<>();
-var unused = first.thenAccept(result -> after(0, () -> answer.accept(result)));
-send(partition, command.apply(SimActorRefs.to(result -> network.send(() -> first.complete(result)))));
-after(REPLY_TIMEOUT_MILLIS, () -> first.complete(Result.failed(Errno.EAGAIN))); }
+    var unused = first.thenAccept(result -> after(0, () -> answer.accept(result)));
+    send(
+        partition,
+        command.apply(SimActorRefs.to(result -> network.send(() -> first.complete(result)))));
+    after(REPLY_TIMEOUT_MILLIS, () -> first.complete(Result.failed(Errno.EAGAIN)));
+  }
 
-/** Sends a command without waiting for its reply, which may go to a third party. */
-void send(int partition, VolumeCommand.Asked command) {
-SimTransactionPartition to = partitions.get(partition);
-// A client's attempt never arrives twice, because it says whether it is the first.
-network.send(!(command instanceof VolumeCommand.Once), () -> { if (to.up) { mutant.deliver(to, command, chance(0.3)); } }); }
+  /** Sends a command without waiting for its reply, which may go to a third party. */
+  void send(int partition, VolumeCommand.Asked command) {
+    SimTransactionPartition to = partitions.get(partition);
+    // A client's attempt never arrives twice, because it says whether it is the first.
+    network.send(
+        !(command instanceof VolumeCommand.Once),
+        () -> {
+          if (to.up) {
+            mutant.deliver(to, command, chance(0.3));
+          }
+        });
+  }
 
-// ---- applied changes
+  // ---- applied changes
 
   void commit(SimTransactionPartition partition, CommitOrderRecorder.Batch batch) {
     batch.outcomes().forEach(this::applied);
@@ -256,16 +265,16 @@ network.send(!(command instanceof VolumeCommand.Once), () -> { if (to.up) { muta
                 () -> client(deadlines.containsKey(id) ? slot + CLIENTS : slot, number + 1)));
   }
 
-  private Attempt attempt(OperationId id, boolean again) {
-    return new Attempt(id, again, 0, deadlines.getOrDefault(id, 0L) * 1_000);
+  private RequestAttemptContext attempt(OperationId id, boolean again) {
+    return new RequestAttemptContext(id, again, 0, deadlines.getOrDefault(id, 0L) * 1_000);
   }
 
-  private void attempt(Attempt attempt, SimNamespaceChange op, Runnable then) {
+  private void attempt(RequestAttemptContext attempt, SimNamespaceChange op, Runnable then) {
     OperationId id = attempt.operation();
     this.<Long>ask(
         PartitionId.numberOf(op.routingInode()),
         replyTo -> new VolumeCommand.Once(attempt, op.command(replyTo::tell)),
-result -> {
+        result -> {
           if (result instanceof Result.Failed<Long> f && f.errno() == Errno.EAGAIN) {
             if (events.millis() > deadlines.getOrDefault(id, Long.MAX_VALUE)) {
               unchanged.remove(id);
@@ -300,7 +309,6 @@ result -> {
             events.oneOf(NAMES),
             random.nextInt(3) == 0 ? RenameMode.EXCHANGE : RenameMode.REPLACE));
   }
-
 
   private SimNamespaceChange randomOperation() {
     long parent = events.oneOf(known);
@@ -368,11 +376,11 @@ result -> {
     }
   }
 
-
   /** Runs a single request without retries. */
   Result<Long> ask(CrossPartitionChange crossPartitionChange) {
     SimNamespaceChange op = new SimNamespaceChange.CrossPartition(crossPartitionChange);
-    Attempt attempt = new Attempt(new OperationId(new UUID(1, 1), 0, requested.size() + 1), false);
+    RequestAttemptContext attempt =
+        new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, requested.size() + 1), false);
     requested.put(attempt.operation(), op);
     List<Result<Long>> answers = new ArrayList<>();
     partitions

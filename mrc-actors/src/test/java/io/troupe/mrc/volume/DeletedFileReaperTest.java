@@ -9,8 +9,8 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -20,11 +20,11 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
-import io.troupe.mrc.namespace.BatchOverlay;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
-import io.troupe.sharding.EntityIds;
+import io.troupe.mrc.namespace.UncommittedRecordOverlay;
+import io.troupe.sharding.ShardedEntityIds;
 import io.troupe.testkit.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -109,10 +109,10 @@ final class DeletedFileReaperTest {
   }
 
   private void change(Consumer<NamespaceWriter> operation, OsdId... osds) {
-    BatchOverlay overlay = new BatchOverlay(records);
+    UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
     StripingPolicy striping = new StripingPolicy(4096, Math.max(1, osds.length));
-    XLocSet on =
-        new XLocSet(
+    ReplicaLocationList on =
+        new ReplicaLocationList(
             1,
             List.of(
                 new ReplicaLocation(striping, osds.length == 0 ? List.of(FIRST) : List.of(osds))));
@@ -163,7 +163,8 @@ final class DeletedFileReaperTest {
   private ReplicaCommand.Delete expectDelete(OsdId osd, long inode) {
     ShardingEnvelope<ReplicaCommand> e = entityProbes.expectReplicaCommand();
     assertThat(e.entityId())
-        .isEqualTo(EntityIds.replica(osd, osd.node(), new FileId(PARTITION.volume(), inode)));
+        .isEqualTo(
+            ShardedEntityIds.replica(osd, osd.node(), new FileId(PARTITION.volume(), inode)));
     return (ReplicaCommand.Delete) e.message();
   }
 
@@ -389,7 +390,8 @@ final class DeletedFileReaperTest {
               return entityProbes.replicas.receiveMessage(Duration.ofMillis(50));
             });
     assertThat(asked.entityId())
-        .isEqualTo(EntityIds.replica(FIRST, FIRST.node(), new FileId(PARTITION.volume(), there)));
+        .isEqualTo(
+            ShardedEntityIds.replica(FIRST, FIRST.node(), new FileId(PARTITION.volume(), there)));
     ((ReplicaCommand.Delete) asked.message()).replyTo().tell(DONE);
     // On a busy machine the request has timed out above, and is repeated.
     boolean[] again = {false};

@@ -11,14 +11,14 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ final class ExactlyOnceRetryTest {
 
   private static VolumeCommand once(int slot, long number, VolumeCommand.Repeatable change) {
     return new VolumeCommand.Once(
-        new Attempt(new OperationId(CLIENT, slot, number), false), change);
+        new RequestAttemptContext(new OperationId(CLIENT, slot, number), false), change);
   }
 
   /** Marks the request as a retry. */
@@ -70,7 +70,8 @@ final class ExactlyOnceRetryTest {
       Function<ActorRef<Result<T>>, VolumeCommand> first) {
     return r -> {
       VolumeCommand.Once once = (VolumeCommand.Once) first.apply(r);
-      return new VolumeCommand.Once(new Attempt(once.attempt().operation(), true), once.command());
+      return new VolumeCommand.Once(
+          new RequestAttemptContext(once.attempt().operation(), true), once.command());
     };
   }
 
@@ -98,7 +99,7 @@ final class ExactlyOnceRetryTest {
                 ROOT, Name.of(from), ROOT, Name.of(to), RenameMode.REPLACE, r));
   }
 
-  private static Function<ActorRef<Result<CreatedFile>>, VolumeCommand> create(
+  private static Function<ActorRef<Result<CreateFileReply>>, VolumeCommand> create(
       int slot, long number, String name, TestProbe<SessionEvent> opener) {
     return r ->
         once(
@@ -127,10 +128,10 @@ final class ExactlyOnceRetryTest {
     this.<Attributes>assertExpired(until - 1, makeDirectory(0, 1, "d"));
     this.<Done>assertExpired(until - 1, unlink(0, 2, "a"));
     this.<Done>assertExpired(until - 1, rename(0, 3, "a", "b"));
-    this.<CreatedFile>assertExpired(until - 1, create(0, 4, "c", session));
-    this.<FileDescription>assertExpired(
+    this.<CreateFileReply>assertExpired(until - 1, create(0, 4, "c", session));
+    this.<AttributesAndLayout>assertExpired(
         until - 1, r -> once(0, 5, new VolumeCommand.OpenFile(a, session.ref(), r)));
-    this.<FileDescription>assertExpired(
+    this.<AttributesAndLayout>assertExpired(
         until - 1, r -> once(0, 6, new VolumeCommand.BeginTruncate(a, 7, Optional.empty(), 0, r)));
 
     assertThat(volume.attributes(a).orThrow().sizeBytes()).isZero();
@@ -144,7 +145,7 @@ final class ExactlyOnceRetryTest {
     return r -> {
       VolumeCommand.Once once = (VolumeCommand.Once) change.apply(r);
       return new VolumeCommand.Once(
-          new Attempt(once.attempt().operation(), false, 0, micros), once.command());
+          new RequestAttemptContext(once.attempt().operation(), false, 0, micros), once.command());
     };
   }
 
@@ -183,14 +184,14 @@ final class ExactlyOnceRetryTest {
   void concurrentAttemptsAreMerged() {
     volume.restartWithoutLease(NOW);
     TestProbe<SessionEvent> opener = node.probe();
-    TestProbe<Result<CreatedFile>> first = node.probe();
-    TestProbe<Result<CreatedFile>> second = node.probe();
+    TestProbe<Result<CreateFileReply>> first = node.probe();
+    TestProbe<Result<CreateFileReply>> second = node.probe();
     volume.tell(create(0, 1, "f", opener).apply(first.ref()));
     volume.tell(create(0, 1, "f", opener).apply(second.ref()));
 
     volume.grantLease();
 
-    CreatedFile created = first.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
+    CreateFileReply created = first.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
     assertThat(created.created()).isTrue();
     assertThat(second.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow()).isEqualTo(created);
   }
@@ -198,8 +199,9 @@ final class ExactlyOnceRetryTest {
   @Test
   void theOpenOfACreateIsCountedOnce() {
     TestProbe<SessionEvent> opener = node.probe();
-    long inode = volume.<CreatedFile>askOk(create(0, 1, "f", opener)).file().attributes().inode();
-    assertThat(volume.<CreatedFile>askOk(create(0, 1, "f", opener)).created()).isTrue();
+    long inode =
+        volume.<CreateFileReply>askOk(create(0, 1, "f", opener)).file().attributes().inode();
+    assertThat(volume.<CreateFileReply>askOk(create(0, 1, "f", opener)).created()).isTrue();
 
     volume.<Done>askOk(
         r -> new VolumeCommand.CloseFiles(incarnation(), 1, List.of(inode), opener.ref(), r));
@@ -214,7 +216,7 @@ final class ExactlyOnceRetryTest {
     TestProbe<SessionEvent> session = node.probe();
     long inode = volume.file("f");
     for (int i = 0; i < 2; i++) {
-      volume.<FileDescription>askOk(
+      volume.<AttributesAndLayout>askOk(
           r -> once(3, 1, new VolumeCommand.OpenFile(inode, session.ref(), r)));
     }
 
@@ -230,10 +232,11 @@ final class ExactlyOnceRetryTest {
   @Test
   void theOpenOfACreateCountsAfterARestart() {
     TestProbe<SessionEvent> opener = node.probe();
-    long inode = volume.<CreatedFile>askOk(create(0, 1, "f", opener)).file().attributes().inode();
+    long inode =
+        volume.<CreateFileReply>askOk(create(0, 1, "f", opener)).file().attributes().inode();
 
     volume.restart(NOW);
-    volume.<CreatedFile>askOk(create(0, 1, "f", opener));
+    volume.<CreateFileReply>askOk(create(0, 1, "f", opener));
     volume.askOk(unlink(0, 2, "f"));
 
     volume.<Attributes>askOk(r -> new VolumeCommand.GetAttributes(inode, r));
@@ -256,14 +259,14 @@ final class ExactlyOnceRetryTest {
   @Test
   void delayedAttemptChangesNothingAfterNoOpRetry() {
     volume.file("f");
-    Function<ActorRef<Result<CreatedFile>>, VolumeCommand> open =
+    Function<ActorRef<Result<CreateFileReply>>, VolumeCommand> open =
         r ->
             once(
                 0,
                 1,
                 new VolumeCommand.CreateFile(
                     ROOT, Name.of("f"), 0644, Caller.ROOT, false, Optional.empty(), r));
-    assertThat(volume.<CreatedFile>askOk(asRetry(open)).created()).isFalse();
+    assertThat(volume.<CreateFileReply>askOk(asRetry(open)).created()).isFalse();
     volume.askOk(unlink(1, 1, "f"));
 
     volume.assertRefused(Errno.ENOENT, open);
@@ -285,7 +288,7 @@ final class ExactlyOnceRetryTest {
   @Test
   void retriedTruncateIsAppliedOnce() {
     long file = volume.file("f");
-    Function<ActorRef<Result<FileDescription>>, VolumeCommand> truncate =
+    Function<ActorRef<Result<AttributesAndLayout>>, VolumeCommand> truncate =
         r -> once(0, 1, new VolumeCommand.BeginTruncate(file, 0, Optional.empty(), 0, r));
     volume.askOk(truncate);
     volume.<Attributes>askOk(r -> new VolumeCommand.EndTruncate(file, 1, r));
@@ -294,7 +297,7 @@ final class ExactlyOnceRetryTest {
             new VolumeCommand.ReportSize(
                 file, 1, 10, new FileTime(NOW.getEpochSecond(), 0), false, r));
 
-    FileDescription described = volume.askOk(asRetry(truncate));
+    AttributesAndLayout described = volume.askOk(asRetry(truncate));
 
     assertThat(described.pendingCut()).isEmpty();
     assertThat(described.attributes().sizeBytes()).isEqualTo(10);
@@ -303,9 +306,9 @@ final class ExactlyOnceRetryTest {
   @Test
   void repeatOnlyTruncateReturnsEarlierOutcome() {
     long file = volume.file("f");
-    Function<ActorRef<Result<FileDescription>>, VolumeCommand> truncate =
+    Function<ActorRef<Result<AttributesAndLayout>>, VolumeCommand> truncate =
         r -> once(0, 1, new VolumeCommand.BeginTruncate(file, 7, Optional.empty(), 0, r));
-    Function<ActorRef<Result<FileDescription>>, VolumeCommand> repeat =
+    Function<ActorRef<Result<AttributesAndLayout>>, VolumeCommand> repeat =
         asRetry(
             r ->
                 once(0, 1, new VolumeCommand.BeginTruncate(file, 7, Optional.empty(), 0, r, true)));
@@ -359,7 +362,7 @@ final class ExactlyOnceRetryTest {
     volume.<Attributes>assertRefused(Errno.EAGAIN, makeDirectory(0, 1, "d"));
   }
 
-  private Incarnation incarnation() {
+  private PartitionServerIncarnation incarnation() {
     return volume.askOk(VolumeCommand.GetIncarnation::new);
   }
 }

@@ -9,14 +9,14 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
-import io.troupe.actors.volume.OpenCount;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
+import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +39,7 @@ final class OpenFileDriver {
 
   long createAndOpen(String name, TestProbe<SessionEvent> session) {
     return volume
-        .<CreatedFile>askOk(
+        .<CreateFileReply>askOk(
             r ->
                 new VolumeCommand.CreateFile(
                     ROOT, Name.of(name), 0644, Caller.ROOT, false, Optional.of(session.ref()), r))
@@ -49,7 +49,7 @@ final class OpenFileDriver {
   }
 
   void open(long inode, TestProbe<SessionEvent> session) {
-    volume.<FileDescription>askOk(r -> new VolumeCommand.OpenFile(inode, session.ref(), r));
+    volume.<AttributesAndLayout>askOk(r -> new VolumeCommand.OpenFile(inode, session.ref(), r));
   }
 
   void close(long inode, TestProbe<SessionEvent> session) {
@@ -57,7 +57,7 @@ final class OpenFileDriver {
   }
 
   void close(long number, long inode, TestProbe<SessionEvent> session) {
-    Incarnation now = volume.askOk(VolumeCommand.GetIncarnation::new);
+    PartitionServerIncarnation now = volume.askOk(VolumeCommand.GetIncarnation::new);
     volume.<Done>askOk(
         r -> new VolumeCommand.CloseFiles(now, number, List.of(inode), session.ref(), r));
   }
@@ -78,19 +78,19 @@ final class OpenFileDriver {
     volume.<Done>askOk(r -> new VolumeCommand.Unlink(ROOT, Name.of(name), r));
   }
 
-  void reopen(long round, TestProbe<SessionEvent> session, OpenCount... files) {
-    Incarnation now = volume.askOk(VolumeCommand.GetIncarnation::new);
+  void reopen(long round, TestProbe<SessionEvent> session, SessionOpenCount... files) {
+    PartitionServerIncarnation now = volume.askOk(VolumeCommand.GetIncarnation::new);
     volume.<Done>askOk(r -> new VolumeCommand.Reopen(now, round, session.ref(), List.of(files), r));
   }
 
   /** Reports all locks that a client holds and wants on a file. */
-  LocksTold reportLocks(
+  FileLockReply reportLocks(
       long number,
       long inode,
       TestProbe<SessionEvent> session,
       List<Lock> held,
-      LockWish... requests) {
-    Incarnation now = volume.askOk(VolumeCommand.GetIncarnation::new);
+      FileLockRequest... requests) {
+    PartitionServerIncarnation now = volume.askOk(VolumeCommand.GetIncarnation::new);
     return volume.askOk(
         r ->
             new VolumeCommand.TellLocks(

@@ -2,7 +2,7 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
@@ -37,7 +37,8 @@ final class ParentPointerBackfillSimTest {
 
   @Test
   void largePartitionIsScannedInStepsAndRecordsCompletion() {
-    SimPartitionedVolume cluster = new SimPartitionedVolume(new Random(1), 1, Protocol.GRANTS - 1);
+    SimPartitionedVolume cluster =
+        new SimPartitionedVolume(new Random(1), 1, ProtocolVersions.GRANTS - 1);
     long directory = cluster.directoryIn(0);
     List<Long> files =
         Stream.generate(() -> cluster.file(directory, cluster.name()))
@@ -52,7 +53,7 @@ final class ParentPointerBackfillSimTest {
 
   private static void run(long seed, boolean invalidatesTallies) {
     Random random = new Random(seed);
-    SimPartitionedVolume cluster = new SimPartitionedVolume(random, 3, Protocol.GRANTS - 1);
+    SimPartitionedVolume cluster = new SimPartitionedVolume(random, 3, ProtocolVersions.GRANTS - 1);
     List<Long> directories =
         IntStream.range(0, 6).mapToObj(i -> cluster.directoryIn(i % 3)).toList();
     for (int i = 0; i < 12; i++) {

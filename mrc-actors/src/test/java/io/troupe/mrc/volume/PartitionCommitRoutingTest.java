@@ -3,8 +3,8 @@ package io.troupe.mrc.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.SessionEvent;
@@ -18,8 +18,10 @@ import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
-import io.troupe.mrc.PartitionRanges;
+import io.troupe.mrc.PartitionKeyRanges;
 import io.troupe.mrc.file.FileEntity;
+import io.troupe.mrc.journal.MetadataBatchCommitter;
+import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
 import io.troupe.mrc.namespace.NamespaceTable;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,7 +66,7 @@ final class PartitionCommitRoutingTest {
     private boolean all = true;
 
     RangeOwnershipCheck(PartitionId partition) {
-      ranges = PartitionRanges.of(partition);
+      ranges = PartitionKeyRanges.of(partition);
     }
 
     static boolean isOf(PartitionId partition, WriteBatch batch) {
@@ -129,7 +131,7 @@ final class PartitionCommitRoutingTest {
         .spawn(MetadataBatchCommitter.create(partition, probe.ref()))
         .tell(
             new MetadataBatchCommitter.Commit(
-                new VolumeCommitted(new Epoch(1), List.of(change), false)));
+                new SyncedMetadataBatchEvent(new MasterEpoch(1), List.of(change), false)));
     probe.expectMessage(MrcNodeFixture.TIMEOUT, new MetadataBatchCommitter.Recovered(0));
     probe.expectMessage(MrcNodeFixture.TIMEOUT, new MetadataBatchCommitter.Committed());
   }
@@ -145,7 +147,7 @@ final class PartitionCommitRoutingTest {
                     new FileId(partition.volume(), inode),
                     new EntityProbes(node).entities(),
                     Duration.ofSeconds(5),
-                    () -> new Epoch(1)));
+                    () -> new MasterEpoch(1)));
     file.tell(new FileCommand.Reopened(session.ref(), 1, node.system().ignoreRef()));
     file.tell(new FileCommand.Unlinked());
   }

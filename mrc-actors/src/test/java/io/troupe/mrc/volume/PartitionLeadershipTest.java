@@ -2,15 +2,15 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.sharding.group.GroupLeadership;
-import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 final class PartitionLeadershipTest {
-  private static final Epoch EPOCH = new Epoch(7);
+  private static final MasterEpoch EPOCH = new MasterEpoch(7);
   private static final Instant LEASE_END = Instant.ofEpochSecond(10);
 
   private Instant now = Instant.EPOCH;
@@ -22,12 +22,12 @@ final class PartitionLeadershipTest {
   @Test
   void soleMemberShowsItsLeaseEpochButWritesInEpochOne() {
     PartitionLeadership sole = leadershipOf(ReplicationGroup.SOLE);
-    assertThat(sole.epoch()).isEqualTo(Epoch.NONE);
+    assertThat(sole.epoch()).isEqualTo(MasterEpoch.NONE);
 
     sole.onLeaseGranted(EPOCH, LEASE_END);
 
     assertThat(sole.epoch()).isEqualTo(EPOCH);
-    assertThat(sole.logEpoch()).isEqualTo(new Epoch(1));
+    assertThat(sole.logEpoch()).isEqualTo(new MasterEpoch(1));
   }
 
   @Test
@@ -47,7 +47,7 @@ final class PartitionLeadershipTest {
 
   @Test
   void masterOfALogNeedsItsLeaseForReadsToo() {
-    PartitionLeadership master = leadershipOf(() -> new Mastership(EPOCH, LEASE_END));
+    PartitionLeadership master = leadershipOf(() -> new GroupMasterLease(EPOCH, LEASE_END));
     assertThat(master.epoch()).isEqualTo(EPOCH);
     assertThat(master.logEpoch()).isEqualTo(EPOCH);
     assertThat(master.mayChange()).isTrue();

@@ -4,25 +4,25 @@ import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static io.troupe.mrc.volume.BlockingVolumeClient.assertFailed;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.delegation.Term;
+import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.file.Noted;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.VolumeUsage;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
+import io.troupe.actors.volume.LocationUpdateAck;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
@@ -87,7 +87,7 @@ final class PartitionOpenFileTrackerTest {
     TestProbe<SessionEvent> other = node.probe();
     volume.endGracePeriod();
     long a = clients.createAndOpen("a", other);
-    volume.<Term>askOk(
+    volume.<DelegationLease>askOk(
         r ->
             new VolumeCommand.RenewTerm(HOLDER, 1, own.ref(), 100, List.of(), List.of(), false, r));
     assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
@@ -99,7 +99,7 @@ final class PartitionOpenFileTrackerTest {
     assertThat(describedToHolder(a).hasNoOtherOpener()).isTrue();
   }
 
-  private FileDescription describedToHolder(long inode) {
+  private AttributesAndLayout describedToHolder(long inode) {
     return volume.askOk(r -> new VolumeCommand.Held(HOLDER, new VolumeCommand.Describe(inode, r)));
   }
 
@@ -134,45 +134,48 @@ final class PartitionOpenFileTrackerTest {
   void migrationSourceIsNeededWhileFileIsOpen() {
     TestProbe<SessionEvent> session = node.probe();
     long a = clients.createAndOpen("a", session);
-    XLocSet before = located(a);
+    ReplicaLocationList before = located(a);
     OsdId from = before.first().osds().getFirst();
     OsdId to = OsdId.ofSet(7);
 
     assertThat(
-            volume.<Noted>askOk(r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
-        .isEqualTo(new Noted(true));
+            volume.<LocationUpdateAck>askOk(
+                r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
+        .isEqualTo(new LocationUpdateAck(true));
     assertThat(located(a)).isEqualTo(before.moved(from, to));
     clients.close(a, session);
     assertThat(
-            volume.<Noted>askOk(r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
-        .isEqualTo(new Noted(false));
+            volume.<LocationUpdateAck>askOk(
+                r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
+        .isEqualTo(new LocationUpdateAck(false));
     assertThat(located(a)).isEqualTo(before.moved(from, to));
 
     clients.unlink("a");
-    volume.<Noted>assertRefused(
+    volume.<LocationUpdateAck>assertRefused(
         Errno.ENOENT, r -> new VolumeCommand.Relocate(a, before.version(), from, to, r));
-    volume.<Noted>assertRefused(Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, 9, to, from, r));
+    volume.<LocationUpdateAck>assertRefused(
+        Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, 9, to, from, r));
   }
 
   @Test
   void staleMigrationNoticeChangesNothing() {
     long a = clients.createAndOpen("a", node.probe());
-    XLocSet before = located(a);
+    ReplicaLocationList before = located(a);
     int view = before.version();
     OsdId home = before.first().osds().getFirst();
     OsdId other = OsdId.ofSet(7);
-    volume.<Noted>askOk(r -> new VolumeCommand.Relocate(a, view, home, other, r));
-    volume.<Noted>askOk(r -> new VolumeCommand.Relocate(a, view + 1, other, home, r));
+    volume.<LocationUpdateAck>askOk(r -> new VolumeCommand.Relocate(a, view, home, other, r));
+    volume.<LocationUpdateAck>askOk(r -> new VolumeCommand.Relocate(a, view + 1, other, home, r));
 
-    volume.<Noted>assertRefused(
+    volume.<LocationUpdateAck>assertRefused(
         Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, view, home, other, r));
 
     assertThat(located(a).first().osds()).containsExactly(home);
   }
 
-  private XLocSet located(long inode) {
+  private ReplicaLocationList located(long inode) {
     return volume
-        .<FileDescription>askOk(r -> new VolumeCommand.Describe(inode, r))
+        .<AttributesAndLayout>askOk(r -> new VolumeCommand.Describe(inode, r))
         .xlocs()
         .orElseThrow();
   }
@@ -198,7 +201,7 @@ final class PartitionOpenFileTrackerTest {
   void closeForEarlierIncarnationIsRefused() {
     TestProbe<SessionEvent> session = node.probe();
     long a = clients.createAndOpen("a", session);
-    Incarnation first = volume.askOk(VolumeCommand.GetIncarnation::new);
+    PartitionServerIncarnation first = volume.askOk(VolumeCommand.GetIncarnation::new);
     volume.restart();
 
     volume.<Done>assertRefused(
@@ -224,7 +227,7 @@ final class PartitionOpenFileTrackerTest {
     long a = volume.file("a");
     beginTruncate(a);
 
-    FileDescription opened = volume.askOk(r -> new VolumeCommand.OpenFile(a, session.ref(), r));
+    AttributesAndLayout opened = volume.askOk(r -> new VolumeCommand.OpenFile(a, session.ref(), r));
 
     assertThat(opened.truncatePending()).isTrue();
     volume.probes().file.expectNoMessage(Duration.ZERO);
@@ -234,13 +237,13 @@ final class PartitionOpenFileTrackerTest {
   void openDuringExtensionSeesPendingTruncate() {
     long a = volume.file("a");
     TestProbe<SessionEvent> session = node.probe();
-    TestProbe<Result<FileDescription>> begun = node.probe();
-    TestProbe<Result<FileDescription>> opened = node.probe();
+    TestProbe<Result<AttributesAndLayout>> begun = node.probe();
+    TestProbe<Result<AttributesAndLayout>> opened = node.probe();
 
     volume.tell(new VolumeCommand.BeginTruncate(a, 5, Optional.empty(), 0, begun.ref()));
     volume.tell(new VolumeCommand.OpenFile(a, session.ref(), opened.ref()));
 
-    Optional<PendingCut> cut = Optional.of(new PendingCut(1, 0));
+    Optional<PendingTruncate> cut = Optional.of(new PendingTruncate(1, 0));
     assertThat(begun.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().pendingCut()).isEqualTo(cut);
     assertThat(opened.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().pendingCut()).isEqualTo(cut);
 
@@ -262,7 +265,7 @@ final class PartitionOpenFileTrackerTest {
 
   private void beginTruncate(long inode) {
     TestProbe<SessionEvent> session = node.probe();
-    volume.<FileDescription>askOk(
+    volume.<AttributesAndLayout>askOk(
         r -> new VolumeCommand.BeginTruncate(inode, 5, Optional.of(session.ref()), 0, r));
   }
 
@@ -274,9 +277,10 @@ final class PartitionOpenFileTrackerTest {
     clients.open(a, session);
 
     volume.tell(
-        new VolumeCommand.OpenFile(a, session.ref(), node.<Result<FileDescription>>probe().ref()));
+        new VolumeCommand.OpenFile(
+            a, session.ref(), node.<Result<AttributesAndLayout>>probe().ref()));
     volume.probes().expectFileCommand(FileCommand.Open.class);
-    TestProbe<Result<CreatedFile>> creates = node.probe();
+    TestProbe<Result<CreateFileReply>> creates = node.probe();
     volume.tell(
         new VolumeCommand.CreateFile(
             ROOT,
@@ -316,7 +320,8 @@ final class PartitionOpenFileTrackerTest {
   void onlyRegularFilesAreCounted() {
     TestProbe<SessionEvent> session = node.probe();
     for (int i = 0; i < MAX_OPENS + 1; i++) {
-      FileDescription root = volume.askOk(r -> new VolumeCommand.OpenFile(ROOT, session.ref(), r));
+      AttributesAndLayout root =
+          volume.askOk(r -> new VolumeCommand.OpenFile(ROOT, session.ref(), r));
       assertThat(root.xlocs()).isEmpty();
     }
     volume.probes().file.expectNoMessage(Duration.ZERO);
@@ -361,7 +366,7 @@ final class PartitionOpenFileTrackerTest {
     volume.close();
     volume = VolumeEntityFixture.waiting(node, SETTINGS);
     clients = new OpenFileDriver(volume);
-    TestProbe<Result<CreatedFile>> creates = node.probe();
+    TestProbe<Result<CreateFileReply>> creates = node.probe();
     TestProbe<Result<Done>> others = node.probe();
     TestProbe<SessionEvent> session = node.probe();
     volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, others.ref()));
@@ -392,7 +397,7 @@ final class PartitionOpenFileTrackerTest {
     for (int i = 0; i < 20; i++) {
       long a = volume.file("a" + i);
       TestProbe<Result<Done>> unlinked = node.probe();
-      TestProbe<Result<FileDescription>> opened = node.probe();
+      TestProbe<Result<AttributesAndLayout>> opened = node.probe();
       volume.tell(new VolumeCommand.Unlink(ROOT, Name.of("a" + i), unlinked.ref()));
       volume.tell(new VolumeCommand.OpenFile(a, node.<SessionEvent>probe().ref(), opened.ref()));
 
@@ -410,7 +415,8 @@ final class PartitionOpenFileTrackerTest {
     clients.open(b, session);
     clients.open(b, session);
     volume.tell(
-        new VolumeCommand.OpenFile(a, session.ref(), node.<Result<FileDescription>>probe().ref()));
+        new VolumeCommand.OpenFile(
+            a, session.ref(), node.<Result<AttributesAndLayout>>probe().ref()));
     volume.probes().expectFileCommand(FileCommand.Open.class);
     volume.file("c"); // commits behind the flag that the entity counts opens
     volume.restart(); // the File entity survives this

@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.sharding.group.GroupLeadership;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Instant;
@@ -14,7 +14,7 @@ final class PermanentLeadershipStub extends PartitionLeadership {
   PermanentLeadershipStub() {
     super(
         GroupLeadership.inCurrentEpoch(ReplicationGroup.SOLE), InstantSource.fixed(Instant.EPOCH));
-    onLeaseGranted(new Epoch(1), Instant.MAX);
+    onLeaseGranted(new MasterEpoch(1), Instant.MAX);
   }
 
   @Override

@@ -2,10 +2,9 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.delegation.Deferred;
-import io.troupe.actors.delegation.Reserved;
-import io.troupe.actors.delegation.Taken;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.delegation.ReservedInodeRange;
+import io.troupe.actors.delegation.WriteBackBatchAck;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -19,12 +18,13 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.QuotaScope;
-import io.troupe.actors.quota.Voucher;
-import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.quota.WriteQuotaVoucher;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceTable;
@@ -72,7 +72,7 @@ final class QuotaSim {
   QuotaSim(long seed, QuotaMutant mutant) {
     this.random = new Random(seed);
     this.mutant = mutant;
-    this.cluster = new SimPartitionedVolume(random, 1 + random.nextInt(4), Protocol.NEWEST);
+    this.cluster = new SimPartitionedVolume(random, 1 + random.nextInt(4), ProtocolVersions.NEWEST);
     cluster.syncs = mutant != QuotaMutant.SYNCS_NOTHING;
     cluster.drops =
         asked -> mutant == QuotaMutant.COLLECTS_NOTHING && asked instanceof VolumeCommand.Collect;
@@ -157,7 +157,7 @@ final class QuotaSim {
     return records.quotas().chargedBytes(records.attributes(file).orThrow());
   }
 
-  private Result<FileDescription> truncate(long file, long size) {
+  private Result<AttributesAndLayout> truncate(long file, long size) {
     return cluster.askAndWait(
         file, r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r));
   }
@@ -234,14 +234,14 @@ final class QuotaSim {
             directory, r -> new VolumeCommand.Unlink(directory, name, r), result -> next());
       } else if (dice == 5) {
         long size = random.nextInt(200);
-        cluster.<FileDescription>ask(
+        cluster.<AttributesAndLayout>ask(
             file,
             r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r),
             result -> next());
       } else if (dice == 6) {
         long end = random.nextInt(300);
         VolumeCommand.Writer writer = new VolumeCommand.Writer(file, 0, 1);
-        cluster.<Voucher>ask(
+        cluster.<WriteQuotaVoucher>ask(
             file, r -> new VolumeCommand.Vouch(writer, end, 0, r, true), result -> next());
       } else if (dice < 10) {
         write();
@@ -270,11 +270,12 @@ final class QuotaSim {
               giveBack.run();
               return;
             }
-            cluster.<Reserved>ask(
+            cluster.<ReservedInodeRange>ask(
                 directory,
                 VolumeCommand.Reserve::new,
                 numbers -> {
-                  if (numbers instanceof Result.Ok<Reserved>(Reserved reserved)) {
+                  if (numbers
+                      instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange reserved)) {
                     cluster.after(
                         random.nextInt(200), newFile(holder, reserved, wanted.bytes(), giveBack));
                   } else {
@@ -284,12 +285,12 @@ final class QuotaSim {
           });
     }
 
-    private Runnable newFile(long holder, Reserved reserved, long bytes, Runnable then) {
+    private Runnable newFile(long holder, ReservedInodeRange reserved, long bytes, Runnable then) {
       long inode = reserved.first();
       FileTime at = reserved.at();
-      List<Deferred> changes =
+      List<BufferedMetadataChange> changes =
           List.of(
-              new Deferred.Make(
+              new BufferedMetadataChange.Make(
                   at,
                   directory,
                   cluster.name(),
@@ -299,19 +300,20 @@ final class QuotaSim {
                   USER,
                   Optional.of(SimPartitionProcess.XLOCS),
                   Optional.empty()),
-              new Deferred.Vouch(at, new VolumeCommand.Writer(inode, id, 1), bytes),
-              new Deferred.ReportSize(at, inode, 0, random.nextLong(bytes + 1), at, false));
+              new BufferedMetadataChange.Vouch(at, new VolumeCommand.Writer(inode, id, 1), bytes),
+              new BufferedMetadataChange.ReportSize(
+                  at, inode, 0, random.nextLong(bytes + 1), at, false));
       return () -> flush(holder, changes, then);
     }
 
-    private void flush(long holder, List<Deferred> changes, Runnable then) {
-      cluster.<Taken>ask(
+    private void flush(long holder, List<BufferedMetadataChange> changes, Runnable then) {
+      cluster.<WriteBackBatchAck>ask(
           directory,
           r ->
               new VolumeCommand.HandOver(
                   holder, 1, changes, List.of(), SimActorRefs.session("mount"), r),
           taken -> {
-            if (taken instanceof Result.Ok<Taken>) {
+            if (taken instanceof Result.Ok<WriteBackBatchAck>) {
               then.run();
             } else {
               flush(holder, changes, then);
@@ -328,11 +330,11 @@ final class QuotaSim {
       long incarnation = cluster.node(file).process.incarnation.number();
       VolumeCommand.Writer asking = new VolumeCommand.Writer(file, id, ++number);
       long spare = random.nextInt(300);
-      cluster.<Voucher>ask(
+      cluster.<WriteQuotaVoucher>ask(
           file,
           r -> new VolumeCommand.Vouch(asking, end, spare, r),
           given -> {
-            if (given instanceof Result.Ok<Voucher>(Voucher voucher)) {
+            if (given instanceof Result.Ok<WriteQuotaVoucher>(WriteQuotaVoucher voucher)) {
               report(voucher, end + random.nextLong(voucher.reachBytes() - end + 1), incarnation);
             } else {
               next();
@@ -340,9 +342,9 @@ final class QuotaSim {
           });
     }
 
-    private void report(Voucher voucher, long size, long incarnation) {
-      Attempt attempt =
-          new Attempt(
+    private void report(WriteQuotaVoucher voucher, long size, long incarnation) {
+      RequestAttemptContext attempt =
+          new RequestAttemptContext(
               new OperationId(new UUID(id, id), 0, ++number),
               false,
               incarnation,

@@ -3,7 +3,7 @@ package io.troupe.mrc.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.audit.AuditEntry;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -13,12 +13,12 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.Voucher;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.LinkCount;
+import io.troupe.actors.quota.WriteQuotaVoucher;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.SubtreeHardLinkCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ final class QuotasAndAuditTest {
   private static final Name G = Name.of("g");
 
   private final SimPartitionedVolume cluster =
-      new SimPartitionedVolume(new Random(1), 2, Protocol.NEWEST);
+      new SimPartitionedVolume(new Random(1), 2, ProtocolVersions.NEWEST);
 
   private static String outcome(Result<?> result) {
     return result instanceof Result.Failed<?> f ? f.errno().name() : "ok";
@@ -55,7 +55,7 @@ final class QuotasAndAuditTest {
           .<Integer>askAndWait(inode, r -> new VolumeCommand.Enclose(tree, 0, List.of(inode), r))
           .orThrow();
     }
-    List<LinkCount> counts = List.of(new LinkCount(file, ctime, 1));
+    List<SubtreeHardLinkCount> counts = List.of(new SubtreeHardLinkCount(file, ctime, 1));
     cluster.<Done>askAndWait(file, r -> new VolumeCommand.CountLinks(tree, counts, r)).orThrow();
   }
 
@@ -109,11 +109,11 @@ final class QuotasAndAuditTest {
           .orThrow();
     }
     cluster
-        .<FileDescription>askAndWait(
+        .<AttributesAndLayout>askAndWait(
             deleted, r -> new VolumeCommand.BeginTruncate(deleted, 10, Optional.empty(), 0, r))
         .orThrow();
     VolumeCommand.Writer writer = new VolumeCommand.Writer(written, 1, 1);
-    Supplier<Result<Voucher>> write =
+    Supplier<Result<WriteQuotaVoucher>> write =
         () -> cluster.askAndWait(written, r -> new VolumeCommand.Vouch(writer, 10, 0, r));
 
     cluster.unlink(directory, F);
@@ -131,7 +131,8 @@ final class QuotasAndAuditTest {
     List<Result<Attributes>> answers = new ArrayList<>();
 
     for (int i = 0; i < 3; i++) {
-      Attempt attempt = new Attempt(new OperationId(new UUID(1, 1), 0, 1), i > 0);
+      RequestAttemptContext attempt =
+          new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, 1), i > 0);
       cluster
           .node(0)
           .process

@@ -10,21 +10,22 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.actors.volume.OpenCount;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.read.LsmMetadataRecords;
 import io.troupe.testkit.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,13 +70,15 @@ final class ReopenAfterRestartTest {
 
   @Test
   void eachStartHasItsOwnStableIncarnation() {
-    Incarnation first = volume.askOk(VolumeCommand.GetIncarnation::new);
+    PartitionServerIncarnation first = volume.askOk(VolumeCommand.GetIncarnation::new);
     volume.file("a");
-    assertThat(volume.<Incarnation>askOk(VolumeCommand.GetIncarnation::new)).isEqualTo(first);
+    assertThat(volume.<PartitionServerIncarnation>askOk(VolumeCommand.GetIncarnation::new))
+        .isEqualTo(first);
 
     volume.restart();
 
-    assertThat(volume.<Incarnation>askOk(VolumeCommand.GetIncarnation::new)).isNotEqualTo(first);
+    assertThat(volume.<PartitionServerIncarnation>askOk(VolumeCommand.GetIncarnation::new))
+        .isNotEqualTo(first);
     volume.<Done>assertRefused(
         Errno.ESTALE,
         r -> new VolumeCommand.Reopen(first, 1, node.<SessionEvent>probe().ref(), List.of(), r));
@@ -92,7 +95,7 @@ final class ReopenAfterRestartTest {
     clients.unlink("b");
     assertThat(volume.attributes(a).orThrow().nlink()).isZero();
     assertThat(volume.attributes(b).orThrow().nlink()).isZero();
-    clients.reopen(1, session, new OpenCount(a, 1));
+    clients.reopen(1, session, new SessionOpenCount(a, 1));
     volume.probes().file.expectNoMessage(Duration.ZERO);
     volume.probes().replicas.expectNoMessage(Duration.ZERO);
 
@@ -144,11 +147,11 @@ final class ReopenAfterRestartTest {
   void firstAttemptAfterItsRetryOpensNothing() {
     TestProbe<SessionEvent> session = node.probe();
     OperationId id = new OperationId(new UUID(9, 9), 0, 1);
-    long a = createOnce(new Attempt(id, true), session);
+    long a = createOnce(new RequestAttemptContext(id, true), session);
     clients.close(a, session);
     volume.restart();
 
-    assertThat(createOnce(new Attempt(id, false), session)).isEqualTo(a);
+    assertThat(createOnce(new RequestAttemptContext(id, false), session)).isEqualTo(a);
     volume.endGracePeriod();
     clients.unlink("a");
 
@@ -160,14 +163,15 @@ final class ReopenAfterRestartTest {
   void openForEarlierIncarnationIsNotCounted() {
     TestProbe<SessionEvent> session = node.probe();
     long a = volume.file("a");
-    long first = volume.<Incarnation>askOk(VolumeCommand.GetIncarnation::new).number();
+    long first =
+        volume.<PartitionServerIncarnation>askOk(VolumeCommand.GetIncarnation::new).number();
     volume.restart();
 
-    volume.<FileDescription>assertRefused(
+    volume.<AttributesAndLayout>assertRefused(
         Errno.EAGAIN,
         r ->
             new VolumeCommand.Once(
-                new Attempt(new OperationId(new UUID(9, 9), 0, 1), true, first, 0),
+                new RequestAttemptContext(new OperationId(new UUID(9, 9), 0, 1), true, first, 0),
                 new VolumeCommand.OpenFile(a, session.ref(), r)));
     volume.endGracePeriod();
     clients.unlink("a");
@@ -176,9 +180,9 @@ final class ReopenAfterRestartTest {
     assertFailed(Errno.ENOENT, volume.attributes(a));
   }
 
-  private long createOnce(Attempt attempt, TestProbe<SessionEvent> session) {
+  private long createOnce(RequestAttemptContext attempt, TestProbe<SessionEvent> session) {
     return volume
-        .<CreatedFile>askOk(
+        .<CreateFileReply>askOk(
             r ->
                 new VolumeCommand.Once(
                     attempt,
@@ -201,10 +205,10 @@ final class ReopenAfterRestartTest {
     long a = clients.createAndOpen("a", session);
     volume.restart();
 
-    clients.reopen(1, session, new OpenCount(a, 2));
-    clients.reopen(2, session, new OpenCount(a, 2));
+    clients.reopen(1, session, new SessionOpenCount(a, 2));
+    clients.reopen(2, session, new SessionOpenCount(a, 2));
     clients.open(a, session);
-    clients.reopen(3, session, new OpenCount(a, 3));
+    clients.reopen(3, session, new SessionOpenCount(a, 3));
     volume.endGracePeriod();
     clients.unlink("a");
 
@@ -248,18 +252,18 @@ final class ReopenAfterRestartTest {
     long a = clients.createAndOpen("a", one);
     clients.open(a, other);
     clients.claimLocks(a, one).orThrow();
-    LockWish taken = new LockWish(1, lock(5, 9), true);
-    LockWish free = new LockWish(2, lock(10, 19), false);
+    FileLockRequest taken = new FileLockRequest(1, lock(5, 9), true);
+    FileLockRequest free = new FileLockRequest(2, lock(10, 19), false);
     SessionEvent reportRequest =
         new SessionEvent.LocksWanted(new FileId(volume.partition().volume(), a));
 
     assertThat(clients.reportLocks(1, a, other, List.of(), taken, free))
-        .isEqualTo(LocksTold.UNSETTLED);
+        .isEqualTo(FileLockReply.UNSETTLED);
     one.expectMessage(MrcNodeFixture.TIMEOUT, reportRequest);
     clients.reportLocks(1, a, one, List.of(lock(0, 9)));
     other.expectMessage(MrcNodeFixture.TIMEOUT, reportRequest);
     assertThat(clients.reportLocks(2, a, other, List.of(), taken, free))
-        .isEqualTo(new LocksTold(true, List.of(2L), List.of(1L), List.of()));
+        .isEqualTo(new FileLockReply(true, List.of(2L), List.of(1L), List.of()));
     assertFailed(Errno.ENOLCK, clients.claimLocks(a, one));
 
     one.stop();
@@ -279,11 +283,11 @@ final class ReopenAfterRestartTest {
     clients.close(b, one);
     awaitLockMarkerRemoval(b);
     volume.restart();
-    clients.reopen(1, other, new OpenCount(a, 1), new OpenCount(b, 1));
+    clients.reopen(1, other, new SessionOpenCount(a, 1), new SessionOpenCount(b, 1));
     assertFailed(Errno.EAGAIN, clients.claimLocks(a, other));
     clients.claimLocks(b, other).orThrow(); // b was not locked
 
-    clients.reopen(1, one, new OpenCount(a, 1, true));
+    clients.reopen(1, one, new SessionOpenCount(a, 1, true));
 
     clients.claimLocks(a, one).orThrow();
     volume.endGracePeriod();
@@ -300,12 +304,13 @@ final class ReopenAfterRestartTest {
       clients.open(a, one);
     }
     volume.tell(
-        new VolumeCommand.OpenFile(a, other.ref(), node.<Result<FileDescription>>probe().ref()));
+        new VolumeCommand.OpenFile(
+            a, other.ref(), node.<Result<AttributesAndLayout>>probe().ref()));
     volume.probes().file.receiveMessage(MrcNodeFixture.TIMEOUT);
     volume.file("b"); // commits after the flag that the entity counts opens
     volume.restart();
 
-    clients.reopen(1, one, new OpenCount(a, 1, true));
+    clients.reopen(1, one, new SessionOpenCount(a, 1, true));
     clients.open(a, other);
     volume.endGracePeriod();
 
@@ -346,10 +351,10 @@ final class ReopenAfterRestartTest {
     TestProbe<SessionEvent> session = node.probe();
     long a = clients.createAndOpen("a", session);
     volume.restart();
-    clients.reopen(2, session, new OpenCount(a, 1));
+    clients.reopen(2, session, new SessionOpenCount(a, 1));
     clients.close(a, session);
 
-    clients.reopen(1, session, new OpenCount(a, 1));
+    clients.reopen(1, session, new SessionOpenCount(a, 1));
     clients.unlink("a");
     volume.endGracePeriod();
 
@@ -364,8 +369,8 @@ final class ReopenAfterRestartTest {
     long b = volume.file("b");
     volume.restart();
 
-    clients.reopen(1, session, new OpenCount(a, 1));
-    clients.reopen(2, session, new OpenCount(b, 1));
+    clients.reopen(1, session, new SessionOpenCount(a, 1));
+    clients.reopen(2, session, new SessionOpenCount(b, 1));
     volume.endGracePeriod();
 
     clients.unlink("a");
@@ -379,7 +384,7 @@ final class ReopenAfterRestartTest {
                 volume.askOk(VolumeCommand.GetIncarnation::new),
                 3,
                 session.ref(),
-                Collections.nCopies(VolumeCommand.MAX_REOPENED + 1, new OpenCount(a, 1)),
+                Collections.nCopies(VolumeCommand.MAX_REOPENED + 1, new SessionOpenCount(a, 1)),
                 r));
   }
 
@@ -388,7 +393,7 @@ final class ReopenAfterRestartTest {
     TestProbe<SessionEvent> session = node.probe();
     long a = clients.createAndOpen("a", session);
     volume.restart();
-    clients.reopen(1, session, new OpenCount(a, MAX_OPENS));
+    clients.reopen(1, session, new SessionOpenCount(a, MAX_OPENS));
     clients.unlink("a");
 
     session.stop();
@@ -401,7 +406,7 @@ final class ReopenAfterRestartTest {
             () -> {
               volume.tell(
                   new VolumeCommand.OpenFile(
-                      b, other.ref(), node.<Result<FileDescription>>probe().ref()));
+                      b, other.ref(), node.<Result<AttributesAndLayout>>probe().ref()));
               volume.probes().file.expectNoMessage(Duration.ofMillis(50));
               return DONE;
             });
@@ -418,7 +423,7 @@ final class ReopenAfterRestartTest {
     clients.unlink("a");
     volume.restart();
 
-    clients.reopen(1, session, new OpenCount(a, 1));
+    clients.reopen(1, session, new SessionOpenCount(a, 1));
     volume.endGracePeriod();
     volume.<Done>assertRefused(Errno.EAGAIN, r -> new VolumeCommand.ReleaseOrphan(a, r));
 

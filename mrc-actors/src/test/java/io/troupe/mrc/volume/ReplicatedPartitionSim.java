@@ -5,27 +5,27 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.id.CellId;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.lease.CellView;
+import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lease.flease.LeaseResourceLimits;
 import io.troupe.lease.flease.LeaseTiming;
 import io.troupe.lsm.pekko.RecordChange;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import io.troupe.mrc.history.LinearizabilityChecker;
 import io.troupe.mrc.history.LinearizabilityResult;
 import io.troupe.mrc.history.RecordedCall;
-import io.troupe.mrc.namespace.BatchOverlay;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.testkit.SimEventLoop;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,14 +54,13 @@ final class ReplicatedPartitionSim {
   static final LeaseTiming TIMING = new LeaseTiming(800_000, 95_000, 20_000, 3);
   static final LeaseResourceLimits LIMITS = new LeaseResourceLimits(2, 2, 100, 8);
   static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(1, 2)), 0);
-  static final CellId CELL = CellId.ofPartition(PARTITION);
+  static final LeasedResourceId CELL = LeasedResourceId.ofPartition(PARTITION);
 
   /** A file that is created and unlinked while clients have it open. */
   static final Name FILE = Name.of("file");
 
   /** A file that always exists. */
   static final long PERMANENT_FILE = FileId.ROOT_INODE + 1;
-
 
   private static final int NODES = 3;
   private static final List<String> NAMES = List.of("a", "b");
@@ -90,22 +89,22 @@ final class ReplicatedPartitionSim {
     }
   }
 
-
   private final SplittableRandom random;
   private final Set<ReplicatedPartitionSafetyRule> rules;
   final SimEventLoop events;
   private final List<SimMrcMachine> machines = new ArrayList<>();
-  private final CellView view;
-  private final Membership membership;
+  private final LeaseParticipantView view;
+  private final VoterConfiguration membership;
   private final List<SimMetadataClient> clients = new ArrayList<>();
   private final boolean[][] isLinkDown = new boolean[NODES][NODES];
   private final List<RecordedCall<SimMetadataOperation, String>> history = new ArrayList<>();
-  private final Map<LogEntry.Content, List<RecordChange>> batches = new HashMap<>();
+  private final Map<ReplicatedLogEntry.Content, List<RecordChange>> batches = new HashMap<>();
 
   /** The reference log: all entries that any member has reported as committed. */
-  private final List<LogEntry> log = new ArrayList<>();
+  private final List<ReplicatedLogEntry> log = new ArrayList<>();
 
-  private final BatchOverlay emptyVolume = new BatchOverlay(new InMemoryMetadataRecords());
+  private final UncommittedRecordOverlay emptyVolume =
+      new UncommittedRecordOverlay(new InMemoryMetadataRecords());
   private long steps;
   private long answered;
   private Optional<SimVolumeEntity> currentVolume = Optional.empty();
@@ -124,7 +123,7 @@ final class ReplicatedPartitionSim {
   ReplicatedPartitionSim(long seed, Set<ReplicatedPartitionSafetyRule> rules) {
     this.random = new SplittableRandom(seed);
     this.events = new SimEventLoop(random);
- this.rules = rules;
+    this.rules = rules;
     this.lossPercent = oneIn(2) ? 0 : random.nextInt(15);
     this.latePerMille = oneIn(3) ? 0 : random.nextInt(60);
     this.delay = oneIn(3) ? 8_000 : 1_000;
@@ -132,7 +131,8 @@ final class ReplicatedPartitionSim {
     this.faultInterval = stressesLeases || oneIn(3) ? 1_500_000 : 500_000;
     this.clientTimeout = oneIn(3) ? between(300_000, 3_000_000) : END_AT;
     NamespaceWriter volume =
-        new NamespaceWriter(PARTITION, emptyVolume, new FileTime(1, 0), i -> Result.ok(SimPartitionProcess.XLOCS));
+        new NamespaceWriter(
+            PARTITION, emptyVolume, new FileTime(1, 0), i -> Result.ok(SimPartitionProcess.XLOCS));
     volume.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0));
     volume.createFile(FileId.ROOT_INODE, Name.of("lasting"), 0644, Caller.ROOT, true);
     for (int i = 0; i < NODES; i++) {
@@ -140,9 +140,9 @@ final class ReplicatedPartitionSim {
       machine.offset = drift();
       machines.add(machine);
     }
-    this.view = new CellView(1, machines.stream().map(m -> m.id).toList());
+    this.view = new LeaseParticipantView(1, machines.stream().map(m -> m.id).toList());
     this.membership =
-        new Membership(machines.stream().map(m -> m.member).collect(Collectors.toSet()));
+        new VoterConfiguration(machines.stream().map(m -> m.member).collect(Collectors.toSet()));
     machines.forEach(this::boot);
     for (SimMrcMachine home : machines) {
       // On an isolated node a writer blocks, while a separate reader keeps trying.
@@ -248,7 +248,7 @@ final class ReplicatedPartitionSim {
   private void step() {
     steps++;
     events.runNext();
- boolean isLate = events.nanos() > END_AT * 1_000;
+    boolean isLate = events.nanos() > END_AT * 1_000;
     if (isLate && over && allCaughtUp()) {
       throw new AssertionError("a file without a name stays, though nobody has it open");
     }
@@ -345,11 +345,11 @@ final class ReplicatedPartitionSim {
 
   // ---- nodes and the network between them
 
-  CellView view() {
+  LeaseParticipantView view() {
     return view;
   }
 
-  Membership membership() {
+  VoterConfiguration membership() {
     return membership;
   }
 
@@ -361,7 +361,7 @@ final class ReplicatedPartitionSim {
     return machines.get((int) node.uuid().getLeastSignificantBits());
   }
 
-  SimMrcMachine machine(MemberId member) {
+  SimMrcMachine machine(GroupMemberId member) {
     for (SimMrcMachine machine : machines) {
       if (machine.member.equals(member)) {
         return machine;
@@ -500,18 +500,18 @@ final class ReplicatedPartitionSim {
 
   // ---- committed state
 
-  BatchOverlay emptyVolume() {
+  UncommittedRecordOverlay emptyVolume() {
     return emptyVolume;
   }
 
   /** Returns a log entry that stands for a batch's changes. */
-  LogEntry.Batch batch(List<RecordChange> changes) {
-    LogEntry.Batch batch = new LogEntry.Batch(new byte[1]);
+  ReplicatedLogEntry.Batch batch(List<RecordChange> changes) {
+    ReplicatedLogEntry.Batch batch = new ReplicatedLogEntry.Batch(new byte[1]);
     batches.put(batch, changes);
     return batch;
   }
 
-  void apply(LogEntry.Batch batch, InMemoryMetadataRecords records) {
+  void apply(ReplicatedLogEntry.Batch batch, InMemoryMetadataRecords records) {
     records.commit(Objects.requireNonNull(batches.get(batch)));
     if (!isEnabled(ReplicatedPartitionSafetyRule.REMEMBER_OUTCOMES)) {
       records.table(NamespaceTable.OUTCOME).clear();
@@ -519,8 +519,8 @@ final class ReplicatedPartitionSim {
   }
 
   /** Checks entries that a member reports as committed against the reference log. */
-  void committed(Collection<LogEntry> entries) {
-    for (LogEntry entry : entries) {
+  void committed(Collection<ReplicatedLogEntry> entries) {
+    for (ReplicatedLogEntry entry : entries) {
       int i = (int) entry.index() - 1;
       if (i == log.size()) {
         log.add(entry);

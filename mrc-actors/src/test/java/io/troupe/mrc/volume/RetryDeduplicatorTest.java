@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
 import java.time.Instant;
 import java.util.Optional;
@@ -17,9 +17,9 @@ final class RetryDeduplicatorTest {
 
   private final RetryDeduplicator retryDeduplicator = new RetryDeduplicator();
 
-  private static QueuedChange<Done> attempt(boolean again) {
-    return QueuedChange.<Done>reclaiming(n -> Result.ok(Done.DONE), r -> {})
-        .once(new Attempt(ID, again), ReplyCacheCodec.DONE);
+  private static QueuedMetadataChange<Done> attempt(boolean again) {
+    return QueuedMetadataChange.<Done>reclaiming(n -> Result.ok(Done.DONE), r -> {})
+        .once(new RequestAttemptContext(ID, again), ReplyCacheCodec.DONE);
   }
 
   @Test
@@ -32,7 +32,7 @@ final class RetryDeduplicatorTest {
   /** The client has learned of a new durability setting between the attempts. */
   @Test
   void mergedChangeIsSyncedIfAnyAttemptIs() {
-    QueuedChange<Done> first = attempt(false);
+    QueuedMetadataChange<Done> first = attempt(false);
     retryDeduplicator.markQueued(first);
 
     assertThat(retryDeduplicator.join(attempt(true).synced(), Instant.EPOCH)).isTrue();
@@ -46,7 +46,7 @@ final class RetryDeduplicatorTest {
    */
   @Test
   void anAttemptDoesNotJoinOneThatIsInABatch() {
-    QueuedChange<Done> first = attempt(false);
+    QueuedMetadataChange<Done> first = attempt(false);
     retryDeduplicator.markQueued(first);
     retryDeduplicator.markDequeued(first);
 

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.locks.FileLockReply;
+import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
-import io.troupe.actors.locks.LockWish;
-import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -30,7 +30,7 @@ final class SharedLockArbiterTest {
   private static final long A = 1;
   private static final long B = 2;
   private static final Lock LOCK = new Lock(new LockOwner(0, 1, false), 1, true, 0, 9, 1);
-  private static final LockWish REQUEST = new LockWish(1, LOCK, true);
+  private static final FileLockRequest REQUEST = new FileLockRequest(1, LOCK, true);
 
   private final PartitionOpenCounts opens = new PartitionOpenCounts(100, s -> {}, s -> {});
   private final FileLockCoordinator claims;
@@ -45,7 +45,8 @@ final class SharedLockArbiterTest {
             opens,
             new NoDurableSessionsStub(),
             grace,
-            inode -> false, EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
+            inode -> false,
+            EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
   }
 
   private static final class InMemoryLockMarkers implements FileLockCoordinator.LockMarkers {
@@ -85,12 +86,12 @@ final class SharedLockArbiterTest {
           answer -> assertThat(answer).isEqualTo(Result.ok(Done.DONE)));
     }
 
-    LocksTold reports(long inode, List<Lock> held, LockWish... requests) {
-      TestInbox<Result<LocksTold>> answer = TestInbox.create();
+    FileLockReply reports(long inode, List<Lock> held, FileLockRequest... requests) {
+      TestInbox<Result<FileLockReply>> answer = TestInbox.create();
       claims.handleReport(
           new VolumeCommand.TellLocks(
               inode,
-              new Incarnation(Epoch.NONE, 1),
+              new PartitionServerIncarnation(MasterEpoch.NONE, 1),
               session.getRef(),
               ++number,
               held,
@@ -159,7 +160,7 @@ final class SharedLockArbiterTest {
     int calls = 0;
 
     for (int i = 0; i < 10_000; i++) {
-      other.reports(A, List.of(), new LockWish(i, LOCK, false));
+      other.reports(A, List.of(), new FileLockRequest(i, LOCK, false));
       if (one.session.hasMessages()) {
         one.session.receiveMessage();
         one.reports(A, List.of(LOCK));

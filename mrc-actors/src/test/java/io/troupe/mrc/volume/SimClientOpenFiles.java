@@ -2,9 +2,9 @@ package io.troupe.mrc.volume;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Incarnation;
-import io.troupe.actors.volume.OpenCount;
+import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -107,19 +107,21 @@ final class SimClientOpenFiles {
           new VolumeCommand.GetIncarnation(
               SimActorRefs.to(
                   result -> {
-                    if (result instanceof Result.Ok<Incarnation>(Incarnation now)) {
+                    if (result
+                        instanceof
+                        Result.Ok<PartitionServerIncarnation>(PartitionServerIncarnation now)) {
                       sim.deliver(to, home, () -> onIncarnation(to, now));
                     }
                   })));
     }
   }
 
-  private void onIncarnation(SimMrcMachine to, Incarnation now) {
-    List<OpenCount> unknown = new ArrayList<>();
+  private void onIncarnation(SimMrcMachine to, PartitionServerIncarnation now) {
+    List<SessionOpenCount> unknown = new ArrayList<>();
     open.forEach(
         (inode, knowing) -> {
           if (isReporting || !knowing.contains(now.number())) {
-            unknown.add(new OpenCount(inode, 1, false));
+            unknown.add(new SessionOpenCount(inode, 1, false));
           }
         });
     if (isReporting || !unknown.isEmpty()) {
@@ -129,7 +131,8 @@ final class SimClientOpenFiles {
     }
   }
 
-  private void report(SimMrcMachine to, Incarnation now, List<OpenCount> files) {
+  private void report(
+      SimMrcMachine to, PartitionServerIncarnation now, List<SessionOpenCount> files) {
     isReporting = true;
     long mine = ++round;
     sim.ask(
@@ -148,7 +151,7 @@ final class SimClientOpenFiles {
                         () -> {
                           if (result instanceof Result.Ok<Done> && mine == round) {
                             isReporting = false;
-                            for (OpenCount f : files) {
+                            for (SessionOpenCount f : files) {
                               if (open.containsKey(f.inode())) {
                                 Objects.requireNonNull(open.get(f.inode())).add(now.number());
                               }
@@ -157,7 +160,7 @@ final class SimClientOpenFiles {
                         }))));
   }
 
-  private void close(SimMrcMachine to, Incarnation now) {
+  private void close(SimMrcMachine to, PartitionServerIncarnation now) {
     if (closing.isEmpty()) {
       closing = toClose;
       toClose = new ArrayList<>();

@@ -1,9 +1,9 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.history.RecordedCall;
 import java.nio.charset.StandardCharsets;
@@ -124,12 +124,12 @@ final class SimMetadataClient {
             SimActorRefs.to(result -> sim.deliver(to, home, () -> onIncarnation(mine, result)))));
   }
 
-  private void onIncarnation(long attempt, Result<Incarnation> answer) {
+  private void onIncarnation(long attempt, Result<PartitionServerIncarnation> answer) {
     SimMetadataOperation operation = current;
     if (attempt != attempts || operation == null) {
       return;
     }
-    if (answer instanceof Result.Ok<Incarnation>(Incarnation now)) {
+    if (answer instanceof Result.Ok<PartitionServerIncarnation>(PartitionServerIncarnation now)) {
       incarnation = now.number();
       ask(operation, attempt);
     } else {
@@ -141,7 +141,8 @@ final class SimMetadataClient {
     boolean again =
         isRetry && sim.isEnabled(ReplicatedPartitionSafetyRule.REMEMBER_WHAT_CHANGED_NOTHING);
     isRetry = true;
-    Attempt attempt = new Attempt(new OperationId(uuid, 0, number), again, incarnation, 0);
+    RequestAttemptContext attempt =
+        new RequestAttemptContext(new OperationId(uuid, 0, number), again, incarnation, 0);
     SimMrcMachine to = sim.machine(target);
     Consumer<String> answers =
         answer -> {

@@ -13,18 +13,24 @@ final class SimMetadataDisk {
   final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
   private final List<List<RecordChange>> log = new ArrayList<>();
   private final InMemoryMetadataRecords durable = new InMemoryMetadataRecords();
-private int batchesInDurable;
-private int syncedBatches;
+  private int batchesInDurable;
+  private int syncedBatches;
 
   void append(List<RecordChange> batch, boolean syncs) {
     records.commit(batch);
     log.add(batch);
-    if (syncs) { syncedBatches = log.size(); }
+    if (syncs) {
+      syncedBatches = log.size();
+    }
   }
 
-  int batches() { return log.size(); }
+  int batches() {
+    return log.size();
+  }
 
-  int unsyncedBatches() { return log.size() - syncedBatches; }
+  int unsyncedBatches() {
+    return log.size() - syncedBatches;
+  }
 
   /** Keeps the synced batches, and so many of the others. */
   void losePower(int survivors) {
@@ -34,6 +40,10 @@ private int syncedBatches;
     log.forEach(records::commit);
   }
 
-/** Returns the records without the unsynced batches. */
-MetadataRecords durableRecords() { log.subList(batchesInDurable, syncedBatches).forEach(durable::commit); batchesInDurable = syncedBatches; return durable; }
+  /** Returns the records without the unsynced batches. */
+  MetadataRecords durableRecords() {
+    log.subList(batchesInDurable, syncedBatches).forEach(durable::commit);
+    batchesInDurable = syncedBatches;
+    return durable;
+  }
 }

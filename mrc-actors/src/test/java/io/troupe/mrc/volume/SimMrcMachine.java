@@ -1,7 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.replicated.GroupMemberId;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +12,7 @@ final class SimMrcMachine {
   final NodeId id;
 
   /** The node's identity in the group. */
-  final MemberId member;
+  final GroupMemberId member;
 
   final SimPartitionLogDisk disk = new SimPartitionLogDisk();
   private final LongSupplier trueTime;
@@ -32,7 +32,7 @@ final class SimMrcMachine {
   SimMrcMachine(int index, LongSupplier trueTime) {
     this.index = index;
     this.id = new NodeId(new UUID(0, index));
-    this.member = new MemberId(id.toString());
+    this.member = new GroupMemberId(id.toString());
     this.trueTime = trueTime;
   }
 

@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.lsm.replicated.LogEntry;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -10,7 +10,7 @@ final class SimPartitionLogDisk {
   private record Write(long ticket, Runnable change) {}
 
   private final ArrayDeque<Write> writes = new ArrayDeque<>();
-  final TreeMap<Long, LogEntry> log = new TreeMap<>();
+  final TreeMap<Long, ReplicatedLogEntry> log = new TreeMap<>();
   long promised;
 
   void write(long ticket, Runnable change) {

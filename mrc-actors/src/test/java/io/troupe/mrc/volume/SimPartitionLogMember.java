@@ -1,14 +1,14 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.lsm.replicated.LogEffect;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogInput;
-import io.troupe.lsm.replicated.LogMessage;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogEpochIndex;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.LogReplicationMessage;
 import io.troupe.lsm.replicated.LogReplicationSettings;
-import io.troupe.lsm.replicated.LogSummary;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Position;
 import io.troupe.lsm.replicated.ReplicatedLog;
+import io.troupe.lsm.replicated.ReplicatedLogAction;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.ReplicatedLogInput;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.MetadataRecords;
 import io.troupe.mrc.namespace.NamespaceTable;
@@ -35,12 +35,12 @@ final class SimPartitionLogMember {
   private final SimReplicatedMrcNode node;
   private final SimPartitionLogDisk disk;
   private final ReplicatedLog core;
-  private final TreeMap<Long, LogEntry> entries;
-  private final ArrayDeque<LogInput> inputs = new ArrayDeque<>();
+  private final TreeMap<Long, ReplicatedLogEntry> entries;
+  private final ArrayDeque<ReplicatedLogInput> inputs = new ArrayDeque<>();
   private boolean working;
 
   /** The callbacks of proposals, keyed by content until they have an index, and then by index. */
-  private final Map<LogEntry.Content, Consumer<Boolean>> proposals = new HashMap<>();
+  private final Map<ReplicatedLogEntry.Content, Consumer<Boolean>> proposals = new HashMap<>();
 
   private final TreeMap<Long, Consumer<Boolean>> appended = new TreeMap<>();
 
@@ -64,7 +64,7 @@ final class SimPartitionLogMember {
     this.disk = disk;
     this.entries = new TreeMap<>(disk.log);
     records.commit(sim.emptyVolume());
-    LogSummary logSummary = new LogSummary(Position.START, sim.membership());
+    LogEpochIndex logSummary = new LogEpochIndex(LogPosition.START, sim.membership());
     disk.log.values().forEach(logSummary::append);
     this.core = new ReplicatedLog(node.member(), SETTINGS, logSummary, disk.promised, 0);
   }
@@ -82,31 +82,31 @@ final class SimPartitionLogMember {
     return batches;
   }
 
-  void received(MemberId from, LogMessage message) {
-    if (message instanceof LogMessage.Append append
+  void received(GroupMemberId from, LogReplicationMessage message) {
+    if (message instanceof LogReplicationMessage.Append append
         && !sim.isEnabled(ReplicatedPartitionSafetyRule.REFUSE_OLD_EPOCHS)
         && logEpoch == 0
         && append.epoch() < disk.promised) {
       input(
-          new LogInput.Received(
+          new ReplicatedLogInput.Received(
               from,
-              new LogMessage.Append(
+              new LogReplicationMessage.Append(
                   disk.promised, append.after(), append.entries(), append.committed())));
       return;
     }
-    input(new LogInput.Received(from, message));
+    input(new ReplicatedLogInput.Received(from, message));
   }
 
   /**
    * Proposes an entry. The callback gets true once it is applied, and false if it failed or its
    * outcome is unknown.
    */
-  void propose(LogEntry.Content content, Consumer<Boolean> done) {
+  void propose(ReplicatedLogEntry.Content content, Consumer<Boolean> done) {
     proposals.put(content, done);
-    input(new LogInput.Propose(content));
+    input(new ReplicatedLogInput.Propose(content));
   }
 
-  void input(LogInput input) {
+  void input(ReplicatedLogInput input) {
     inputs.add(input);
     if (working) {
       return;
@@ -118,27 +118,31 @@ final class SimPartitionLogMember {
     working = false;
   }
 
-  private void execute(LogEffect effect) {
+  private void execute(ReplicatedLogAction effect) {
     switch (effect) {
-      case LogEffect.PersistPromise p -> write(p.ticket(), true, () -> disk.promised = p.epoch());
-      case LogEffect.PersistEntries p -> persist(p);
-      case LogEffect.Send(MemberId to, LogMessage message) -> node.send(to, message);
-      case LogEffect.Ship ship -> {
-        List<LogEntry> some =
+      case ReplicatedLogAction.PersistPromise p ->
+          write(p.ticket(), true, () -> disk.promised = p.epoch());
+      case ReplicatedLogAction.PersistEntries p -> persist(p);
+      case ReplicatedLogAction.Send(GroupMemberId to, LogReplicationMessage message) ->
+          node.send(to, message);
+      case ReplicatedLogAction.Ship ship -> {
+        List<ReplicatedLogEntry> some =
             List.copyOf(entries.subMap(ship.after().index(), false, ship.upTo(), true).values());
         node.send(
             ship.to(),
             ship.fetched()
-                ? new LogMessage.Fetched(ship.epoch(), ship.after(), some)
-                : new LogMessage.Append(ship.epoch(), ship.after(), some, ship.committed()));
+                ? new LogReplicationMessage.Fetched(ship.epoch(), ship.after(), some)
+                : new LogReplicationMessage.Append(
+                    ship.epoch(), ship.after(), some, ship.committed()));
       }
-      case LogEffect.ShipSnapshot s -> throw new AssertionError("nothing was dropped, but " + s);
-      case LogEffect.Commit(long index) -> {
+      case ReplicatedLogAction.ShipSnapshot s ->
+          throw new AssertionError("nothing was dropped, but " + s);
+      case ReplicatedLogAction.Commit(long index) -> {
         sim.committed(entries.subMap(applied, false, index, true).values());
         committed = Math.max(committed, index);
         node.schedule(sim.between(10, 3_000), () -> apply(index));
       }
-      case LogEffect.Serve(long epoch) -> {
+      case ReplicatedLogAction.Serve(long epoch) -> {
         logEpoch = epoch;
         servesFrom =
             sim.isEnabled(ReplicatedPartitionSafetyRule.APPLY_BEFORE_SERVING)
@@ -146,16 +150,16 @@ final class SimPartitionLogMember {
                 : 0;
         serveIfApplied();
       }
-      case LogEffect.StopServing s -> stopServing();
-      case LogEffect.Rejected(LogEntry.Content content, String why) ->
+      case ReplicatedLogAction.StopServing s -> stopServing();
+      case ReplicatedLogAction.Rejected(ReplicatedLogEntry.Content content, String why) ->
           answer(proposals.remove(content), false);
-      case LogEffect.ReleaseLease(var to) -> node.release(to);
+      case ReplicatedLogAction.ReleaseLease(var to) -> node.release(to);
     }
   }
 
-  private void persist(LogEffect.PersistEntries p) {
+  private void persist(ReplicatedLogAction.PersistEntries p) {
     entries.tailMap(p.truncateFrom(), true).clear();
-    for (LogEntry entry : p.entries()) {
+    for (ReplicatedLogEntry entry : p.entries()) {
       entries.put(entry.index(), entry);
       Consumer<Boolean> proposer = proposals.remove(entry.content());
       if (proposer != null) {
@@ -178,23 +182,24 @@ final class SimPartitionLogMember {
   private void write(long ticket, boolean synced, Runnable change) {
     disk.write(ticket, change);
     if (!synced) {
-      inputs.add(new LogInput.Persisted(ticket));
+      inputs.add(new ReplicatedLogInput.Persisted(ticket));
     }
     node.schedule(
         synced ? sim.between(50, 3_000) : sim.between(0, 2_000_000),
         () -> {
-          input(new LogInput.Persisted(disk.finish()));
+          input(new ReplicatedLogInput.Persisted(disk.finish()));
           if (logEpoch > 0 && !sim.isEnabled(ReplicatedPartitionSafetyRule.MAJORITY)) {
-            LogMessage all = new LogMessage.Appended(logEpoch, disk.log.lastKey(), 0, true);
-            sim.membership().voters().forEach(v -> input(new LogInput.Received(v, all)));
+            LogReplicationMessage all =
+                new LogReplicationMessage.Appended(logEpoch, disk.log.lastKey(), 0, true);
+            sim.membership().voters().forEach(v -> input(new ReplicatedLogInput.Received(v, all)));
           }
         });
   }
 
   private void makeVisible(long upTo) {
     while (applied < upTo) {
-      LogEntry entry = Objects.requireNonNull(entries.get(++applied));
-      if (entry.content() instanceof LogEntry.Batch batch) {
+      ReplicatedLogEntry entry = Objects.requireNonNull(entries.get(++applied));
+      if (entry.content() instanceof ReplicatedLogEntry.Batch batch) {
         batches++;
         sim.apply(batch, records);
       }

@@ -4,14 +4,14 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.DelegationSafetyRule;
@@ -36,19 +36,36 @@ import org.apache.pekko.actor.typed.ActorRef;
  * A simulator supplies the commits and the peers that its workload needs. A request to any other
  * peer fails the run.
  */
-abstract class SimPartitionProcess implements PartitionContext, ChangeBatcher.CommitSink {
+abstract class SimPartitionProcess implements PartitionContext, MetadataChangeBatcher.CommitSink {
   /** The location of every file in simulators without OSDs. */
-  static final XLocSet XLOCS = new XLocSet(1, List.of(new ReplicaLocation(new StripingPolicy(4096, 1), List.of(new OsdId(new UUID(9, 9))))));
+  static final ReplicaLocationList XLOCS =
+      new ReplicaLocationList(
+          1,
+          List.of(
+              new ReplicaLocation(
+                  new StripingPolicy(4096, 1), List.of(new OsdId(new UUID(9, 9))))));
 
   /** The configuration of a partition. */
-  record Setup(PartitionId id, MrcSettings settings, FilePlacement files, DirectoryPlacement directories, Set<DelegationSafetyRule> rules, Set<SharedLockArbiter.LockSafetyRule> lockRules) {
+  record Setup(
+      PartitionId id,
+      MrcSettings settings,
+      FilePlacement files,
+      DirectoryPlacement directories,
+      Set<DelegationSafetyRule> rules,
+      Set<SharedLockArbiter.LockSafetyRule> lockRules) {
     static Setup withoutOsds(PartitionId id, int maxBatch, DirectoryPlacement directories) {
-      return new Setup(id, mrcSettings(maxBatch, 100, Duration.ofSeconds(30)), (inode, replicas) -> Result.ok(XLOCS), directories, EnumSet.allOf(DelegationSafetyRule.class), EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
+      return new Setup(
+          id,
+          mrcSettings(maxBatch, 100, Duration.ofSeconds(30)),
+          (inode, replicas) -> Result.ok(XLOCS),
+          directories,
+          EnumSet.allOf(DelegationSafetyRule.class),
+          EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
     }
   }
 
   final PartitionServer server;
-  final Incarnation incarnation;
+  final PartitionServerIncarnation incarnation;
 
   /** The process has ended, so its timers no longer fire. */
   boolean isOver;
@@ -57,67 +74,135 @@ abstract class SimPartitionProcess implements PartitionContext, ChangeBatcher.Co
 
   /** Starts the only replica of a partition. */
   SimPartitionProcess(SimEventLoop loop, Setup setup, MetadataRecords records) {
-    this(loop, setup, records, new PermanentLeadershipStub(), loop, new Incarnation(new Epoch(1), loop.random.nextLong()));
+    this(
+        loop,
+        setup,
+        records,
+        new PermanentLeadershipStub(),
+        loop,
+        new PartitionServerIncarnation(new MasterEpoch(1), loop.random.nextLong()));
   }
 
-  SimPartitionProcess(SimEventLoop loop, Setup setup, MetadataRecords records, PartitionLeadership leadership, Clock clock, Incarnation incarnation) {
+  SimPartitionProcess(
+      SimEventLoop loop,
+      Setup setup,
+      MetadataRecords records,
+      PartitionLeadership leadership,
+      Clock clock,
+      PartitionServerIncarnation incarnation) {
     this.loop = loop;
     this.incarnation = incarnation;
-    this.server = new PartitionServer(setup.id(), setup.settings(), records, setup.files(), setup.directories(), leadership, clock, incarnation, this, this, setup.rules(), setup.lockRules());
+    this.server =
+        new PartitionServer(
+            setup.id(),
+            setup.settings(),
+            records,
+            setup.files(),
+            setup.directories(),
+            leadership,
+            clock,
+            incarnation,
+            this,
+            this,
+            setup.rules(),
+            setup.lockRules());
   }
 
   static MrcSettings mrcSettings(int maxBatch, int maxOpens, Duration claimTimeout) {
-    return new MrcSettings(maxBatch, 10_000, maxOpens, 2, Duration.ofSeconds(10), Duration.ofSeconds(3), Duration.ofSeconds(5), 10, 10, MetadataDurability.ALWAYS, Duration.ofSeconds(15), claimTimeout, SessionSettings.DEFAULT);
+    return new MrcSettings(
+        maxBatch,
+        10_000,
+        maxOpens,
+        2,
+        Duration.ofSeconds(10),
+        Duration.ofSeconds(3),
+        Duration.ofSeconds(5),
+        10,
+        10,
+        MetadataDurability.ALWAYS,
+        Duration.ofSeconds(15),
+        claimTimeout,
+        SessionSettings.DEFAULT);
   }
 
   /** Runs an action after a delay, unless the process has ended by then. */
   public final void after(Duration delay, Runnable action) {
-    loop.after(delay, () -> { if (!isOver) { action.run(); } });
+    loop.after(
+        delay,
+        () -> {
+          if (!isOver) {
+            action.run();
+          }
+        });
   }
 
-@Override
-public void schedule(Duration pause, Runnable action) { after(pause, action); }
+  @Override
+  public void schedule(Duration pause, Runnable action) {
+    after(pause, action);
+  }
 
-@Override
-public final long nanos() { return loop.nanos(); }
+  @Override
+  public final long nanos() {
+    return loop.nanos();
+  }
 
-@Override
-public final long random() { return loop.random.nextLong(); }
+  @Override
+  public final long random() {
+    return loop.random.nextLong();
+  }
 
-@Override
-public final <T> ActorRef<T> ignoreRef() { return SimActorRefs.to(message -> {}); }
+  @Override
+  public final <T> ActorRef<T> ignoreRef() {
+    return SimActorRefs.to(message -> {});
+  }
 
-@Override
-public DiskSpaceStatus diskSpace() { return DiskSpaceStatus.THERE; }
+  @Override
+  public DiskSpaceStatus diskSpace() {
+    return DiskSpaceStatus.THERE;
+  }
 
-@Override
-public void transactionLocksChanged() {}
+  @Override
+  public void transactionLocksChanged() {}
 
-@Override
-public void discarded(List<PartitionTableReader.DeletedFile> files) {}
+  @Override
+  public void discarded(List<PartitionTableReader.DeletedFile> files) {}
 
-@Override
-public void watch(ActorRef<SessionEvent> session) {}
+  @Override
+  public void watch(ActorRef<SessionEvent> session) {}
 
-@Override
-public void unwatch(ActorRef<SessionEvent> session) {}
+  @Override
+  public void unwatch(ActorRef<SessionEvent> session) {}
 
-@Override
-public void tellFile(long inode, FileCommand command) {}
+  @Override
+  public void tellFile(long inode, FileCommand command) {}
 
-@Override
-public <T> CompletionStage<Result<T>> askFile(long inode, Function<ActorRef<Result<T>>, FileCommand> command) { throw new AssertionError("no File entity counts the opens of file " + inode); }
+  @Override
+  public <T> CompletionStage<Result<T>> askFile(
+      long inode, Function<ActorRef<Result<T>>, FileCommand> command) {
+    throw new AssertionError("no File entity counts the opens of file " + inode);
+  }
 
-@Override
-public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) { throw new AssertionError("there is no OSD " + osd); }
+  @Override
+  public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedSizeAndMtime>> answer) {
+    throw new AssertionError("there is no OSD " + osd);
+  }
 
-@Override
-public <T> void ask(int partition, Function<ActorRef<Result<T>>, VolumeCommand.Asked> command, Consumer<Result<T>> answer) { throw new AssertionError("there is no partition " + partition); }
+  @Override
+  public <T> void ask(
+      int partition,
+      Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
+      Consumer<Result<T>> answer) {
+    throw new AssertionError("there is no partition " + partition);
+  }
 
-@Override
-public void forward(PartitionId other, VolumeCommand.Read read) { throw new AssertionError("there is no partition " + other); }
+  @Override
+  public void forward(PartitionId other, VolumeCommand.Read read) {
+    throw new AssertionError("there is no partition " + other);
+  }
 
-@Override
-public CompletionStage<Result<List<Attributes>>> attributes(PartitionId other, List<Long> inodes) { throw new AssertionError("unexpected listing across partitions: " + other); }
-
+  @Override
+  public CompletionStage<Result<List<Attributes>>> attributes(
+      PartitionId other, List<Long> inodes) {
+    throw new AssertionError("unexpected listing across partitions: " + other);
+  }
 }

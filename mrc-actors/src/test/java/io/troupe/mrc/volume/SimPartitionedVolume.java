@@ -2,7 +2,7 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -18,6 +18,8 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.mrc.journal.MetadataBatchEvent;
+import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
@@ -42,9 +44,9 @@ final class SimPartitionedVolume {
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
   private static final VolumePolicy POLICY =
       new VolumePolicy(STRIPING, 0777, 0, 0).with(MetadataDurability.INTERVAL);
-  private static final SimNetworkLink.Profile FAULTS = new SimNetworkLink.Profile(2, 5, 30, 1_000, 20);
-private static final int MAX_STEPS = 2_000_000;
-
+  private static final SimNetworkLink.Profile FAULTS =
+      new SimNetworkLink.Profile(2, 5, 30, 1_000, 20);
+  private static final int MAX_STEPS = 2_000_000;
 
   final List<Node> nodes = new ArrayList<>();
 
@@ -59,7 +61,7 @@ private static final int MAX_STEPS = 2_000_000;
 
   private final Random random;
   private final SimEventLoop events;
-private final SimNetworkLink network;
+  private final SimNetworkLink network;
   private final DirectoryPlacement placement;
   private int protocol;
   private VolumePolicy policy = POLICY;
@@ -67,16 +69,16 @@ private final SimNetworkLink network;
 
   SimPartitionedVolume(Random random, int partitions, int protocol) {
     this.random = random;
- this.events = new SimEventLoop(random);
+    this.events = new SimEventLoop(random);
     this.network = new SimNetworkLink(events);
-network.setProfile(FAULTS.withoutFaults());
-this.protocol = protocol;
+    network.setProfile(FAULTS.withoutFaults());
+    this.protocol = protocol;
     this.placement = new HashedDirectoryPlacement(partitions, 1);
     IntStream.range(0, partitions).forEach(number -> nodes.add(new Node(number)));
   }
 
   void upgrade() {
-    protocol = Protocol.NEWEST;
+    protocol = ProtocolVersions.NEWEST;
     nodes.forEach(node -> node.process.server.applyPolicy(policy, protocol));
   }
 
@@ -137,15 +139,20 @@ this.protocol = protocol;
     return nodes.get(PartitionId.numberOf(inode));
   }
 
+  long now() {
+    return events.millis();
+  }
 
-long now() { return events.millis(); }
-
-void after(long millis, Runnable action) { events.after(Duration.ofMillis(millis), action); }
+  void after(long millis, Runnable action) {
+    events.after(Duration.ofMillis(millis), action);
+  }
 
   void runUntil(BooleanSupplier isOver) {
     for (int steps = 0; !isOver.getAsBoolean(); steps++) {
       assertThat(steps).as("it gets on").isLessThan(MAX_STEPS);
-      if (!events.step()) { events.advance(Duration.ofSeconds(1)); }
+      if (!events.step()) {
+        events.advance(Duration.ofSeconds(1));
+      }
     }
   }
 
@@ -163,19 +170,25 @@ void after(long millis, Runnable action) { events.after(Duration.ofMillis(millis
       Consumer<Result<T>> answer) {
     CompletableFuture<Result<T>> first = new CompletableFuture<>();
     var unused = first.thenAccept(result -> after(0, () -> answer.accept(result)));
-    
-      VolumeCommand.Asked asked =
-          command.apply(SimActorRefs.to((Result<T> result) -> network.send(() -> first.complete(result))));
-      if (!drops.test(asked) || faultsEnd == 0) {
-        network.send(() -> node(inode).process.server.handle(asked));
-      } after(200, () -> first.complete(Result.failed(Errno.EAGAIN)));
+
+    VolumeCommand.Asked asked =
+        command.apply(
+            SimActorRefs.to((Result<T> result) -> network.send(() -> first.complete(result))));
+    if (!drops.test(asked) || faultsEnd == 0) {
+      network.send(() -> node(inode).process.server.handle(asked));
+    }
+    after(200, () -> first.complete(Result.failed(Errno.EAGAIN)));
   }
 
-
   /** Starts network faults and power losses, which end after that time. */
-void injectFaultsFor(long millis) { faultsEnd = now() + millis; network.setProfile(FAULTS); after(millis, network::makeReliable); schedulePowerLoss(); }
+  void injectFaultsFor(long millis) {
+    faultsEnd = now() + millis;
+    network.setProfile(FAULTS);
+    after(millis, network::makeReliable);
+    schedulePowerLoss();
+  }
 
-private void schedulePowerLoss() {
+  private void schedulePowerLoss() {
     if (now() < faultsEnd) {
       after(
           random.nextInt(600),
@@ -189,7 +202,7 @@ private void schedulePowerLoss() {
   final class Node {
     final PartitionId id;
     final SimMetadataDisk disk = new SimMetadataDisk();
-MrcProcess process;
+    MrcProcess process;
 
     Node(int number) {
       id = new PartitionId(VOLUME, number);
@@ -205,7 +218,7 @@ MrcProcess process;
     void losePower() {
       process.isOver = true;
       disk.losePower(random.nextInt(disk.unsyncedBatches() + 1));
-process = new MrcProcess(this);
+      process = new MrcProcess(this);
     }
   }
 
@@ -214,24 +227,23 @@ process = new MrcProcess(this);
 
     MrcProcess(Node node) {
       super(events, Setup.withoutOsds(node.id, 256, placement), node.disk.records);
-this.node = node;
-server.applyPolicy(policy, protocol);
+      this.node = node;
+      server.applyPolicy(policy, protocol);
       server.batches().recovered(0);
     }
 
     @Override
-    public void commit(VolumeEvent event) {
+    public void commit(MetadataBatchEvent event) {
       schedule(
           Duration.ofMillis(1 + random.nextInt(3)),
           () -> {
-            node.disk.append(event.changes(), faultsEnd == 0 || (event instanceof VolumeCommitted && syncs));
-invariant.run();
+            node.disk.append(
+                event.changes(),
+                faultsEnd == 0 || (event instanceof SyncedMetadataBatchEvent && syncs));
+            invariant.run();
             server.batches().committed();
           });
     }
-
-
-
 
     @Override
     public <T> void ask(
@@ -248,15 +260,5 @@ invariant.run();
     public void forward(PartitionId other, VolumeCommand.Read read) {
       nodes.get(other.number()).process.server.handle(read);
     }
-
-
-
-
-
-
-
-
-
-
   }
 }

@@ -1,16 +1,16 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseMessage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lease.flease.LeaseEvent;
 import io.troupe.lease.flease.LeaseStateMachine;
-import io.troupe.lsm.replicated.LogInput;
-import io.troupe.lsm.replicated.LogMessage;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.sharding.group.Mastership;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogReplicationMessage;
+import io.troupe.lsm.replicated.ReplicatedLogInput;
+import io.troupe.sharding.group.GroupMasterLease;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -32,10 +32,10 @@ final class SimReplicatedMrcNode {
   private final SimPartitionLogMember log;
   private final SimVolumeJournal journal;
   private final ArrayDeque<LeaseEvent> leaseEvents = new ArrayDeque<>();
-  private Epoch leaseEpoch = Epoch.NONE;
+  private MasterEpoch leaseEpoch = MasterEpoch.NONE;
 
   /** The last released epoch, for which a renewal may still be in transit. */
-  private Epoch pastEpoch = Epoch.NONE;
+  private MasterEpoch pastEpoch = MasterEpoch.NONE;
 
   private long leasedUntil = Long.MIN_VALUE;
   private @Nullable SimVolumeEntity volume;
@@ -89,7 +89,7 @@ final class SimReplicatedMrcNode {
   }
 
   private void tickLog() {
-    log.input(new LogInput.Tick());
+    log.input(new ReplicatedLogInput.Tick());
     schedule(50_000, this::tickLog);
   }
 
@@ -105,14 +105,14 @@ final class SimReplicatedMrcNode {
     return journal;
   }
 
-  MemberId member() {
+  GroupMemberId member() {
     return machine.member;
   }
 
   // ---- other nodes
 
-  void send(MemberId to, LogMessage message) {
-    MemberId me = member();
+  void send(GroupMemberId to, LogReplicationMessage message) {
+    GroupMemberId me = member();
     sim.transmit(machine, sim.machine(to), n -> n.log.received(me, message));
   }
 
@@ -135,7 +135,7 @@ final class SimReplicatedMrcNode {
   // ---- lease handling, as in the group's actor
 
   private void acquireLease() {
-    leases.open(ReplicatedPartitionSim.CELL, 1, Epoch.NONE, machine.clock());
+    leases.open(ReplicatedPartitionSim.CELL, 1, MasterEpoch.NONE, machine.clock());
     leases.acquire(
         ReplicatedPartitionSim.CELL,
         sim.view(),
@@ -160,7 +160,7 @@ final class SimReplicatedMrcNode {
         leasedUntil = granted.until();
         confirm();
         if (won) {
-          log.input(new LogInput.LeaseGained());
+          log.input(new ReplicatedLogInput.LeaseGained());
         }
       }
       case LeaseEvent.Lost lost -> {
@@ -184,16 +184,16 @@ final class SimReplicatedMrcNode {
 
   private void stopActing() {
     pastEpoch = leaseEpoch;
-    leaseEpoch = Epoch.NONE;
+    leaseEpoch = MasterEpoch.NONE;
     leasedUntil = Long.MIN_VALUE;
-    log.input(new LogInput.LeaseLost());
+    log.input(new ReplicatedLogInput.LeaseLost());
   }
 
   /** Stops first, then gives the lease up, and tries for it again after a while. */
-  void release(Optional<MemberId> successor) {
-    Epoch held = leaseEpoch;
+  void release(Optional<GroupMemberId> successor) {
+    MasterEpoch held = leaseEpoch;
     stopActing();
-    if (!held.equals(Epoch.NONE)) {
+    if (!held.equals(MasterEpoch.NONE)) {
       leases.release(
           ReplicatedPartitionSim.CELL,
           held,
@@ -204,25 +204,25 @@ final class SimReplicatedMrcNode {
     }
   }
 
-  void handOver(MemberId successor) {
-    log.input(new LogInput.Transfer(successor));
+  void handOver(GroupMemberId successor) {
+    log.input(new ReplicatedLogInput.Transfer(successor));
   }
 
   /** Returns this node's mastership as the Volume sees it. */
-  Mastership mastership() {
+  GroupMasterLease mastership() {
     long epoch = log.servingEpoch();
     if (epoch == 0 && !sim.isEnabled(ReplicatedPartitionSafetyRule.RECOVER_BEFORE_SERVING)) {
       epoch = leaseEpoch.number();
     }
     if (epoch == 0) {
-      return Mastership.NONE;
+      return GroupMasterLease.NONE;
     }
     if (!sim.isEnabled(ReplicatedPartitionSafetyRule.ANSWER_UNDER_THE_LEASE)) {
-      return new Mastership(new Epoch(epoch), Instant.MAX);
+      return new GroupMasterLease(new MasterEpoch(epoch), Instant.MAX);
     }
     return leasedUntil == Long.MIN_VALUE
-        ? new Mastership(new Epoch(epoch), Instant.MIN)
-        : new Mastership(new Epoch(epoch), instant(leasedUntil));
+        ? new GroupMasterLease(new MasterEpoch(epoch), Instant.MIN)
+        : new GroupMasterLease(new MasterEpoch(epoch), instant(leasedUntil));
   }
 
   private static Instant instant(long micros) {
@@ -236,8 +236,8 @@ final class SimReplicatedMrcNode {
    */
   void ask(VolumeCommand.Asked request) {
     Clock clock = ((InstantSource) () -> instant(machine.clock())).withZone(ZoneOffset.UTC);
-    ReplicatedPartitionLeadership leadership =
-        new ReplicatedPartitionLeadership(
+    SimPartitionLeadership leadership =
+        new SimPartitionLeadership(
             this::mastership,
             () -> true,
             () -> false,
@@ -245,7 +245,7 @@ final class SimReplicatedMrcNode {
             () -> false,
             clock);
     if (volume == null) {
-      if (leadership.epoch().equals(Epoch.NONE)) {
+      if (leadership.epoch().equals(MasterEpoch.NONE)) {
         request.refuse(Errno.EAGAIN, "no master");
         return;
       }
@@ -253,5 +253,4 @@ final class SimReplicatedMrcNode {
     }
     volume.receive(request);
   }
-
 }

@@ -9,11 +9,12 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.mrc.namespace.BatchOverlay;
+import io.troupe.mrc.journal.MetadataBatchEvent;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -52,8 +53,9 @@ final class SimTransactionPartition {
     this.sim = sim;
     this.id = new PartitionId(VOLUME, number);
     this.namespace = new NamespaceReader(id, records);
-    BatchOverlay overlay = new BatchOverlay(records);
-    new NamespaceWriter(id, overlay, new FileTime(sim.now(), 0), inode -> Result.ok(SimPartitionProcess.XLOCS))
+    UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
+    new NamespaceWriter(
+            id, overlay, new FileTime(sim.now(), 0), inode -> Result.ok(SimPartitionProcess.XLOCS))
         .initialize(new VolumePolicy(STRIPING, 0755, 0, 0))
         .orThrow();
     records.commit(overlay);
@@ -92,7 +94,9 @@ final class SimTransactionPartition {
     private Optional<CommitOrderRecorder.Batch> inFlight = Optional.empty();
     private long written;
 
-    MrcProcess(CommitOrderRecorder outcomes) { super(sim.events, Setup.withoutOsds(id, 256, sim::place), outcomes); this.outcomes = outcomes;
+    MrcProcess(CommitOrderRecorder outcomes) {
+      super(sim.events, Setup.withoutOsds(id, 256, sim::place), outcomes);
+      this.outcomes = outcomes;
       server.batches().recovered(0);
       server.opens().graceOver();
     }
@@ -116,7 +120,7 @@ final class SimTransactionPartition {
     // ---- the disk
 
     @Override
-    public void commit(VolumeEvent event) {
+    public void commit(MetadataBatchEvent event) {
       CommitOrderRecorder.Batch batch = outcomes.batch(event.changes());
       batch.outcomes().keySet().forEach(sim::decided);
       inFlight = Optional.of(batch);
@@ -158,8 +162,6 @@ final class SimTransactionPartition {
       return DiskSpaceStatus.THERE;
     }
 
-
-
     // ---- partition context
 
     @Override
@@ -191,18 +193,9 @@ final class SimTransactionPartition {
       return answer;
     }
 
-
-
-
-
-
-
     @Override
     public void tellFile(long inode, FileCommand command) {
       throw new AssertionError("nobody opens file " + inode);
     }
-
-
   }
-
 }

@@ -1,9 +1,10 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.id.Epoch;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.id.MasterEpoch;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.journal.MetadataBatchEvent;
 import io.troupe.mrc.namespace.PartitionTableReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.time.Clock;
@@ -18,27 +19,31 @@ final class SimVolumeEntity extends SimPartitionProcess {
   /** How long after its start the Volume treats every file as possibly open, in microseconds. */
   static final long GRACE = 2_000_000;
 
-
   private final ReplicatedPartitionSim sim;
   private final SimReplicatedMrcNode node;
-  private final ReplicatedPartitionLeadership leadership;
+  private final SimPartitionLeadership leadership;
   private final Runnable ended;
-  private final Epoch epoch;
+  private final MasterEpoch epoch;
   final long number;
   final long startMicros;
 
   /** The sequence number of the last event that the committer knows. */
   private long sequence;
 
-
   SimVolumeEntity(
       ReplicatedPartitionSim sim,
       SimReplicatedMrcNode node,
-      ReplicatedPartitionLeadership leadership,
+      SimPartitionLeadership leadership,
       Clock clock,
       Runnable ended) {
-    super(sim.events, Setup.withoutOsds(ReplicatedPartitionSim.PARTITION, 8, DirectoryPlacement.WITH_PARENT), node.log().visible(), leadership, clock, new Incarnation(leadership.epoch(), sim.stamp()));
-this.sim = sim;
+    super(
+        sim.events,
+        Setup.withoutOsds(ReplicatedPartitionSim.PARTITION, 8, DirectoryPlacement.WITH_PARENT),
+        node.log().visible(),
+        leadership,
+        clock,
+        new PartitionServerIncarnation(leadership.epoch(), sim.stamp()));
+    this.sim = sim;
     this.node = node;
     this.leadership = leadership;
     this.ended = ended;
@@ -95,7 +100,7 @@ this.sim = sim;
   // ---- the disk
 
   @Override
-  public void commit(VolumeEvent event) {
+  public void commit(MetadataBatchEvent event) {
     node.journal().write(() -> sequence + 1, event, this::committed);
   }
 
@@ -119,14 +124,12 @@ this.sim = sim;
     return node.hasSpace() ? DiskSpaceStatus.THERE : DiskSpaceStatus.NONE;
   }
 
-
   @Override
   public void discarded(List<PartitionTableReader.DeletedFile> files) {
     files.forEach(f -> sim.discarded(f.inode(), this));
   }
 
   // ---- partition context
-
 
   @Override
   public void schedule(Duration pause, Runnable action) {
@@ -138,14 +141,4 @@ this.sim = sim;
           }
         });
   }
-
-
-
-
-
-
-
-
-
-
 }

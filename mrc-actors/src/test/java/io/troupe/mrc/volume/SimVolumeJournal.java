@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.mrc.journal.MetadataBatchEvent;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -35,7 +36,7 @@ final class SimVolumeJournal {
    *
    * @param number the sequence number, read when the write starts; it must be unused
    */
-  void write(LongSupplier number, VolumeEvent event, Consumer<Boolean> done) {
+  void write(LongSupplier number, MetadataBatchEvent event, Consumer<Boolean> done) {
     enqueue(
         () -> {
           boolean isNewer = node.log().batches() < number.getAsLong();

@@ -10,8 +10,8 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.lease.LeaseCommand;
@@ -90,9 +90,9 @@ final class StartupRequestStashTest {
       TestProbe<Result<Attributes>> kept = node.probe();
       volume.tell(new VolumeCommand.Initialize(POLICY, made.ref()));
       volume.tell(makeDirectory("kept", kept.ref()));
-      CellId cell = CellId.ofPartition(PARTITION);
+      LeasedResourceId cell = LeasedResourceId.ofPartition(PARTITION);
       Instant until = now.plus(SETTINGS.leaseDuration());
-      asked.replyTo().tell(new LeaseReply.Granted(cell, new Epoch(3), until));
+      asked.replyTo().tell(new LeaseReply.Granted(cell, new MasterEpoch(3), until));
 
       BlockingVolumeClient.assertFailed(Errno.EAGAIN, late.receiveMessage(MrcNodeFixture.TIMEOUT));
       made.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(Done.DONE));

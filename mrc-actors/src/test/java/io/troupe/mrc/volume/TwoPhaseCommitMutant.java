@@ -1,11 +1,11 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.across.Climbed;
-import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.transaction.AncestorWalkResult;
+import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.Optional;
 
@@ -41,15 +41,16 @@ enum TwoPhaseCommitMutant {
       case VolumeCommand.Once c when this == IGNORES_DEADLINES ->
           to.process.ask(
               new VolumeCommand.Once(
-                  new Attempt(c.attempt().operation(), c.attempt().again()), c.command()));
+                  new RequestAttemptContext(c.attempt().operation(), c.attempt().again()),
+                  c.command()));
       case VolumeCommand.Climb c when this == CLIMBS_NOT ->
-          c.replyTo().tell(Result.ok(new Climbed.To(FileId.ROOT_INODE)));
+          c.replyTo().tell(Result.ok(new AncestorWalkResult.To(FileId.ROOT_INODE)));
       case VolumeCommand.Climb c
           when this == CLIMBS_PAST_OTHERS
               && to.namespace
                       .walkAncestors(c.transaction(), c.directory(), c.lookedFor())
                       .orElse(null)
-                  instanceof Climbed.Held(TransactionId by) ->
+                  instanceof AncestorWalkResult.Held(TransactionId by) ->
           to.process.ask(new VolumeCommand.Climb(by, c.directory(), c.lookedFor(), c.replyTo()));
       case VolumeCommand.Conclude c when this == FORGETS_EARLY && sometimes ->
           c.replyTo().tell(Result.ok(Done.DONE));

@@ -10,12 +10,12 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.session.PartitionServerIncarnation;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.MrcNodeFixture;
@@ -126,7 +126,7 @@ final class VolumeDurabilityTest {
     serve(MetadataDurability.INTERVAL);
     volume.file("first");
     long syncs = syncs();
-    TestProbe<Result<CreatedFile>> made = node.probe();
+    TestProbe<Result<CreateFileReply>> made = node.probe();
     TestProbe<Result<Done>> synced = node.probe();
 
     volume.tell(BlockingVolumeClient.create("a", made.ref()));
@@ -147,7 +147,7 @@ final class VolumeDurabilityTest {
     volume.<Attributes>askOk(
         r ->
             new VolumeCommand.Once(
-                new Attempt(new OperationId(CLIENT, 1, 1), false),
+                new RequestAttemptContext(new OperationId(CLIENT, 1, 1), false),
                 new VolumeCommand.Durable(report(file, 10, r))));
     assertThat(syncs()).isEqualTo(syncs + 1);
 
@@ -163,8 +163,8 @@ final class VolumeDurabilityTest {
     long file = volume.file("f");
     long syncs = syncs();
 
-    FileDescription cut =
-        volume.<FileDescription>askOk(
+    AttributesAndLayout cut =
+        volume.<AttributesAndLayout>askOk(
             r -> new VolumeCommand.BeginTruncate(file, 0, Optional.empty(), 0, r));
     assertThat(syncs()).isEqualTo(syncs + 1);
     volume.<Attributes>askOk(
@@ -247,14 +247,15 @@ final class VolumeDurabilityTest {
             List.of(PartitionRecord.first(List.of(MrcNodeFixture.SELF))),
             VolumeRecord.State.ACTIVE));
     node.advanceTime(VolumeEntityFixture.LEASE.dividedBy(3));
-    volume.<Incarnation>askOk(VolumeCommand.GetIncarnation::new);
+    volume.<PartitionServerIncarnation>askOk(VolumeCommand.GetIncarnation::new);
   }
 
   /** Returns the number of syncs for a change from a client with this durability setting. */
   private long syncsOfAChange(long file, Optional<MetadataDurability> clientDurability) {
     long before = syncs();
-    Attempt attempt =
-        new Attempt(new OperationId(CLIENT, 2, ++changes), false, 0, 0, clientDurability);
+    RequestAttemptContext attempt =
+        new RequestAttemptContext(
+            new OperationId(CLIENT, 2, ++changes), false, 0, 0, clientDurability);
     volume.<Attributes>askOk(r -> new VolumeCommand.Once(attempt, report(file, changes, r)));
     return syncs() - before;
   }

@@ -7,15 +7,15 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
@@ -124,9 +124,9 @@ final class VolumeEntityFixture implements AutoCloseable {
   void grantLease(Instant until) {
     LeaseCommand.Acquire asked =
         probes.lease.expectMessageClass(LeaseCommand.Acquire.class, MrcNodeFixture.TIMEOUT);
-    CellId cell = CellId.ofPartition(partition);
+    LeasedResourceId cell = LeasedResourceId.ofPartition(partition);
     assertThat(asked.cell()).isEqualTo(cell);
-    asked.replyTo().tell(new LeaseReply.Granted(cell, new Epoch(3), until));
+    asked.replyTo().tell(new LeaseReply.Granted(cell, new MasterEpoch(3), until));
   }
 
   void initialize() {
@@ -156,7 +156,8 @@ final class VolumeEntityFixture implements AutoCloseable {
 
   /** Advances the time past the grace period for reporting open files. */
   void endGracePeriod() {
-    this.<Incarnation>askOk(VolumeCommand.GetIncarnation::new); // waits until it has started
+    this.<PartitionServerIncarnation>askOk(
+        VolumeCommand.GetIncarnation::new); // waits until it has started
     node.advanceTime(settings.reopenGrace());
   }
 

@@ -13,18 +13,18 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.VolumeUsage;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.CreatedFile;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.lsm.Durability;
@@ -109,7 +109,7 @@ final class VolumeEntityTest {
   void queuedChangesAreBatchedAndAnsweredInOrder() {
     int files = 80;
     int before = volume.events();
-    TestProbe<Result<CreatedFile>> answers = node.probe();
+    TestProbe<Result<CreateFileReply>> answers = node.probe();
     TestProbe<Result<Done>> made = node.probe();
     // The requests wait for the lease, and then queue up behind the first commit.
     volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, made.ref()));
@@ -121,7 +121,7 @@ final class VolumeEntityTest {
 
     made.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
     for (int i = 0; i < files; i++) {
-      CreatedFile created = answers.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
+      CreateFileReply created = answers.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
       assertThat(created.created()).isTrue();
       assertThat(created.file().attributes().inode()).isEqualTo(ROOT + 1 + i);
       assertThat(volume.lookup("f" + i)).isEqualTo(Result.ok(created.file().attributes()));
@@ -133,7 +133,7 @@ final class VolumeEntityTest {
 
   @Test
   void aChangeOfABatchSeesThoseBeforeIt() {
-    TestProbe<Result<CreatedFile>> creates = node.probe();
+    TestProbe<Result<CreateFileReply>> creates = node.probe();
     TestProbe<Result<Done>> others = node.probe();
     volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, others.ref()));
     volume.tell(BlockingVolumeClient.create("a", creates.ref()));
@@ -155,7 +155,7 @@ final class VolumeEntityTest {
   @Test
   void queueOverflowIsRefusedWithoutEffect() {
     TestProbe<Result<Done>> made = node.probe();
-    TestProbe<Result<CreatedFile>> answers = node.probe();
+    TestProbe<Result<CreateFileReply>> answers = node.probe();
     int more = 20;
     volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, made.ref()));
     for (int i = 0; i < MAX_PENDING + more; i++) {
@@ -164,12 +164,12 @@ final class VolumeEntityTest {
 
     volume.grantLease();
 
-    List<Result<CreatedFile>> all = new ArrayList<>();
+    List<Result<CreateFileReply>> all = new ArrayList<>();
     for (int i = 0; i < MAX_PENDING + more; i++) {
       all.add(answers.receiveMessage(MrcNodeFixture.TIMEOUT));
     }
-    List<Result<CreatedFile>> refused =
-        all.stream().filter(r -> r instanceof Result.Failed<CreatedFile>).toList();
+    List<Result<CreateFileReply>> refused =
+        all.stream().filter(r -> r instanceof Result.Failed<CreateFileReply>).toList();
     assertThat(refused).hasSize(more).allSatisfy(r -> assertFailed(Errno.EAGAIN, r));
     VolumeUsage usage = volume.askOk(VolumeCommand.GetUsage::new);
     assertThat(usage.inodes()).isEqualTo(1 + MAX_PENDING);
@@ -198,7 +198,7 @@ final class VolumeEntityTest {
     volume.restartWithoutLease(VolumeEntityFixture.NOW);
     nextCommitFails();
     TestProbe<Result<Done>> large = node.probe();
-    TestProbe<Result<CreatedFile>> small = node.probe();
+    TestProbe<Result<CreateFileReply>> small = node.probe();
     volume.tell(setXattr(large));
     volume.tell(BlockingVolumeClient.create("a", small.ref()));
     volume.tell(BlockingVolumeClient.create("b", small.ref()));
@@ -255,7 +255,7 @@ final class VolumeEntityTest {
   @Test
   void stopAnswersPendingRequests() {
     TestProbe<Result<Done>> made = node.probe();
-    TestProbe<Result<CreatedFile>> answers = node.probe();
+    TestProbe<Result<CreateFileReply>> answers = node.probe();
     volume.tell(new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, made.ref()));
     volume.tell(BlockingVolumeClient.create("a", answers.ref()));
     volume.grantLease();
@@ -299,7 +299,7 @@ final class VolumeEntityTest {
     node.advanceTime(VolumeEntityFixture.LEASE.dividedBy(3));
     volume.grantLease(VolumeEntityFixture.NOW.plusMillis(900));
 
-    volume.<CreatedFile>assertRefused(Errno.EAGAIN, r -> BlockingVolumeClient.create("a", r));
+    volume.<CreateFileReply>assertRefused(Errno.EAGAIN, r -> BlockingVolumeClient.create("a", r));
     assertThat(volume.<VolumeUsage>askOk(VolumeCommand.GetUsage::new).inodes()).isEqualTo(1);
 
     node.advanceTime(VolumeEntityFixture.LEASE.dividedBy(3));
@@ -318,7 +318,7 @@ final class VolumeEntityTest {
     ReplicaCommand.Delete delete = volume.expectDelete();
     volume.<Done>assertRefused(
         Errno.EBUSY, r -> new VolumeCommand.Initialize(VolumeEntityFixture.POLICY, r));
-    volume.<CreatedFile>assertRefused(Errno.ENOENT, r -> BlockingVolumeClient.create("b", r));
+    volume.<CreateFileReply>assertRefused(Errno.ENOENT, r -> BlockingVolumeClient.create("b", r));
 
     delete.replyTo().tell(DONE);
 
@@ -351,7 +351,7 @@ final class VolumeEntityTest {
       long number, long inode, FileTime written, ActorRef<Result<Attributes>> replyTo) {
     long until = ChronoUnit.MICROS.between(Instant.EPOCH, VolumeEntityFixture.NOW.plusSeconds(9));
     return new VolumeCommand.Once(
-        new Attempt(new OperationId(new UUID(1, 1), 0, number), false, 0, until),
+        new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, number), false, 0, until),
         new VolumeCommand.ReportSize(inode, 0, 100, written, false, replyTo));
   }
 
@@ -368,8 +368,8 @@ final class VolumeEntityTest {
                     file,
                     volume.probes().entities(volume.entity()),
                     Duration.ofSeconds(5),
-                    () -> new Epoch(1)));
-    TestProbe<Result<FileDescription>> answers = node.probe();
+                    () -> new MasterEpoch(1)));
+    TestProbe<Result<AttributesAndLayout>> answers = node.probe();
 
     ActorRef<SessionEvent> session = node.<SessionEvent>probe().ref();
     files.tell(new FileCommand.Truncate(attempt(1), 0, Optional.of(session), 0, answers.ref()));
@@ -387,8 +387,8 @@ final class VolumeEntityTest {
     node.kill(files);
   }
 
-  private static Attempt attempt(long number) {
-    return new Attempt(new OperationId(new UUID(9, 9), 0, number), false);
+  private static RequestAttemptContext attempt(long number) {
+    return new RequestAttemptContext(new OperationId(new UUID(9, 9), 0, number), false);
   }
 
   private ReplicaCommand.Truncate expectOsdTruncate(int epoch, long size) {

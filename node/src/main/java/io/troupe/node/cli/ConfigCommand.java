@@ -4,6 +4,9 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValue;
+import io.troupe.node.cli.connection.CommonOptions;
+import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.config.SettingOrigin;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,7 +27,7 @@ import picocli.CommandLine.ParentCommand;
 final class ConfigCommand implements Callable<Integer> {
   private static final String ROOT = "troupe";
 
-  @ParentCommand private @Nullable TroupeCommand parent;
+  @ParentCommand private CommonOptions.@Nullable Provider parent;
 
   @Parameters(
       paramLabel = "KEY",
@@ -41,7 +44,7 @@ final class ConfigCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Map<String, ConfigValue> found = new TreeMap<>();
-    Config all = TroupeCommand.of(parent).load(ConfigFactory.empty());
+    Config all = CommonOptions.of(parent).load(ConfigFactory.empty());
     for (Map.Entry<String, ConfigValue> e : all.getConfig(ROOT).entrySet()) {
       String name = ROOT + "." + e.getKey();
       if (name.equals(key) || name.startsWith(key + ".")) {

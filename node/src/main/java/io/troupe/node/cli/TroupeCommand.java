@@ -1,12 +1,41 @@
 package io.troupe.node.cli;
 
+import io.troupe.node.cli.cluster.DecommissionCommand;
+import io.troupe.node.cli.cluster.DirMembershipCommand;
+import io.troupe.node.cli.cluster.OsdAdminCommand;
+import io.troupe.node.cli.cluster.PartitionAdminCommand;
+import io.troupe.node.cli.cluster.RecoverCommand;
+import io.troupe.node.cli.cluster.StatusCommand;
+import io.troupe.node.cli.connection.CommonOptions;
+import io.troupe.node.cli.keys.ClientKeyCommand;
+import io.troupe.node.cli.keys.InviteCommand;
+import io.troupe.node.cli.keys.KeyManagementCommand;
+import io.troupe.node.cli.keys.LoginCommand;
+import io.troupe.node.cli.lsm.LsmCommand;
+import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.ErrorMessageFormatter;
+import io.troupe.node.cli.process.DoctorCommand;
+import io.troupe.node.cli.process.MountCommand;
+import io.troupe.node.cli.process.RemountCommand;
+import io.troupe.node.cli.process.RunNodeCommand;
+import io.troupe.node.cli.process.SingleNodeUpCommand;
+import io.troupe.node.cli.process.TokenFileExpander;
+import io.troupe.node.cli.process.UnmountCommand;
+import io.troupe.node.cli.volume.AuditCommand;
+import io.troupe.node.cli.volume.ChangeVolumeCommand;
+import io.troupe.node.cli.volume.FileInfoCommand;
+import io.troupe.node.cli.volume.ListVolumesCommand;
+import io.troupe.node.cli.volume.MakeVolumeCommand;
+import io.troupe.node.cli.volume.QuotaCommand;
+import io.troupe.node.cli.volume.RemoveVolumeCommand;
+import io.troupe.node.cli.volume.ReplicaCountCommand;
+import io.troupe.node.cli.volume.ScrubCommand;
+import io.troupe.node.cli.volume.WatchCommand;
 import io.troupe.node.config.SpellingNormalizer;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.AutoComplete;
 import picocli.CommandLine;
@@ -63,14 +92,14 @@ import picocli.CommandLine.UnmatchedArgumentException;
       AutoComplete.GenerateCompletion.class,
       CommandLine.HelpCommand.class
     })
-public final class TroupeCommand implements Runnable {
+public final class TroupeCommand implements Runnable, CommonOptions.Provider {
   @Mixin private final CommonOptions common = new CommonOptions();
 
   private TroupeCommand() {}
 
-  /** Returns the common options for a subcommand, whose parent picocli has set by then. */
-  static CommonOptions of(@Nullable TroupeCommand parent) {
-    return Objects.requireNonNull(parent).common;
+  @Override
+  public CommonOptions common() {
+    return common;
   }
 
   /** Parses and executes a command line, and returns the exit code. */
@@ -112,7 +141,7 @@ public final class TroupeCommand implements Runnable {
     for (Class<?> subcommand : declared.subcommands()) {
       // Picocli's own subcommands describe all the others.
       if (args.length > 0
-          && subcommand.getPackage().equals(TroupeCommand.class.getPackage())
+          && subcommand.getPackageName().startsWith(TroupeCommand.class.getPackageName())
           && subcommand.getAnnotation(Command.class).name().equals(args[0])) {
         CommandSpec spec = CommandSpec.wrapWithoutInspection(root).name(declared.name());
         spec.addMixin("common", CommandSpec.forAnnotatedObject(root.common));

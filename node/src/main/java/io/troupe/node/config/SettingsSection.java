@@ -10,9 +10,9 @@ import io.troupe.gateway.GatewaySettings;
 import io.troupe.lease.LeaseSettings;
 import io.troupe.mrc.volume.MrcSettings;
 import io.troupe.node.login.LoginSettings;
-import io.troupe.osd.OsdSettings;
-import io.troupe.sharding.directory.DirReplicaCount;
-import io.troupe.sharding.directory.DirSettings;
+import io.troupe.osd.replica.OsdSettings;
+import io.troupe.sharding.DirServiceReplicaCount;
+import io.troupe.sharding.directory.DirServiceSettings;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,8 @@ public enum SettingsSection {
       case SECURITY -> SecurityMode.of(c);
       case LOGIN -> LoginSettings.of(c);
       case LEASES -> LeaseSettings.of(c.getConfig(section));
-      case DIRECTORY -> List.of(DirReplicaCount.of(c), DirSettings.of(c.getConfig("troupe")));
+      case DIRECTORY ->
+          List.of(DirServiceReplicaCount.of(c), DirServiceSettings.of(c.getConfig("troupe")));
       case DURABILITY ->
           List.of(
               MetadataDurability.of(c.getConfig(section)),

@@ -1,7 +1,7 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.PemCodec;
@@ -63,9 +63,9 @@ public final class CaRequestHandler {
     /** Sends the current key registry to all nodes, and returns whether all have received it. */
     boolean broadcast() throws InterruptedException;
 
-    /** See {@link io.troupe.actors.directory.Protocol}. */
+    /** See {@link io.troupe.actors.directory.ProtocolVersions}. */
     default int protocol() {
-      return Protocol.NEWEST;
+      return ProtocolVersions.NEWEST;
     }
   }
 
@@ -143,7 +143,8 @@ public final class CaRequestHandler {
       case CREATE + "/3" ->
           List.of(
               create(
-                  CertificateSubject.newUntrustedClient(fields.get(1), Grant.parse(fields.get(3))),
+                  CertificateSubject.newUntrustedClient(
+                      fields.get(1), KeyPermissions.parse(fields.get(3))),
                   CaMessageCodec.publicKey(fields.get(2))));
       case REVOKE + "/1" -> revoke(certificateSubject, fields.get(1));
       case LIST + "/0" -> List.copyOf(issuedKeyRegistry.lines());
@@ -210,7 +211,8 @@ public final class CaRequestHandler {
   private synchronized String create(CertificateSubject certificateSubject, PublicKey key)
       throws IOException {
     String name = certificateSubject.name();
-    if (certificateSubject.grant().isPresent() && clusterPeers.protocol() < Protocol.GRANTS) {
+    if (certificateSubject.grant().isPresent()
+        && clusterPeers.protocol() < ProtocolVersions.GRANTS) {
       // An older node would mistake the key for an externally issued one, and trust it fully.
       throw new IllegalArgumentException(
           "the cluster has not started yet, or some of its nodes run an earlier version"

@@ -4,7 +4,7 @@ import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.PeerTrustManager;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsErrorMessages;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.security.CaMessageCodec;
 import java.io.IOException;
 import java.net.BindException;
@@ -128,7 +128,7 @@ public final class CertificateAuthorityServer implements AutoCloseable {
   }
 
   private static ServerSocket listen(String node, int port) throws IOException {
-    return new ServerSocket(port, MAX_CONNECTIONS, ClusterNode.socket(node).getAddress());
+    return new ServerSocket(port, MAX_CONNECTIONS, NodeAddresses.socket(node).getAddress());
   }
 
   private CertificateAuthorityServer start() {

@@ -3,7 +3,7 @@ package io.troupe.node.keys;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.PemCodec;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.security.MessageDigest;
@@ -102,7 +102,7 @@ public record JoinToken(
       Instant expiresAt = Instant.ofEpochSecond(in.readLong());
       int port = in.readUnsignedShort();
       return new JoinToken(
-          ClusterNode.hostPort(in.readUTF()),
+          NodeAddresses.hostPort(in.readUTF()),
           port,
           caFingerprint,
           secret,

@@ -1,7 +1,7 @@
 package io.troupe.node.keys;
 
 import io.troupe.actors.directory.ServiceStatus;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.security.PeriodicTaskThread;
 import java.io.IOException;
 import java.time.Duration;
@@ -72,7 +72,7 @@ public final class KeyRegistryGossip implements CaRequestHandler.ClusterPeers, A
   public boolean broadcast() throws InterruptedException {
     // Pekko counts only current members, and a node that is still looking for its cluster sees only
     // itself.
-    List<ServiceStatus> nodes = DirViewCache.get(system).view().services();
+    List<ServiceStatus> nodes = ClusterViewCache.get(system).view().services();
     return publish(new Replicator.WriteAll(TIMEOUT))
         && !nodes.isEmpty()
         && nodes.stream().allMatch(s -> s.online() || s.record().isGivenUp());
@@ -80,7 +80,7 @@ public final class KeyRegistryGossip implements CaRequestHandler.ClusterPeers, A
 
   @Override
   public int protocol() {
-    return DirViewCache.get(system).view().protocol();
+    return ClusterViewCache.get(system).view().protocol();
   }
 
   private boolean publish(Replicator.WriteConsistency consistency) throws InterruptedException {

@@ -1,7 +1,7 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.CertificateSubject;
@@ -47,7 +47,7 @@ public final class LoginKeyIssuer {
   List<X509Certificate> certify(
       String user, UserIds account, int localUid, int localGid, PublicKey key, Instant now)
       throws LoginRefusedException {
-    if (clusterPeers.protocol() < Protocol.GRANTS) {
+    if (clusterPeers.protocol() < ProtocolVersions.GRANTS) {
       // An older node would mistake the key for an externally issued one, and trust it fully.
       throw new LoginRefusedException(
           "the cluster has not started yet, or some of its nodes run an earlier version of"
@@ -57,15 +57,16 @@ public final class LoginKeyIssuer {
     if (barred.isPresent()) {
       throw new LoginRefusedException(user + " " + barred.get());
     }
-    Optional<Grant.Place> place = volumeRestriction();
-    Grant grant =
-        new Grant(
+    Optional<KeyPermissions.Place> place = volumeRestriction();
+    KeyPermissions grant =
+        new KeyPermissions(
             true, place, Optional.of(LoginKeyPolicy.idMapping(account, localUid, localGid)), true);
     String name = LoginKeyPolicy.keyName(user);
     String id =
         recordKey(
             name,
-            new Grant(true, place, Optional.of(LoginKeyPolicy.recordedMapping(account)), true));
+            new KeyPermissions(
+                true, place, Optional.of(LoginKeyPolicy.recordedMapping(account)), true));
     return authority.certify(
         new CertificateSubject(name, Set.of(), id, Optional.of(grant)),
         key,
@@ -73,7 +74,7 @@ public final class LoginKeyIssuer {
         settings.lifetime());
   }
 
-  private Optional<Grant.Place> volumeRestriction() throws LoginRefusedException {
+  private Optional<KeyPermissions.Place> volumeRestriction() throws LoginRefusedException {
     if (settings.volume().isEmpty()) {
       return Optional.empty();
     }
@@ -85,14 +86,15 @@ public final class LoginKeyIssuer {
                 () ->
                     new LoginRefusedException(
                         "logins are restricted to the volume " + name + ", which does not exist"));
-    return Optional.of(Grant.Place.called(name, id, FileId.ROOT_INODE));
+    return Optional.of(KeyPermissions.Place.called(name, id, FileId.ROOT_INODE));
   }
 
   /**
    * Records the key and returns its id. This precedes issuing it, because an unrecorded key could
    * not be revoked.
    */
-  private synchronized String recordKey(String name, Grant grant) throws LoginRefusedException {
+  private synchronized String recordKey(String name, KeyPermissions grant)
+      throws LoginRefusedException {
     List<CertificateSubject> known = issuedKeyRegistry.activeKeysNamed(name);
     if (!known.stream().allMatch(LoginKeyPolicy::isLoginKey)) {
       throw new LoginRefusedException(

@@ -1,7 +1,7 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.IdMap;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.node.login.UserIds;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +62,7 @@ final class LoginKeyPolicy {
   }
 
   static boolean isLoginKey(CertificateSubject certificateSubject) {
-    return certificateSubject.grant().filter(Grant::isLogin).isPresent();
+    return certificateSubject.grant().filter(KeyPermissions::isLogin).isPresent();
   }
 
   /** Returns why this account may not log in, or empty if it may. */
@@ -72,7 +72,7 @@ final class LoginKeyPolicy {
       return Optional.of(
           "has uid %d, but logins require at least uid %d".formatted(uid, lowestUid));
     }
-    if (account.uid() == IdMap.NOBODY || account.uid() == -1) {
+    if (account.uid() == UidGidMap.NOBODY || account.uid() == -1) {
       return Optional.of("has the uid of nobody");
     }
     return isAllowedGroup(account.gid())
@@ -99,25 +99,25 @@ final class LoginKeyPolicy {
    * its kernel treats each of the user's groups as the caller's own. Id 0 is mapped too, because
    * Java programs act as 0 by default.
    */
-  static Grant.Users idMapping(UserIds account, int localUid, int localGid) {
-    return new Grant.Users(
+  static KeyPermissions.Users idMapping(UserIds account, int localUid, int localGid) {
+    return new KeyPermissions.Users(
         map(localUid, List.of(account.uid())),
         map(localGid, groups(account).stream().limit(MAX_GROUPS).toList()));
   }
 
-  private static IdMap map(int local, List<Integer> clusterIds) {
-    List<IdMap.Range> ranges = new ArrayList<>();
-    clusterIds.forEach(id -> ranges.add(IdMap.Range.of(local, id)));
+  private static UidGidMap map(int local, List<Integer> clusterIds) {
+    List<UidGidMap.Range> ranges = new ArrayList<>();
+    clusterIds.forEach(id -> ranges.add(UidGidMap.Range.of(local, id)));
     if (local != 0) {
-      ranges.add(IdMap.Range.of(0, clusterIds.getFirst()));
+      ranges.add(UidGidMap.Range.of(0, clusterIds.getFirst()));
     }
-    return new IdMap(ranges);
+    return new UidGidMap(ranges);
   }
 
   /** Returns the mapping for the key registry, without the machine-specific local ids. */
-  static Grant.Users recordedMapping(UserIds account) {
-    return new Grant.Users(
-        new IdMap(List.of(IdMap.Range.of(account.uid(), account.uid()))),
-        new IdMap(List.of(IdMap.Range.of(account.gid(), account.gid()))));
+  static KeyPermissions.Users recordedMapping(UserIds account) {
+    return new KeyPermissions.Users(
+        new UidGidMap(List.of(UidGidMap.Range.of(account.uid(), account.uid()))),
+        new UidGidMap(List.of(UidGidMap.Range.of(account.gid(), account.gid()))));
   }
 }

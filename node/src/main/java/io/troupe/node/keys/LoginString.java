@@ -1,7 +1,7 @@
 package io.troupe.node.keys;
 
 import io.troupe.actors.security.PeerTrustManager;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.HexFormat;
@@ -50,7 +50,7 @@ public record LoginString(String node, int port, String caFingerprint) {
       DataInputStream in = PrefixedBase64Codec.decode(PREFIX, text);
       String caFingerprint = HexFormat.of().formatHex(in.readNBytes(HASH_BYTES));
       int port = in.readUnsignedShort();
-      return new LoginString(ClusterNode.hostPort(in.readUTF()), port, caFingerprint);
+      return new LoginString(NodeAddresses.hostPort(in.readUTF()), port, caFingerprint);
     } catch (IOException | IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "invalid or incomplete login string: pass the whole output of troupe invite --users");

@@ -9,7 +9,7 @@ import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPoin
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.troupe.actors.metrics.ClientOperationMetrics;
-import io.troupe.actors.metrics.OperationKind;
+import io.troupe.actors.metrics.FileSystemOperationKind;
 import io.troupe.actors.metrics.OperationOutcome;
 import io.troupe.actors.metrics.OperationStats;
 
@@ -34,7 +34,7 @@ final class OperationMetricsCollector implements MultiCollector {
         HistogramSnapshot.builder()
             .name("troupe_operation_duration_seconds")
             .help("Time that this node took to answer an operation.");
-    for (OperationKind kind : OperationKind.values()) {
+    for (FileSystemOperationKind kind : FileSystemOperationKind.values()) {
       OperationStats stats = activity.stats(kind);
       Labels labels = Labels.of("operation", MetricsServer.label(kind));
       for (OperationOutcome outcome : OperationOutcome.values()) {

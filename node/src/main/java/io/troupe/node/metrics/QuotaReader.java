@@ -10,7 +10,7 @@ import io.troupe.actors.quota.Quota;
 import io.troupe.actors.time.Deadline;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import java.time.Duration;
 import java.util.HashMap;
@@ -33,13 +33,13 @@ public final class QuotaReader {
   private static final Logger LOG = LoggerFactory.getLogger(QuotaReader.class);
   private static final Duration REQUEST_LIMIT = Duration.ofSeconds(10);
 
-  private final DirViewCache dirViewCache;
+  private final ClusterViewCache dirViewCache;
   private final Entities entities;
   private final Duration scrapeLimit;
   private final Map<VolumeId, Thread> running = new HashMap<>();
   private final Map<VolumeId, List<Quota>> latest = new ConcurrentHashMap<>();
 
-  public QuotaReader(DirViewCache dirViewCache, Entities entities, Duration scrapeLimit) {
+  public QuotaReader(ClusterViewCache dirViewCache, Entities entities, Duration scrapeLimit) {
     this.dirViewCache = dirViewCache;
     this.entities = entities;
     this.scrapeLimit = scrapeLimit;

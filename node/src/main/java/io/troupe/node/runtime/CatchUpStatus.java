@@ -5,9 +5,9 @@ import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
-import io.troupe.lsm.group.GroupId;
+import io.troupe.lsm.group.ReplicationGroupId;
+import io.troupe.sharding.ReplicationGroupIdFactory;
 import io.troupe.sharding.group.GroupCatchUpStatus;
-import io.troupe.sharding.group.GroupIds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,16 +26,18 @@ public record CatchUpStatus(long partitions, int percent) {
    * their other members may be gone.
    */
   static CatchUpStatus of(DirectoryView view, NodeId node, List<GroupCatchUpStatus> members) {
-    Map<GroupId, PartitionRecord> needed = new HashMap<>();
-    view.keepers().ifPresent(k -> needed.put(GroupIds.DIR, k));
-    view.sets().forEach(s -> needed.put(GroupIds.of(OsdSet.log(s.number())), s.keepers()));
+    Map<ReplicationGroupId, PartitionRecord> needed = new HashMap<>();
+    view.keepers().ifPresent(k -> needed.put(ReplicationGroupIdFactory.DIR, k));
+    view.sets()
+        .forEach(
+            s -> needed.put(ReplicationGroupIdFactory.of(OsdSet.log(s.number())), s.keepers()));
     view.volumes().stream()
         .filter(v -> v.state() != VolumeRecord.State.REMOVING)
         .flatMap(v -> v.partitionIds().stream())
-        .forEach(p -> needed.put(GroupIds.of(p), view.partition(p).orElseThrow()));
+        .forEach(p -> needed.put(ReplicationGroupIdFactory.of(p), view.partition(p).orElseThrow()));
     List<GroupCatchUpStatus> lagging =
         members.stream().filter(m -> !m.complete() && needed.containsKey(m.group())).toList();
-    Set<GroupId> started =
+    Set<ReplicationGroupId> started =
         members.stream().map(GroupCatchUpStatus::group).collect(Collectors.toSet());
     // A member that has not started yet counts as fully behind.
     long unknown =

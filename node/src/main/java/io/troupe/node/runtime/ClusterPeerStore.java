@@ -3,7 +3,7 @@ package io.troupe.node.runtime;
 import static java.util.stream.Collectors.toSet;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.joining.ClusterIdentityStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -126,7 +126,7 @@ final class ClusterPeerStore implements ClusterIdentityStore {
       try {
         nodes.put(
             NodeId.of(line.substring(0, Math.max(0, space))),
-            ClusterNode.hostPort(line.substring(space + 1)));
+            NodeAddresses.hostPort(line.substring(space + 1)));
       } catch (IllegalArgumentException e) {
         throw new IOException(
             directory.resolve(FENCED) + " is damaged: copy it from another node", e);
@@ -157,7 +157,7 @@ final class ClusterPeerStore implements ClusterIdentityStore {
 
   /** Keeps the files up to date from now on. */
   void track(Cluster cluster) {
-    recordOwnAddress(ClusterNode.hostPort(cluster.selfAddress()));
+    recordOwnAddress(NodeAddresses.hostPort(cluster.selfAddress()));
     ActorSystem<Void> system = Adapter.toTyped(cluster.system());
     system.systemActorOf(watcher(cluster), "peers", DispatcherSelector.blocking());
   }
@@ -184,7 +184,7 @@ final class ClusterPeerStore implements ClusterIdentityStore {
     List<String> others = new ArrayList<>();
     for (Member m : cluster.state().getMembers()) {
       if (!m.address().equals(cluster.selfAddress())) {
-        others.add(ClusterNode.hostPort(m.address()));
+        others.add(NodeAddresses.hostPort(m.address()));
       }
     }
     recordPeers(others, cluster.selfMember().status().equals(MemberStatus.up()));

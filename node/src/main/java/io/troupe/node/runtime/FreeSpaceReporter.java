@@ -1,7 +1,7 @@
 package io.troupe.node.runtime;
 
 import io.troupe.osd.OsdRole;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +31,7 @@ final class FreeSpaceReporter {
 
   /** Watches the OSD until the system terminates. */
   static void start(ActorSystem<?> system, OsdRole osd) {
-    DirViewCache dir = DirViewCache.get(system);
+    ClusterViewCache dir = ClusterViewCache.get(system);
     FreeSpaceReporter reporter = new FreeSpaceReporter(dir::refresh);
     Runnable check =
         () -> {

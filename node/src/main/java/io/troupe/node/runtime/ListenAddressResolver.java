@@ -1,7 +1,7 @@
 package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -41,7 +41,7 @@ final class ListenAddressResolver {
   static List<String> otherSeeds(Config config, List<String> seeds) throws IOException {
     InetSocketAddress own =
         new InetSocketAddress(host(config, seeds, List.of()), config.getInt("troupe.node.port"));
-    return seeds.stream().filter(seed -> !ClusterNode.socket(seed).equals(own)).toList();
+    return seeds.stream().filter(seed -> !NodeAddresses.socket(seed).equals(own)).toList();
   }
 
   private static String host(Config config, List<String> seeds, List<String> peers)
@@ -51,7 +51,7 @@ final class ListenAddressResolver {
         ? nameInSeeds(seeds, config.getInt("troupe.node.port"))
             .orElseGet(
                 () ->
-                    ClusterNode.localHostFor(
+                    NodeAddresses.localHostFor(
                         Stream.concat(seeds.stream(), peers.stream()).toList()))
         : host;
   }
@@ -62,9 +62,9 @@ final class ListenAddressResolver {
    */
   private static Optional<String> nameInSeeds(List<String> seeds, int port) throws IOException {
     for (String seed : seeds) {
-      InetSocketAddress at = ClusterNode.socket(seed);
+      InetSocketAddress at = NodeAddresses.socket(seed);
       if (at.getPort() == port && !at.isUnresolved() && isOwn(at)) {
-        return ClusterNode.address(seed).getHost();
+        return NodeAddresses.address(seed).getHost();
       }
     }
     return Optional.empty();
@@ -77,7 +77,7 @@ final class ListenAddressResolver {
   private static void requireLocalSeeds(String host, InetAddress own, List<String> seeds)
       throws IOException {
     for (String seed : seeds) {
-      InetAddress other = ClusterNode.socket(seed).getAddress();
+      InetAddress other = NodeAddresses.socket(seed).getAddress();
       if (other != null && !isLocal(other)) {
         String at = own.getHostAddress();
         throw new IOException(

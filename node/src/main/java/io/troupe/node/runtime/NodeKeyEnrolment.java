@@ -3,11 +3,11 @@ package io.troupe.node.runtime;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.PeerTrustManager;
 import io.troupe.actors.security.PemCodec;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsCredentials;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.node.keys.CaRequestHandler;
 import io.troupe.node.keys.CertificateAuthority;
 import io.troupe.node.keys.IssuedKeyRegistry;
@@ -54,8 +54,8 @@ final class NodeKeyEnrolment {
   private final NodeOptions options;
   private final Path root;
   private final NodeId node;
-  private final KeyFile keyFile;
-  private final KeyFile authority;
+  private final TlsKeyFile keyFile;
+  private final TlsKeyFile authority;
   private final FirstStartMarker first;
   private final SeedSecurityProbe seedSecurityProbe;
 
@@ -66,13 +66,13 @@ final class NodeKeyEnrolment {
     this.options = options;
     this.root = root;
     this.node = node;
-    this.keyFile = KeyFile.of(options.config()).orElse(new KeyFile(root.resolve(KEY)));
-    this.authority = new KeyFile(root.resolve(AUTHORITY));
+    this.keyFile = TlsKeyFile.of(options.config()).orElse(new TlsKeyFile(root.resolve(KEY)));
+    this.authority = new TlsKeyFile(root.resolve(AUTHORITY));
     this.first = new FirstStartMarker(root);
     this.seedSecurityProbe = new SeedSecurityProbe(options);
   }
 
-  KeyFile file() {
+  TlsKeyFile file() {
     return keyFile;
   }
 
@@ -85,7 +85,7 @@ final class NodeKeyEnrolment {
   }
 
   private boolean hasConfiguredKey() {
-    return KeyFile.of(options.config()).isPresent();
+    return TlsKeyFile.of(options.config()).isPresent();
   }
 
   /**
@@ -98,7 +98,7 @@ final class NodeKeyEnrolment {
         && (configured.equals(Optional.of(SecurityMode.NONE)) || hasConfiguredKey())) {
       throw new IllegalArgumentException(
           "--join fetches a key, so it cannot be combined with %s = none or with %s"
-              .formatted(SecurityMode.KEY, KeyFile.KEY));
+              .formatted(SecurityMode.KEY, TlsKeyFile.KEY));
     }
     boolean isNew = first.markIfNew();
     if (first.createdCa()
@@ -213,7 +213,7 @@ final class NodeKeyEnrolment {
    * Rejects a key file that another user owns. A user who planted it could issue keys for the
    * cluster.
    */
-  private static void requireOwnedByUser(KeyFile key) throws IOException {
+  private static void requireOwnedByUser(TlsKeyFile key) throws IOException {
     if (Files.exists(key.path())
         && !key.isOwnedByUserOrRoot(Files.getOwner(Path.of("/proc/self")))) {
       throw new IOException(

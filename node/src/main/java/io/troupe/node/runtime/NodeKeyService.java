@@ -17,8 +17,8 @@ import io.troupe.node.keys.LoginKeyIssuer;
 import io.troupe.node.keys.LoginRequestHandler;
 import io.troupe.node.login.LoginSettings;
 import io.troupe.node.login.Plugins;
-import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.security.CertificateAuthorityClient;
 import io.troupe.sharding.security.CertificateRenewer;
 import io.troupe.sharding.security.LocalNodeKeyLocator;
@@ -122,7 +122,7 @@ final class NodeKeyService implements AutoCloseable {
    * lifetime, and those may first need a token.
    */
   void start(ActorSystem<?> system) throws IOException {
-    String address = ClusterNode.addressOf(system);
+    String address = NodeAddresses.addressOf(system);
     warnIfUnauthenticated(address);
     if (tlsContext.mode() == SecurityMode.NONE) {
       deleteAccessFiles(address);
@@ -139,7 +139,7 @@ final class NodeKeyService implements AutoCloseable {
                     ? Optional.of(
                         authority.get().issue(certificateSubject, Instant.now(), lifetime))
                     : CertificateAuthorityClient.renew(
-                        DirViewCache.get(system).view(), tlsContext)));
+                        ClusterViewCache.get(system).view(), tlsContext)));
     String caAddress = "";
     if (keyRegistry.isPresent()) {
       KeyRegistryGossip gossip = KeyRegistryGossip.start(system, keyRegistry.get());
@@ -181,10 +181,10 @@ final class NodeKeyService implements AutoCloseable {
             keyRegistry,
             clusterPeers,
             settings,
-            name -> DirViewCache.get(system).view().volume(name).map(VolumeRecord::id));
+            name -> ClusterViewCache.get(system).view().volume(name).map(VolumeRecord::id));
     CertificateAuthorityServer certificateAuthorityServer =
         CertificateAuthorityServer.forLogins(
-            ClusterNode.addressOf(system),
+            NodeAddresses.addressOf(system),
             settings.port(),
             tlsContext,
             new LoginRequestHandler(
@@ -201,7 +201,7 @@ final class NodeKeyService implements AutoCloseable {
   }
 
   private void warnIfUnauthenticated(String address) {
-    InetAddress host = ClusterNode.socket(address).getAddress();
+    InetAddress host = NodeAddresses.socket(address).getAddress();
     boolean isLocal = host != null && host.isLoopbackAddress();
     if (tlsContext.mode().acceptsPlaintext() && (SecurityMode.of(config).isPresent() || !isLocal)) {
       LOG.warn(

@@ -3,7 +3,7 @@ package io.troupe.node.runtime;
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.Role;
 import io.troupe.node.keys.JoinToken;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +21,7 @@ public record NodeOptions(
     Set<Role> roles, Path data, List<String> seeds, Config config, Optional<JoinToken> token) {
   public NodeOptions {
     roles = Set.copyOf(roles);
-    seeds = seeds.stream().map(ClusterNode::hostPort).toList();
+    seeds = seeds.stream().map(NodeAddresses::hostPort).toList();
     if (roles.isEmpty()) {
       throw new IllegalArgumentException("a node needs at least one role");
     }

@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.directory.Build;
-import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Role;
@@ -23,14 +23,14 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.fuse.FuseMount;
 import io.troupe.fuse.FuseSettings;
+import io.troupe.gateway.authorization.ClientAuthorizationGate;
 import io.troupe.gateway.client.Consistency;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.gateway.gate.ClientAuthorizationGate;
-import io.troupe.gateway.journal.JournalDirectory;
+import io.troupe.gateway.journal.WriteJournalDirectory;
 import io.troupe.gateway.relay.ClientRequestDispatcher;
-import io.troupe.gateway.relay.GatewayActor;
-import io.troupe.gateway.relay.RelayCommand;
+import io.troupe.gateway.relay.ClientRequestEnvelope;
+import io.troupe.gateway.relay.RequestForwardingActor;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.MrcRole;
@@ -40,15 +40,15 @@ import io.troupe.node.metrics.QuotaReader;
 import io.troupe.osd.OsdRole;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.Scrubber;
-import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.ClusterSettings;
-import io.troupe.sharding.DirRole;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.Hosting;
-import io.troupe.sharding.directory.LocalDirStateReader;
+import io.troupe.sharding.HostedEntitySpec;
+import io.troupe.sharding.NodeAddresses;
+import io.troupe.sharding.directory.DirServiceRole;
+import io.troupe.sharding.directory.LocalCatalogReader;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.joining.ClusterLifecycle;
+import io.troupe.sharding.joining.ClusterSettings;
 import io.troupe.sharding.link.LegacyRequestServer;
 import io.troupe.sharding.link.NodePortServer;
 import io.troupe.sharding.security.CapabilitySigner;
@@ -232,7 +232,7 @@ public final class NodeRuntime implements AutoCloseable {
     Store store = LsmStores.get(system).store();
     if (roles.contains(Role.DIR)) {
       // Fail here if the DIR's state is corrupt, because its entity would retry the read forever.
-      var unused = LocalDirStateReader.isEmpty(system);
+      var unused = LocalCatalogReader.isEmpty(system);
     }
     store.setVolunteers(CallerRunsThread::tryEnqueueBlocking);
     boolean osd = roles.contains(Role.OSD);
@@ -259,8 +259,8 @@ public final class NodeRuntime implements AutoCloseable {
     StoreHealthMonitor store =
         new StoreHealthMonitor(
             LsmStores.get(system).store(), data.lsm(), why -> ended.complete(Optional.of(why)));
-    DirRole directory = new DirRole(system);
-    List<Hosting<?>> hostings = new ArrayList<>();
+    DirServiceRole directory = new DirServiceRole(system);
+    List<HostedEntitySpec<?>> hostings = new ArrayList<>();
     if (options.roles().contains(Role.DIR)) {
       hostings.add(directory.hosting(data.node()));
     }
@@ -310,10 +310,10 @@ public final class NodeRuntime implements AutoCloseable {
     osd.ifPresent(o -> o.setCopyRangeHandler(copier::copy));
     Optional<TroupeClient> client = Optional.empty();
     // Every node runs this cheap actor, so that the command line can connect to any node.
-    ActorRef<RelayCommand> gateway =
+    ActorRef<ClientRequestEnvelope> gateway =
         system.systemActorOf(
-            GatewayActor.create(all),
-            GatewayActor.NAME,
+            RequestForwardingActor.create(all),
+            RequestForwardingActor.NAME,
             DispatcherSelector.fromConfig("troupe.dispatchers.metadata"));
     TlsContext tlsContext = keys.security();
     Optional<LegacyRequestServer> requests =
@@ -346,7 +346,7 @@ public final class NodeRuntime implements AutoCloseable {
         "node={} roles={} address={} event=started",
         data.node(),
         options.roles(),
-        ClusterNode.addressOf(system));
+        NodeAddresses.addressOf(system));
     return new NodeRuntime(
             data,
             keys,
@@ -431,7 +431,7 @@ public final class NodeRuntime implements AutoCloseable {
       return new ServiceRecord(
           data.node(),
           roles,
-          ClusterNode.addressOf(system),
+          NodeAddresses.addressOf(system),
           endpoint,
           capacity,
           free,
@@ -454,7 +454,7 @@ public final class NodeRuntime implements AutoCloseable {
   private NodeRuntime withMetrics(Config config) {
     String address = config.getString("troupe.node.metrics");
     if (!address.isEmpty()) {
-      DirViewCache dirViewCache = DirViewCache.get(system);
+      ClusterViewCache dirViewCache = ClusterViewCache.get(system);
       Store store = LsmStores.get(system).store();
       metrics =
           Optional.of(
@@ -481,12 +481,12 @@ public final class NodeRuntime implements AutoCloseable {
   /** Returns how far this node lags in its replicated groups. */
   public CatchUpStatus catchUpStatus() {
     return CatchUpStatus.of(
-        DirViewCache.get(system).view(), node(), replicationGroupHost.progress());
+        ClusterViewCache.get(system).view(), node(), replicationGroupHost.progress());
   }
 
   /** Returns the replica sets that this node belongs to or is joining. */
   public Set<Integer> assignedSets() {
-    return DirViewCache.get(system).view().setsOf(node()).stream()
+    return ClusterViewCache.get(system).view().setsOf(node()).stream()
         .map(OsdSet::number)
         .collect(Collectors.toSet());
   }
@@ -506,7 +506,7 @@ public final class NodeRuntime implements AutoCloseable {
   /** The masters' latest reports to the DIR; empty if the DIR does not answer in time. */
   private List<PartitionStatus> partitions(Duration limit) {
     CompletionStage<Result<List<PartitionStatus>>> reply =
-        entities.ask(DirectoryCommand.GetPartitions::new, limit);
+        entities.ask(DirServiceCommand.GetPartitions::new, limit);
     try {
       return reply.toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS)
               instanceof Result.Ok<List<PartitionStatus>>(List<PartitionStatus> all)
@@ -526,7 +526,7 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   public String address() {
-    return ClusterNode.addressOf(system);
+    return NodeAddresses.addressOf(system);
   }
 
   /**
@@ -552,7 +552,7 @@ public final class NodeRuntime implements AutoCloseable {
    * belongs to the user of this process.
    */
   public void makeVolumeIfMissing(String name) throws InterruptedException {
-    if (DirViewCache.get(system).view().volume(name).isPresent()) {
+    if (ClusterViewCache.get(system).view().volume(name).isPresent()) {
       return;
     }
     Config c = options.config().getConfig("troupe.volume");
@@ -583,7 +583,7 @@ public final class NodeRuntime implements AutoCloseable {
         client().shelf(fs.volume(), options.data().resolve("backlogs")),
         options.config().getBoolean("troupe.fuse.defer"));
     fs.keepWritesIn(
-        new JournalDirectory(options.data().resolve("backlogs"), fs.volume()),
+        new WriteJournalDirectory(options.data().resolve("backlogs"), fs.volume()),
         options.config().getBoolean("troupe.fuse.write-back"));
     FuseSettings settings = FuseSettings.parse(options.config().getConfig("troupe.fuse"), volume);
     FuseMount mount;

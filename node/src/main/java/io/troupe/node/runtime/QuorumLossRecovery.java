@@ -12,17 +12,17 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.mrc.PartitionRanges;
-import io.troupe.mrc.namespace.InodeNumberGap;
+import io.troupe.mrc.PartitionKeyRanges;
 import io.troupe.mrc.namespace.NamespaceTable;
-import io.troupe.osd.set.ReplicaSetKeyRanges;
-import io.troupe.sharding.directory.LocalDirStateReader;
+import io.troupe.mrc.namespace.RecoveryInodeNumberSkip;
+import io.troupe.osd.replicaset.ReplicaSetKeyRanges;
+import io.troupe.sharding.ReplicationGroupIdFactory;
+import io.troupe.sharding.directory.LocalCatalogReader;
 import io.troupe.sharding.group.DamagedMemberTracker;
 import io.troupe.sharding.group.DirStorageKeys;
 import io.troupe.sharding.group.ForcedRecoveryVerdict;
-import io.troupe.sharding.group.GroupIds;
 import io.troupe.sharding.group.OfflineGroupMember;
 import io.troupe.sharding.joining.FencedNodes;
 import java.io.IOException;
@@ -93,7 +93,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
   /** The catalog, if this node has a replica of the DIR. */
   public Optional<DirectoryView> catalog() {
     var unused = member(Optional.empty()); // finishes an interrupted snapshot installation
-    return LocalDirStateReader.catalog(system);
+    return LocalCatalogReader.catalog(system);
   }
 
   /** Whether a repair of the store has dropped records of replicated logs or state. */
@@ -153,20 +153,22 @@ public final class QuorumLossRecovery implements AutoCloseable {
   private void skipInodes(PartitionId partition, WriteBatch batch) {
     Index heads = store().index(NamespaceTable.HEAD.index());
     byte[] key = NamespaceTable.prefixOf(partition);
-    store().get(heads, key).ifPresent(head -> batch.put(heads, key, InodeNumberGap.skip(head)));
+    store()
+        .get(heads, key)
+        .ifPresent(head -> batch.put(heads, key, RecoveryInodeNumberSkip.skip(head)));
   }
 
   private Optional<OfflineGroupMember> member(Optional<PartitionId> log) {
     return OfflineGroupMember.voter(
-        GroupStore.of(store()),
+        ReplicationGroupStore.of(store()),
         node(),
-        log.map(GroupIds::of).orElse(GroupIds.DIR),
+        log.map(ReplicationGroupIdFactory::of).orElse(ReplicationGroupIdFactory.DIR),
         log.map(QuorumLossRecovery::ranges).orElse(DirStorageKeys.RANGES));
   }
 
   private static GroupRanges ranges(PartitionId log) {
     int set = OsdSet.ofLog(log);
-    return set == 0 ? PartitionRanges.of(log) : ReplicaSetKeyRanges.of(set);
+    return set == 0 ? PartitionKeyRanges.of(log) : ReplicaSetKeyRanges.of(set);
   }
 
   private Store store() {

@@ -12,7 +12,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -102,7 +102,7 @@ final class ServerSideCopier implements AutoCloseable {
   }
 
   private synchronized VolumeFileSystem volume(VolumeId id) {
-    DirectoryView view = DirViewCache.get(system).view();
+    DirectoryView view = ClusterViewCache.get(system).view();
     volumes.keySet().removeIf(known -> view.volume(known).isEmpty());
     Optional<VolumeRecord> volume = view.volume(id).filter(v -> !closed);
     if (volume.isEmpty()) {

@@ -2,7 +2,7 @@ package io.troupe.node.runtime;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.time.Deadline;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.joining.FencedNodes;
 import io.troupe.sharding.joining.StartupWaitReason;
 import java.time.Duration;
@@ -49,7 +49,7 @@ final class StartupWaiter {
   static void awaitRegistered(
       ActorSystem<?> system, NodeId node, boolean withStream, Duration limit)
       throws InterruptedException {
-    DirViewCache dirViewCache = DirViewCache.get(system);
+    ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     StartupWaitReason startupWaitReason = StartupWaitReason.get(system);
     startupWaitReason.set(
         "a quorum of the DIR's members; if most are permanently lost, see troupe recover --help");

@@ -11,13 +11,14 @@ import org.junit.jupiter.api.Test;
 final class RegisteredRecordsTest {
   @Test
   void everyRecordOfEveryModuleHasACodec() {
-    List<RecordCodec> codecs = new ArrayList<>();
+    List<JavaRecordCodec> codecs = new ArrayList<>();
 
     for (KryoRegistrations module : ServiceLoader.load(KryoRegistrations.class)) {
       module.register(
           (id, type) -> {
             if (type.isRecord()) {
-              codecs.add(new RecordCodec(type, new ValueCodec(), SerializationFormat.NEWEST));
+              codecs.add(
+                  new JavaRecordCodec(type, new MessageFieldCodec(), SerializationFormat.NEWEST));
             }
           });
     }

@@ -3,6 +3,9 @@ package io.troupe.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Role;
+import io.troupe.node.cli.output.ByteSize;
+import io.troupe.node.cli.process.TokenFileExpander;
+import io.troupe.node.cli.volume.QuotaSetCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

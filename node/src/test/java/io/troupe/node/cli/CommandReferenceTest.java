@@ -2,6 +2,8 @@ package io.troupe.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.node.cli.cluster.DecommissionCommand;
+import io.troupe.node.cli.keys.KeyRevokeCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

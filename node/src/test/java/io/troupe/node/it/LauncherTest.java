@@ -101,7 +101,7 @@ final class LauncherTest {
             ShellRunner.run(dir, "TROUPE_JAVA_HOME=\"$PWD/jdk\" sh bin/bench faults")
                 .lines()
                 .toList())
-        .contains("io.troupe.bench.Main", "faults")
+        .contains("io.troupe.bench.BenchMain", "faults")
         .anyMatch(line -> line.contains("bench/target/troupe-bench-1.jar:"));
   }
 

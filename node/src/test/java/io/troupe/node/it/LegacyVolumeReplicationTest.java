@@ -3,7 +3,7 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.id.FileId;
@@ -56,7 +56,7 @@ final class LegacyVolumeReplicationTest {
         Eventually.holds(
             "the protocol is the newest",
             Duration.ofSeconds(60),
-            () -> await(troupe.status()).protocol() == Protocol.NEWEST);
+            () -> await(troupe.status()).protocol() == ProtocolVersions.NEWEST);
 
         String output = setReplicas(await(troupe.status()));
 

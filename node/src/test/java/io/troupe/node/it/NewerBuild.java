@@ -2,7 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ final class NewerBuild {
   private static final String ACTORS = "actors/src/main/java/io/troupe/actors/";
 
   /** The protocol number of the simulated release. */
-  private static final int PROTOCOL = Protocol.NEWEST + 1;
+  private static final int PROTOCOL = ProtocolVersions.NEWEST + 1;
 
   private static final String SHARDING = "sharding/src/main/java/io/troupe/sharding/";
 
@@ -35,24 +35,24 @@ final class NewerBuild {
 
   static Path compile(Path dir) throws IOException {
     NewerBuild b = new NewerBuild(Files.createDirectories(dir.resolve("sources")));
-    b.patch(ACTORS + "directory/Protocol.java", "int NEWEST = ", "int NEWEST = 1 + ");
+    b.patch(ACTORS + "directory/ProtocolVersions.java", "int NEWEST = ", "int NEWEST = 1 + ");
     // Recompile these, because the compiler has inlined the constant.
     b.copySource(ACTORS + "directory/Build.java");
     b.copySource(SHARDING + "joining/ClusterJoinPolicy.java");
     b.patch(
-        ACTORS + "directory/DirectoryCommand.java",
+        ACTORS + "directory/DirServiceCommand.java",
         "  record GetNews(",
         """
         record Beat(
             ServiceRecord service, ViewVersion known, ActorRef<DirectoryNews> replyTo, String motto)
-            implements DirectoryCommand {}
+            implements DirServiceCommand {}
 
         record GetNews(\
         """);
     b.patch(
-        ACTORS + "serialization/ActorsRegistrations.java",
+        ACTORS + "serialization/MessageKryoRegistrations.java",
         "        Build.class);",
-        "        Build.class, DirectoryCommand.Beat.class);");
+        "        Build.class, DirServiceCommand.Beat.class);");
     b.patch(
         ACTORS + "fs/Attributes.java",
         "    @Added List<Long> trees) {",
@@ -68,43 +68,43 @@ final class NewerBuild {
           }
         """);
     b.patch(
-        SHARDING + "DirHeartbeatActor.java",
-        "    return new DirectoryCommand.Heartbeat(",
+        SHARDING + "NodeHeartbeatActor.java",
+        "    return new DirServiceCommand.Heartbeat(",
         """
         if (dirViewCache.view().protocol() >= %d) {
-          return new DirectoryCommand.Beat(
+          return new DirServiceCommand.Beat(
               service.get(), dirViewCache.view().version(), replyTo, "onward");
         }
-        return new DirectoryCommand.Heartbeat(\
+        return new DirServiceCommand.Heartbeat(\
         """
             .formatted(PROTOCOL));
     b.patch(
-        SHARDING + "directory/DirEntity.java",
-        "      case DirectoryCommand.GetNews c -> {}",
-        "      case DirectoryCommand.GetNews c -> {}\n      case DirectoryCommand.Beat c -> {}");
+        SHARDING + "directory/DirServiceEntity.java",
+        "      case DirServiceCommand.GetNews c -> {}",
+        "      case DirServiceCommand.GetNews c -> {}\n      case DirServiceCommand.Beat c -> {}");
     b.patch(
-        SHARDING + "directory/DirCatalogBehavior.java",
-        "        .onCommand(DirectoryCommand.Heartbeat.class, this::heartbeat)",
+        SHARDING + "directory/ClusterCatalogBehavior.java",
+        "        .onCommand(DirServiceCommand.Heartbeat.class, this::heartbeat)",
         """
-                .onCommand(DirectoryCommand.Heartbeat.class, this::heartbeat)
+                .onCommand(DirServiceCommand.Heartbeat.class, this::heartbeat)
                 .onCommand(
-                    DirectoryCommand.Beat.class,
+                    DirServiceCommand.Beat.class,
                     (state, c) -> {
                       context.getLog().info("event=new-message motto={}", c.motto());
                       return heartbeat(
                           state,
-                          new DirectoryCommand.Heartbeat(c.service(), c.known(), c.replyTo()));
+                          new DirServiceCommand.Heartbeat(c.service(), c.known(), c.replyTo()));
                     })
         """);
     b.patch(
-        SHARDING + "directory/DirectoryState.java",
+        SHARDING + "directory/ClusterCatalogState.java",
         "    @Added List<NodeId> draining)",
         "    @Added List<NodeId> draining,\n    @Added String motto)");
     b.patch(
-        SHARDING + "directory/DirectoryState.java",
-        "  public DirectoryState {",
+        SHARDING + "directory/ClusterCatalogState.java",
+        "  public ClusterCatalogState {",
         """
-        public DirectoryState(
+        public ClusterCatalogState(
             List<ServiceRecord> services,
             List<VolumeRecord> volumes,
             Optional<PartitionRecord> dirGroup,
@@ -116,7 +116,7 @@ final class NewerBuild {
               protocol >= %d ? "onward" : "");
         }
 
-        public DirectoryState {\
+        public ClusterCatalogState {\
         """
             .formatted(PROTOCOL));
     return b.compiled(Files.createDirectories(dir.resolve("classes")));

@@ -9,20 +9,20 @@ import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.security.TlsKeyFile;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.StreamSettings;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.ports.ClientConnectionContext;
-import io.troupe.gateway.ports.ClientRequestRouter;
-import io.troupe.gateway.ports.RemoteRpcClient;
-import io.troupe.gateway.ports.SeedAddresses;
+import io.troupe.gateway.rpc.ClientConnectionContext;
+import io.troupe.gateway.rpc.ClientRequestRouter;
+import io.troupe.gateway.rpc.RemoteRpcClient;
+import io.troupe.gateway.rpc.SeedAddresses;
 import io.troupe.node.config.ConfigurationLoader;
-import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.LatestDirView;
+import io.troupe.sharding.LatestClusterView;
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.security.ArteryTlsProvider;
 import io.troupe.sharding.security.LocalNodeKeyLocator;
 import io.troupe.testkit.Eventually;
@@ -55,15 +55,15 @@ final class RawProtocolClient implements AutoCloseable {
     Config config =
         ConfigurationLoader.load(
             Optional.empty(),
-            Map.of(KeyFile.KEY, key.toString(), "pekko.actor.provider", "local"),
+            Map.of(TlsKeyFile.KEY, key.toString(), "pekko.actor.provider", "local"),
             ConfigFactory.empty());
     tlsContext = LocalNodeKeyLocator.security(config);
     system =
         ActorSystem.create(
             SpawnProtocol.create(),
-            ClusterNode.SYSTEM,
+            NodeAddresses.SYSTEM,
             ArteryTlsProvider.setup(config, tlsContext));
-    LatestDirView view = new LatestDirView();
+    LatestClusterView view = new LatestClusterView();
     port =
         new RemoteRpcClient(
             new ClientRequestRouter(
@@ -120,12 +120,12 @@ final class RawProtocolClient implements AutoCloseable {
     return answers.getLast();
   }
 
-  Result<TransferResult> presentCapability(FileId file, byte[] capability) {
+  Result<ObjectIoResult> presentCapability(FileId file, byte[] capability) {
     return transfer(ObjectRequest.Kind.SHOW, file, 0, capability);
   }
 
   /** Sends an object request to the cluster's only OSD. */
-  Result<TransferResult> transfer(ObjectRequest.Kind kind, FileId file, int view, byte[] bytes) {
+  Result<ObjectIoResult> transfer(ObjectRequest.Kind kind, FileId file, int view, byte[] bytes) {
     StreamEndpoint osd = port.view().online(Role.OSD).getFirst().record().stream().orElseThrow();
     return retryUntilAnswered(
         () ->

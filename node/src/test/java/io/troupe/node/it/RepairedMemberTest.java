@@ -8,7 +8,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.tool.Repair;
 import io.troupe.lsm.tool.RepairReport;
 import io.troupe.node.runtime.NodeRuntime;
@@ -78,7 +78,7 @@ final class RepairedMemberTest {
     }
 
     try (Store store = Store.open(repaired.resolve("lsm"), StoreOptions.small())) {
-      GroupStore groups = GroupStore.of(store);
+      ReplicationGroupStore groups = ReplicationGroupStore.of(store);
       assertThat(GroupMemberStorage.names(groups).keySet())
           .hasSize(5)
           .allSatisfy(group -> assertThat(GroupMemberStorage.member(groups, group)).isPresent());

@@ -5,7 +5,7 @@ import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
@@ -88,7 +88,7 @@ final class SecuredClusterFixture implements AutoCloseable {
   TroupeClient connect(Path key) {
     Config config =
         ConfigFactory.parseMap(
-            Map.of(KeyFile.KEY, key.toString(), "troupe.gateway.metadata-timeout", "10s"));
+            Map.of(TlsKeyFile.KEY, key.toString(), "troupe.gateway.metadata-timeout", "10s"));
     List<TroupeClient> made = new ArrayList<>();
     Eventually.holds(
         "connected", Duration.ofMinutes(2), () -> made.add(TroupeClient.connect(head, config)));

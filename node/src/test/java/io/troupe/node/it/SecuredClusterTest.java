@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.PemCodec;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.keys.CertificateAuthority;
@@ -81,16 +81,16 @@ final class SecuredClusterTest {
       head.kill();
       head = cluster.startHead(TEST_JVM, "is running", ""); // having a key implies TLS
       CertificateAuthority authority =
-          new CertificateAuthority(new KeyFile(dir.resolve("head/authority.pem")).read());
+          new CertificateAuthority(new TlsKeyFile(dir.resolve("head/authority.pem")).read());
       Path old = dir.resolve("old.pem");
-      new KeyFile(old)
+      new TlsKeyFile(old)
           .write(
               authority.issue(
                   CertificateSubject.withNewId("old", Set.of()),
                   Instant.now().minusSeconds(100),
                   Duration.ofSeconds(50)));
       Path foreign = dir.resolve("foreign.pem");
-      new KeyFile(foreign).write(new ClusterKeyFixture().client("stranger"));
+      new TlsKeyFile(foreign).write(new ClusterKeyFixture().client("stranger"));
       Path ours =
           Files.writeString(
               dir.resolve("ours.pem"), PemCodec.of(authority.tlsCredentials().chain()));
@@ -149,7 +149,7 @@ final class SecuredClusterTest {
               file + " is renewed",
               LIMIT,
               () ->
-                  new KeyFile(file)
+                  new TlsKeyFile(file)
                       .read()
                       .certificate()
                       .getNotAfter()

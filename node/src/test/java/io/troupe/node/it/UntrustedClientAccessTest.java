@@ -4,9 +4,9 @@ import static io.troupe.node.it.RawProtocolClient.errno;
 import static io.troupe.node.it.RawProtocolClient.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.access.AccessBits;
-import io.troupe.actors.access.Capability;
-import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.access.FileCapabilityToken;
+import io.troupe.actors.access.PermissionBits;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -23,7 +23,7 @@ import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.client.TroupeClient;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
@@ -157,7 +157,7 @@ final class UntrustedClientAccessTest {
                     rogue.<Attributes>request(
                         file, r -> new VolumeCommand.GetAttributes(file.inode(), r))))
             .isEqualTo(Errno.EACCES);
-        assertThat(errno(rogue.capability(file, AccessBits.READ))).isEqualTo(Errno.EACCES);
+        assertThat(errno(rogue.capability(file, PermissionBits.READ))).isEqualTo(Errno.EACCES);
       }
       FileId top = multiTenantClusterFixture.file("/a");
 
@@ -185,10 +185,10 @@ final class UntrustedClientAccessTest {
                 multiTenantClusterFixture.key("liar", "--volume home:/a --rights ro"));
         RawProtocolClient victim =
             new RawProtocolClient(multiTenantClusterFixture.cluster.head(), teamKey)) {
-      byte[] own = rogue.capability(hello, AccessBits.READ).orThrow();
-      Capability parsed = Capability.read(own).orElseThrow();
+      byte[] own = rogue.capability(hello, PermissionBits.READ).orThrow();
+      FileCapabilityToken parsed = FileCapabilityToken.read(own).orElseThrow();
       byte[] forged =
-          new Capability(
+          new FileCapabilityToken(
                   parsed.signer(),
                   parsed.keyNumber(),
                   parsed.bearer(),
@@ -203,7 +203,7 @@ final class UntrustedClientAccessTest {
               Stream.of(
                       rogue.transfer(ObjectRequest.Kind.READ, hello, 1, read),
                       rogue.presentCapability(
-                          hello, victim.capability(hello, AccessBits.READ).orThrow()),
+                          hello, victim.capability(hello, PermissionBits.READ).orThrow()),
                       rogue.presentCapability(secret, own),
                       rogue.presentCapability(secret, forged),
                       rogue.transfer(ObjectRequest.Kind.READ, secret, 1, read),
@@ -211,7 +211,7 @@ final class UntrustedClientAccessTest {
                   .map(RawProtocolClient::errno))
           .containsOnly(Errno.EACCES);
       assertThat(read).containsOnly(0);
-      assertThat(errno(rogue.capability(hello, AccessBits.WRITE))).isEqualTo(Errno.EROFS);
+      assertThat(errno(rogue.capability(hello, PermissionBits.WRITE))).isEqualTo(Errno.EROFS);
 
       rogue.presentCapability(hello, own).orThrow();
       assertThat(errno(rogue.transfer(ObjectRequest.Kind.WRITE, hello, parsed.view(), read)))
@@ -262,7 +262,8 @@ final class UntrustedClientAccessTest {
               errno(
                   get(
                       team.port()
-                          .<Done>askDirectory(r -> new DirectoryCommand.RemoveVolume("other", r)))))
+                          .<Done>askDirectory(
+                              r -> new DirServiceCommand.RemoveVolume("other", r)))))
           .isEqualTo(Errno.EACCES);
       sendClusterHandshake(team.security());
     }
@@ -280,7 +281,7 @@ final class UntrustedClientAccessTest {
 
   private void sendClusterHandshake(TlsContext as) throws IOException {
     try (Socket socket = as.newTrustManager().context(as.key()).getSocketFactory().createSocket()) {
-      socket.connect(ClusterNode.socket(multiTenantClusterFixture.cluster.head()));
+      socket.connect(NodeAddresses.socket(multiTenantClusterFixture.cluster.head()));
       socket.setSoTimeout((int) MultiTenantClusterFixture.LIMIT.toMillis());
       socket.getOutputStream().write("AKKA\1".getBytes(StandardCharsets.US_ASCII));
       Eventually.holds(

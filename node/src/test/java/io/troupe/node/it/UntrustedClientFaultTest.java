@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.access.AccessBits;
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -137,7 +137,7 @@ final class UntrustedClientFaultTest {
                 multiTenantClusterFixture.cluster.head(),
                 multiTenantClusterFixture.key("team", "--volume home --squash-root"))) {
       FileId hello = multiTenantClusterFixture.file("/a/hello");
-      byte[] capability = client.capability(hello, AccessBits.READ).orThrow();
+      byte[] capability = client.capability(hello, PermissionBits.READ).orThrow();
       client.presentCapability(hello, capability).orThrow();
       client.transfer(ObjectRequest.Kind.READ, hello, 1, new byte[1]).orThrow();
 
@@ -154,7 +154,7 @@ final class UntrustedClientFaultTest {
       assertThat(
               Stream.of(
                       client.presentCapability(hello, capability),
-                      client.capability(hello, AccessBits.READ))
+                      client.capability(hello, PermissionBits.READ))
                   .map(RawProtocolClient::errno))
           .containsOnly(Errno.EACCES);
       MultiTenantClusterFixture.assertLoggedOnce(

@@ -3,14 +3,14 @@ package io.troupe.node.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.ByteStreamTransport;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.sharding.link.DirectPeerLinkPool;
-import io.troupe.sharding.link.Invitation;
+import io.troupe.sharding.link.PeerLinkCredentials;
 import io.troupe.testkit.Eventually;
 import java.io.EOFException;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class EncryptedPeerLinkTest {
           received::complete,
           System::nanoTime,
           (_, _) -> {});
-  private final Invitation invitation = pool.invitation().orElseThrow();
+  private final PeerLinkCredentials invitation = pool.invitation().orElseThrow();
 
   EncryptedPeerLinkTest() throws IOException {}
 
@@ -65,7 +65,7 @@ final class EncryptedPeerLinkTest {
 
   @Test
   void refusesAnUntrustedKeyDespiteTheRightSecret() {
-    var subject = CertificateSubject.newUntrustedClient("laptop", Grant.ALL);
+    var subject = CertificateSubject.newUntrustedClient("laptop", KeyPermissions.ALL);
     var key = KEYS.authority().issue(subject, Instant.now(), Duration.ofDays(1));
 
     assertThatIOException()

@@ -14,7 +14,7 @@ import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.StreamSettings;
 import io.troupe.node.config.ConfigurationLoader;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -83,7 +83,7 @@ final class EncryptedStreamsTest {
     DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
     socket.setReceiveBufferSize(4 << 20);
     open.add(socket);
-    Thread.ofPlatform().daemon().start(() -> relay(socket, ClusterNode.socket(address)));
+    Thread.ofPlatform().daemon().start(() -> relay(socket, NodeAddresses.socket(address)));
     return socket.getLocalPort();
   }
 

@@ -1,15 +1,14 @@
 package io.troupe.node.keys;
 
-
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
-import io.troupe.actors.stream.TransferResult;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Map;
@@ -45,6 +44,6 @@ final class InMemoryOsd implements ObjectStreamServer.RequestHandler {
       byte[] bytes) {
     ObjectRequest request = new ObjectRequest(kind, FILE, object, 0, bytes.length, 0, 1);
     return client.transfer(osd, request, MemorySegment.ofArray(bytes)).toCompletableFuture().join()
-        instanceof Result.Ok<TransferResult>;
+        instanceof Result.Ok<ObjectIoResult>;
   }
 }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.PemCodec;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsCredentials;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.sharding.security.CertificateRenewer;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
@@ -31,22 +31,22 @@ final class KeyFileTest {
 
   @TempDir Path dir;
 
-  private KeyFile with(String text) throws IOException {
-    return new KeyFile(Files.writeString(dir.resolve("key.pem"), text));
+  private TlsKeyFile with(String text) throws IOException {
+    return new TlsKeyFile(Files.writeString(dir.resolve("key.pem"), text));
   }
 
   @Test
   void newFileIsPrivateAndRenewalKeepsPermissions() throws IOException {
     Path file = dir.resolve("key.pem");
-    new KeyFile(file).write(tlsCredentials);
+    new TlsKeyFile(file).write(tlsCredentials);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
     TlsCredentials renewed = keys.client("laptop");
 
-    new KeyFile(Files.createSymbolicLink(dir.resolve("link"), file)).write(renewed);
+    new TlsKeyFile(Files.createSymbolicLink(dir.resolve("link"), file)).write(renewed);
 
-    assertThat(new KeyFile(file).read()).isEqualTo(renewed);
+    assertThat(new TlsKeyFile(file).read()).isEqualTo(renewed);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-r-----");
   }
@@ -77,7 +77,7 @@ final class KeyFileTest {
         Optional.of(
             Files.writeString(dir.resolve("ca.pem"), PemCodec.of(tlsCredentials.authorities())));
 
-    TlsCredentials read = new KeyFile(file, authorities, password).read();
+    TlsCredentials read = new TlsKeyFile(file, authorities, password).read();
 
     assertThat(read)
         .isEqualTo(
@@ -85,8 +85,8 @@ final class KeyFileTest {
                 tlsCredentials.privateKey(),
                 List.of(tlsCredentials.certificate()),
                 tlsCredentials.authorities()));
-    assertThatThrownBy(() -> new KeyFile(file).read()).hasMessageContaining("wrong password");
-    assertThatThrownBy(() -> new KeyFile(file, Optional.empty(), password).read())
+    assertThatThrownBy(() -> new TlsKeyFile(file).read()).hasMessageContaining("wrong password");
+    assertThatThrownBy(() -> new TlsKeyFile(file, Optional.empty(), password).read())
         .hasMessageContaining("lacks the certificate of its CA");
   }
 
@@ -95,7 +95,7 @@ final class KeyFileTest {
     String other =
         PemCodec.of(new TlsCredentials(keys.client("other").privateKey(), tlsCredentials.chain()));
 
-    assertThatThrownBy(() -> new KeyFile(dir.resolve("none")).read())
+    assertThatThrownBy(() -> new TlsKeyFile(dir.resolve("none")).read())
         .hasMessageContaining("does not exist");
     assertThatThrownBy(() -> with("").read()).hasMessageContaining("neither PEM nor PKCS#12");
     assertThatThrownBy(() -> with(PemCodec.of(tlsCredentials.chain())).read())
@@ -117,7 +117,7 @@ final class KeyFileTest {
         keys.authority()
             .issue(certificateSubject, Instant.now().plusSeconds(3600), Duration.ofSeconds(30));
     TlsContext tlsContext = TlsContext.of(SecurityMode.TLS, due);
-    KeyFile file = new KeyFile(dir.resolve("later/key.pem"));
+    TlsKeyFile file = new TlsKeyFile(dir.resolve("later/key.pem"));
     CertificateRenewer certificateRenewer =
         CertificateRenewer.start(tlsContext, file, h -> Optional.of(renewed));
     try (certificateRenewer) {

@@ -10,7 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.security.SecurityMode;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LogbackLoggers;
 import java.io.IOException;
@@ -99,7 +99,7 @@ final class StreamsBehindNatTest {
     Logger logger =
         LogbackLoggers.of(getClass())
             .getLoggerContext()
-            .getLogger("io.troupe.actors.stream.UnreachableOsds");
+            .getLogger("io.troupe.actors.stream.UnreachableOsdLogger");
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
     appender.list = new CopyOnWriteArrayList<>();
     appender.start();
@@ -146,7 +146,7 @@ final class StreamsBehindNatTest {
     DatagramSocket socket = new DatagramSocket(0, InetAddress.ofLiteral(NAT));
     open.add(socket);
     socket.setReceiveBufferSize(4 << 20);
-    Thread.ofPlatform().daemon().start(() -> relay(socket, ClusterNode.socket(address), passes));
+    Thread.ofPlatform().daemon().start(() -> relay(socket, NodeAddresses.socket(address), passes));
     return socket.getLocalPort();
   }
 

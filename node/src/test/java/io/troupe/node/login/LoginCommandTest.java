@@ -7,10 +7,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.PemCodec;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsCredentials;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.node.cli.TroupeCommand;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.keys.ClusterKeyFixture;
@@ -134,7 +134,7 @@ final class LoginCommandTest {
         .containsExactly(new Proof.Password("alice", SECRET), new Proof.Token("some.token"));
     assertThat(LocalNodeKeyLocator.security(found()).key().orElseThrow().certificate())
         .isNotEqualTo(first.certificate());
-    assertThat(Files.getPosixFilePermissions(KeyFile.of(found()).orElseThrow().path()))
+    assertThat(Files.getPosixFilePermissions(TlsKeyFile.of(found()).orElseThrow().path()))
         .isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
 
@@ -150,12 +150,12 @@ final class LoginCommandTest {
         .contains("is not one of your login keys");
 
     assertThat(presented).containsExactly(new Proof.Certificate(alice.chain()));
-    assertThat(KeyFile.of(found())).isEmpty();
+    assertThat(TlsKeyFile.of(found())).isEmpty();
   }
 
   @Test
   void loginDoesNotShadowALocalNodeKey() throws IOException {
-    KeyFile ofNode = new KeyFile(dir.resolve("key.pem"));
+    TlsKeyFile ofNode = new TlsKeyFile(dir.resolve("key.pem"));
     ofNode.write(new ClusterKeyFixture().client("other"));
     Files.createDirectory(dir.resolve("nodes"));
     Files.writeString(
@@ -164,7 +164,7 @@ final class LoginCommandTest {
 
     assertThat(logIn("t", "--token -")).startsWith("0 ").contains(" --key ");
 
-    assertThat(KeyFile.of(found())).contains(ofNode);
+    assertThat(TlsKeyFile.of(found())).contains(ofNode);
   }
 
   @Test

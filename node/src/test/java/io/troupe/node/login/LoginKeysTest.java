@@ -3,9 +3,9 @@ package io.troupe.node.login;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.IdMap;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.UidGidMap;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsCredentials;
@@ -83,11 +83,11 @@ final class LoginKeysTest {
           server.logIn(
               Integer.MAX_VALUE, Optional.empty(), LoginRequestHandler.PASSWORD, "alice", RIGHT);
 
-      IdMap gids =
+      UidGidMap gids =
           tlsCredentials
               .subject()
               .flatMap(CertificateSubject::grant)
-              .flatMap(Grant::users)
+              .flatMap(KeyPermissions::users)
               .orElseThrow()
               .gids();
       assertThat(List.of(-2, -302, -49)).allMatch(gids::reaches);
@@ -202,11 +202,11 @@ final class LoginKeysTest {
   @Test
   void issuesNoKeyWithOldNodesOrAFullDisk() throws IOException {
     try (LoginServerFixture server = open("")) {
-      server.protocol = Protocol.GRANTS - 1;
+      server.protocol = ProtocolVersions.GRANTS - 1;
       assertThatThrownBy(() -> server.byPassword("alice", RIGHT))
           .hasMessageContaining("earlier version");
 
-      server.protocol = Protocol.GRANTS;
+      server.protocol = ProtocolVersions.GRANTS;
       server.isDiskFull = true;
       assertThatThrownBy(() -> server.byPassword("alice", RIGHT))
           .hasMessageContaining("cannot record the key");

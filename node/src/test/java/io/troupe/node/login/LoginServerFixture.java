@@ -2,7 +2,7 @@ package io.troupe.node.login;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.CertificateSubject;
@@ -37,7 +37,7 @@ final class LoginServerFixture implements AutoCloseable {
   static final VolumeId HOME = new VolumeId(UUID.randomUUID());
 
   final IssuedKeyRegistry issuedKeyRegistry;
-  volatile int protocol = Protocol.NEWEST;
+  volatile int protocol = ProtocolVersions.NEWEST;
   volatile boolean isDiskFull;
 
   private final TlsCredentials own;

@@ -2,7 +2,7 @@ package io.troupe.node.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.serialization.Added;
+import io.troupe.actors.schema.Added;
 import io.troupe.actors.serialization.KryoRegistrations;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;

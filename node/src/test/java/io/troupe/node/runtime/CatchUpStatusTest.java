@@ -11,8 +11,8 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.ReplicationGroupIdFactory;
 import io.troupe.sharding.group.GroupCatchUpStatus;
-import io.troupe.sharding.group.GroupIds;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -36,7 +36,8 @@ final class CatchUpStatusTest {
 
   private static GroupCatchUpStatus member(int partition, boolean complete, int percent) {
     PartitionId id = new PartitionId(VOLUME, partition);
-    return new GroupCatchUpStatus(GroupIds.of(id), id.toString(), complete, percent);
+    return new GroupCatchUpStatus(
+        ReplicationGroupIdFactory.of(id), id.toString(), complete, percent);
   }
 
   @Test

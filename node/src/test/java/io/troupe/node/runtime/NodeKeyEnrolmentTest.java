@@ -8,9 +8,9 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsCredentials;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.keys.ClusterKeyFixture;
 import io.troupe.node.keys.JoinToken;
@@ -154,10 +154,10 @@ final class NodeKeyEnrolmentTest {
   @Test
   void rejectedKeyDoesNotEnableTls(@TempDir Path elsewhere) throws IOException {
     Path file = elsewhere.resolve("client.pem");
-    new KeyFile(file).write(new ClusterKeyFixture().client("laptop"));
+    new TlsKeyFile(file).write(new ClusterKeyFixture().client("laptop"));
     becomesMember();
 
-    assertThatThrownBy(() -> first(Map.of(KeyFile.KEY, file.toString())).key())
+    assertThatThrownBy(() -> first(Map.of(TlsKeyFile.KEY, file.toString())).key())
         .hasMessageContaining("is for client");
     assertThat(first(Map.of()).mode()).isEqualTo(SecurityMode.NONE);
   }
@@ -181,8 +181,8 @@ final class NodeKeyEnrolmentTest {
   void removingTheKeySettingNeitherDisablesTlsNorCreatesACa(@TempDir Path elsewhere)
       throws IOException {
     Path file = elsewhere.resolve("own.pem");
-    new KeyFile(file).write(new ClusterKeyFixture().authority().tlsCredentials());
-    first(Map.of(KeyFile.KEY, file.toString())).key();
+    new TlsKeyFile(file).write(new ClusterKeyFixture().authority().tlsCredentials());
+    first(Map.of(TlsKeyFile.KEY, file.toString())).key();
 
     assertThat(first(Map.of()).mode()).isEqualTo(SecurityMode.TLS);
     assertThatThrownBy(() -> first(Map.of()).key()).hasMessageContaining("its previous --key");

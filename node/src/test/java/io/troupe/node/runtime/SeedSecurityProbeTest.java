@@ -9,10 +9,10 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsCredentials;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.keys.CaRequestHandler;
 import io.troupe.node.keys.CertificateAuthority;
@@ -99,7 +99,7 @@ final class SeedSecurityProbeTest {
 
   /** Registers a seed as a node that this user runs locally. */
   private String registerLocally(SecuredSeed seed) throws IOException {
-    KeyFile file = new KeyFile(home.resolve(UUID.randomUUID() + ".pem"));
+    TlsKeyFile file = new TlsKeyFile(home.resolve(UUID.randomUUID() + ".pem"));
     file.write(seed.tlsCredentials());
     Files.writeString(
         LocalNodeKeyLocator.file(config(), seed.address()),
@@ -221,14 +221,14 @@ final class SeedSecurityProbeTest {
     assumeTrue(Files.getAttribute(home, "unix:uid").equals(0), "root alone gives files away");
     List<String> seed = List.of(registerLocally(securedSeed(authority, Role.DIR)));
     Path pointedTo =
-        KeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), seed)).orElseThrow().path();
+        TlsKeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), seed)).orElseThrow().path();
     Path planted = data.resolve(NodeKeyEnrolment.AUTHORITY);
-    new KeyFile(planted).write(authority.tlsCredentials());
+    new TlsKeyFile(planted).write(authority.tlsCredentials());
 
     Files.setAttribute(pointedTo, "unix:uid", 4711);
     Files.setAttribute(planted, "unix:uid", 4711);
 
-    assertThat(KeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), seed))).isEmpty();
+    assertThat(TlsKeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), seed))).isEmpty();
     assertThatThrownBy(() -> enrolWithTls(Set.of(Role.DIR)))
         .hasMessageContaining("belongs to another user");
   }
@@ -250,7 +250,8 @@ final class SeedSecurityProbeTest {
   void localKeyIsFoundByAnyHostNameWhileTheNodeRuns() throws IOException {
     String other =
         registerLocally(securedSeed(authority, Role.DIR)).replace("127.0.0.1", "localhost");
-    assertThat(KeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), List.of(other)))).isPresent();
+    assertThat(TlsKeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), List.of(other))))
+        .isPresent();
 
     stopServers();
 
@@ -258,6 +259,6 @@ final class SeedSecurityProbeTest {
     Eventually.holds(
         "the key is no longer found",
         Duration.ofSeconds(30),
-        () -> KeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), List.of(other))).isEmpty());
+        () -> TlsKeyFile.of(LocalNodeKeyLocator.withLocalKey(config(), List.of(other))).isEmpty());
   }
 }

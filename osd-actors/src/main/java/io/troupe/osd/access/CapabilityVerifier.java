@@ -1,7 +1,7 @@
 package io.troupe.osd.access;
 
-import io.troupe.actors.access.AccessBits;
-import io.troupe.actors.access.Capability;
+import io.troupe.actors.access.FileCapabilityToken;
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -10,7 +10,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.set.ReplicaSetHost;
+import io.troupe.osd.replicaset.ReplicaSetHost;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -119,7 +119,7 @@ public final class CapabilityVerifier {
                 untrustedClient.id(),
                 request.file(),
                 request.set(),
-                reads ? AccessBits.READ : AccessBits.WRITE));
+                reads ? PermissionBits.READ : PermissionBits.WRITE));
     if (found.isEmpty() || clock.instant().isAfter(found.get().until())) {
       return Optional.of(
           "has presented no valid capability to " + (reads ? "read" : "write") + " that file");
@@ -134,7 +134,7 @@ public final class CapabilityVerifier {
       ObjectRequest request,
       byte[] signed,
       ObjectResponder responder) {
-    Optional<Capability> read = Capability.read(signed);
+    Optional<FileCapabilityToken> read = FileCapabilityToken.read(signed);
     Optional<String> denialReason =
         read.isEmpty()
             ? Optional.of("that cannot be read")
@@ -143,14 +143,14 @@ public final class CapabilityVerifier {
       refuse(untrustedClient, "has presented a capability " + denialReason.get(), responder);
       return;
     }
-    Capability c = read.orElseThrow();
+    FileCapabilityToken c = read.orElseThrow();
     var unused =
         signingKeySource
             .of(c.signer(), c.keyNumber())
             .thenAccept(
                 secret -> {
                   if (secret instanceof Result.Ok<byte[]>(byte[] bytes)
-                      && Capability.isSignedWith(signed, bytes)) {
+                      && FileCapabilityToken.isSignedWith(signed, bytes)) {
                     addToCache(untrustedClient, request.set(), c);
                     responder.ok(MemorySegment.NULL, 0);
                   } else if (secret instanceof Result.Failed<byte[]> f
@@ -166,7 +166,7 @@ public final class CapabilityVerifier {
   }
 
   private Optional<String> denialReason(
-      CertificateSubject untrustedClient, ObjectRequest request, Capability c) {
+      CertificateSubject untrustedClient, ObjectRequest request, FileCapabilityToken c) {
     Instant now = clock.instant();
     if (!c.bearer().equals(untrustedClient.uuid())) {
       return Optional.of("of another client");
@@ -180,7 +180,7 @@ public final class CapabilityVerifier {
     if (now.isAfter(c.expiresAt())) {
       return Optional.of("that has expired, or the clock of its MRC is behind this one");
     }
-    return c.expiresAt().isAfter(now.plus(Capability.VALIDITY).plus(CLOCK_SKEW_MARGIN))
+    return c.expiresAt().isAfter(now.plus(FileCapabilityToken.VALIDITY).plus(CLOCK_SKEW_MARGIN))
         ? Optional.of("that is valid for too long: the clock of its MRC is ahead of this one")
         : Optional.empty();
   }
@@ -190,10 +190,11 @@ public final class CapabilityVerifier {
   }
 
   /** Caches a capability. One that arrives late does not replace a newer one. */
-  private synchronized void addToCache(CertificateSubject untrustedClient, int set, Capability c) {
+  private synchronized void addToCache(
+      CertificateSubject untrustedClient, int set, FileCapabilityToken c) {
     Instant now = clock.instant();
     for (FileId file : c.covered()) {
-      for (int right : new int[] {AccessBits.READ, AccessBits.WRITE}) {
+      for (int right : new int[] {PermissionBits.READ, PermissionBits.WRITE}) {
         CacheKey cacheKey = new CacheKey(untrustedClient.id(), file, set, right);
         if (c.allows(right)
             && find(cacheKey)

@@ -1,28 +1,28 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.file.Noted;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
-import io.troupe.actors.stream.TransferResult;
-import io.troupe.osd.move.MigrationCore;
-import io.troupe.osd.move.MigrationRequest;
-import io.troupe.osd.move.MigrationThrottle;
+import io.troupe.actors.volume.LocationUpdateAck;
+import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.osd.migration.MigrationStateMachine;
+import io.troupe.osd.migration.MigrationThrottle;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectStoreException;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -68,7 +68,7 @@ public final class MigrationClient {
   private static final int MAX_FORWARDED_BYTES = 64 << 20;
 
   private record Transports(
-      Entities entities, DirViewCache dirViewCache, ObjectStreamClient streams, long since) {}
+      Entities entities, ClusterViewCache dirViewCache, ObjectStreamClient streams, long since) {}
 
   private final MigrationThrottle migrationThrottle;
   private final Semaphore forwardedBytes = new Semaphore(MAX_FORWARDED_BYTES);
@@ -82,7 +82,8 @@ public final class MigrationClient {
   }
 
   /** Provides the connections to other nodes. */
-  public void connect(Entities entities, DirViewCache dirViewCache, ObjectStreamClient streams) {
+  public void connect(
+      Entities entities, ClusterViewCache dirViewCache, ObjectStreamClient streams) {
     transports = new Transports(entities, dirViewCache, streams, System.nanoTime());
   }
 
@@ -100,7 +101,7 @@ public final class MigrationClient {
 
   // ---- object requests
 
-  private CompletionStage<Result<TransferResult>> transfer(
+  private CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId to, ObjectRequest request, MemorySegment memory) {
     Transports w = transports;
     if (w == null) {
@@ -148,9 +149,9 @@ public final class MigrationClient {
             .thenAccept(
                 result -> {
                   switch (result) {
-                    case Result.Ok<TransferResult>(TransferResult t) ->
+                    case Result.Ok<ObjectIoResult>(ObjectIoResult t) ->
                         task.responder().read(memory, from.last().incarnation(), (int) t.end(), 0);
-                    case Result.Failed<TransferResult>(Errno errno, String detail) ->
+                    case Result.Failed<ObjectIoResult>(Errno errno, String detail) ->
                         // Clients retry after EBUSY.
                         task.responder()
                             .failed(errno == Errno.ETIMEDOUT ? Errno.EBUSY : errno, detail);
@@ -238,17 +239,21 @@ public final class MigrationClient {
     for (MigrationBlockReader.Range range : ranges) {
       CompletionStage<Result<Long>> one =
           transfer(objectTransfer.to(), objectTransfer.request(file, range), range.bytes())
-              .thenApply(result -> result.map(TransferResult::incarnation));
+              .thenApply(result -> result.map(ObjectIoResult::incarnation));
       sent = sent == null ? one : sent.thenCombine(one, MigrationClient::combine);
     }
     return sent == null // the object has only holes
-        ? ask(objectTransfer.to(), file, r -> new ReplicaCommand.Sync(true, r), Synced::incarnation)
+        ? ask(
+            objectTransfer.to(),
+            file,
+            r -> new ReplicaCommand.Sync(true, r),
+            DataSyncReply::incarnation)
         : sent;
   }
 
   private boolean canSendLostBlocks() {
     Transports w = transports;
-    return w != null && w.dirViewCache().view().protocol() >= Protocol.RESILIENCE;
+    return w != null && w.dirViewCache().view().protocol() >= ProtocolVersions.RESILIENCE;
   }
 
   static Result<Long> combine(Result<Long> one, Result<Long> other) {
@@ -306,7 +311,7 @@ public final class MigrationClient {
               r -> new ReplicaCommand.Truncate(q.epoch(), q.sizeBytes(), q.location(), r),
               MigrationClient::done);
       case MigrationRequest.Sync q ->
-          ask(q.to(), file, r -> new ReplicaCommand.Sync(false, r), Synced::incarnation);
+          ask(q.to(), file, r -> new ReplicaCommand.Sync(false, r), DataSyncReply::incarnation);
       case MigrationRequest.TakeOwnership q ->
           ask(
               q.to(),
@@ -352,10 +357,10 @@ public final class MigrationClient {
     if (w.dirViewCache().view().volume(file.volume()).isEmpty()) {
       return checkVolumeRemoved(w.dirViewCache(), file);
     }
-    CompletionStage<Result<Noted>> asked =
+    CompletionStage<Result<LocationUpdateAck>> asked =
         w.entities().ask(file, r -> new FileCommand.Moved(here, r), REQUEST_TIMEOUT);
     return asked
-        .thenApply(result -> result.map(noted -> noted.isOpen() ? MigrationCore.OPEN : 0L))
+        .thenApply(result -> result.map(noted -> noted.isOpen() ? MigrationStateMachine.OPEN : 0L))
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "the MRC does not answer"));
   }
 
@@ -364,7 +369,7 @@ public final class MigrationClient {
    * deleted.
    */
   private static CompletionStage<Result<Long>> checkVolumeRemoved(
-      DirViewCache dirViewCache, FileId file) {
+      ClusterViewCache dirViewCache, FileId file) {
     return dirViewCache
         .refresh()
         .thenApply(

@@ -5,11 +5,10 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.BootId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.FormerOsd;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.StoreException;
-import io.troupe.osd.OsdSettings;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.NoQuorumException;
@@ -69,7 +68,7 @@ final class ReplicaCommitScheduler {
 
   private final FileDataHandle objects;
   private final OsdSettings settings;
-  private final ReplicaCore.ReplicaEffects effects;
+  private final ReplicaRequestScheduler.ReplicaEffects effects;
   private final ReplicaRequestQueue replicaRequestQueue;
   private final ReplicaMigrationHandler replicaMigrationHandler;
   private final ReplicaWriteHandler replicaWriteHandler;
@@ -106,7 +105,7 @@ final class ReplicaCommitScheduler {
   ReplicaCommitScheduler(
       FileDataHandle objects,
       OsdSettings settings,
-      ReplicaCore.ReplicaEffects effects,
+      ReplicaRequestScheduler.ReplicaEffects effects,
       ReplicaRequestQueue replicaRequestQueue,
       ReplicaMigrationHandler replicaMigrationHandler,
       ReplicaWriteHandler replicaWriteHandler) {
@@ -300,17 +299,17 @@ final class ReplicaCommitScheduler {
    * Returns the reply to a sync. After a migration, all writes acknowledged here are durable at the
    * new owner.
    */
-  private Synced synced() {
+  private DataSyncReply synced() {
     return objects.migrationState() instanceof MigrationState.Migrated g
         ? g.last()
-        : new Synced(objects.incarnation(), BootId.ID, objects.sequencer().isUnique());
+        : new DataSyncReply(objects.incarnation(), BootId.ID, objects.sequencer().isUnique());
   }
 
   /**
    * Answers a sync on behalf of a former owner. Its acknowledged writes are either durable here or
    * were lost before the migration.
    */
-  Result<Synced> syncedBy(OsdId former) {
+  Result<DataSyncReply> syncedBy(OsdId former) {
     return switch (objects.migrationState()) {
       case MigrationState.Migrated g ->
           Result.failed(Errno.EBUSY, "the data has migrated to OSD " + g.to());
@@ -321,12 +320,12 @@ final class ReplicaCommitScheduler {
     };
   }
 
-  private Synced lastOf(OsdId former) {
+  private DataSyncReply lastOf(OsdId former) {
     return objects.formerOsds().stream()
         .filter(f -> f.osd().equals(former))
         .findFirst()
-        .map(FormerOsd::last)
-        .orElse(Synced.UNKNOWN);
+        .map(MigrationSourceOsd::last)
+        .orElse(DataSyncReply.UNKNOWN);
   }
 
   // ---- commit completion

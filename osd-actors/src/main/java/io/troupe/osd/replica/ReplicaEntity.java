@@ -7,14 +7,14 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.Referral;
-import io.troupe.actors.stream.TransferResult;
-import io.troupe.actors.time.TickClock;
+import io.troupe.actors.stream.ReadRedirectState;
+import io.troupe.actors.time.StallExcludingClock;
 import io.troupe.lsm.StoreException;
-import io.troupe.osd.move.MigrationRequest;
-import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectReadPlan;
@@ -41,8 +41,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor that runs a {@link ReplicaCore} on the disk dispatcher. Writes run inside the actor. A
- * small read runs on the same thread once the actor is idle, and larger reads run on other threads.
+ * The actor that runs a {@link ReplicaRequestScheduler} on the disk dispatcher. Writes run inside
+ * the actor. A small read runs on the same thread once the actor is idle, and larger reads run on
+ * other threads.
  */
 public final class ReplicaEntity {
   /** The logger of an actor context would walk the stack once for each entity. */
@@ -82,7 +83,7 @@ public final class ReplicaEntity {
 
   private record MigrationReply(long ticket, Result<Long> result) implements ReplicaCommand.Local {}
 
-  private record MigrationTimer(TickClock waited) implements ReplicaCommand.Local {}
+  private record MigrationTimer(StallExcludingClock waited) implements ReplicaCommand.Local {}
 
   /**
    * The identity of a replica and its migration client.
@@ -103,7 +104,7 @@ public final class ReplicaEntity {
   }
 
   private final ActorContext<ReplicaCommand> context;
-  private final ReplicaCore core;
+  private final ReplicaRequestScheduler core;
   private final FileDataHandle objects;
   private final Executor disk;
   private final GroupLeadership leadership;
@@ -113,7 +114,7 @@ public final class ReplicaEntity {
 
   private ReplicaEntity(
       ActorContext<ReplicaCommand> context,
-      ReplicaCore core,
+      ReplicaRequestScheduler core,
       FileDataHandle objects,
       Executor disk,
       GroupLeadership leadership,
@@ -162,8 +163,8 @@ public final class ReplicaEntity {
                         .<MigrationTransport>map(
                             p -> new ActorMigrationTransport(context, timers, disk, p))
                         .orElse(MigrationTransport.NONE);
-                ReplicaCore core =
-                    new ReplicaCore(
+                ReplicaRequestScheduler core =
+                    new ReplicaRequestScheduler(
                         objects,
                         store.settings(),
                         effects,
@@ -353,9 +354,10 @@ public final class ReplicaEntity {
       GroupLeadership leadership,
       ServedObjectStore.ReadRedirector redirector,
       Consumer<ActorRef<ReplicaCommand>> passivate)
-      implements ReplicaCore.ReplicaEffects {
+      implements ReplicaRequestScheduler.ReplicaEffects {
     @Override
-    public boolean tryRedirect(ObjectReadPlan range, Referral reader, ObjectResponder answer) {
+    public boolean tryRedirect(
+        ObjectReadPlan range, ReadRedirectState reader, ObjectResponder answer) {
       Optional<ReadRedirect> redirectTarget = redirector.redirect(range, reader);
       if (redirectTarget.isEmpty()) {
         return false;
@@ -383,7 +385,7 @@ public final class ReplicaEntity {
                   ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes());
               MemorySegment bytes = range.read(scratch);
               if (leadership.serves()) {
-                TransferResult with = range.replyMetadata();
+                ObjectIoResult with = range.replyMetadata();
                 answer.read(bytes, with.incarnation(), (int) with.end(), with.sequence());
               } else {
                 answer.failed(
@@ -508,7 +510,9 @@ public final class ReplicaEntity {
     @Override
     public void wakeMoveAfter(Duration delay) {
       timers.startSingleTimer(
-          MigrationTimer.class, new MigrationTimer(new TickClock(delay, System::nanoTime)), delay);
+          MigrationTimer.class,
+          new MigrationTimer(new StallExcludingClock(delay, System::nanoTime)),
+          delay);
     }
   }
 }

@@ -4,14 +4,14 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.BootId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.FormerOsd;
-import io.troupe.actors.replica.MoveStatus;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.FileMigrationProgress;
+import io.troupe.actors.replica.MigrationSourceOsd;
+import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Tail;
-import io.troupe.osd.move.MigrationCore;
-import io.troupe.osd.move.MigrationRequest;
-import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.osd.migration.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.FileDataReader;
 import io.troupe.osd.store.MigrationBlockReader;
@@ -27,10 +27,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a {@link ReplicaCore} that migrates the file's data to or from another OSD. It
- * applies the decisions of {@link MigrationCore} to the file's objects.
+ * The part of a {@link ReplicaRequestScheduler} that migrates the file's data to or from another
+ * OSD. It applies the decisions of {@link MigrationStateMachine} to the file's objects.
  */
-final class ReplicaMigrationHandler implements MigrationCore.MigrationEffects {
+final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEffects {
   /**
    * View numbers from this one on mark migration writes from another OSD. Clients use lower ones.
    */
@@ -55,10 +55,10 @@ final class ReplicaMigrationHandler implements MigrationCore.MigrationEffects {
   private final FileDataHandle objects;
   private final MigrationTransport migrationTransport;
   private final MigrationSafetyRules rules;
-  private final MigrationCore core;
+  private final MigrationStateMachine core;
 
   private final ReplicaRequestQueue replicaRequestQueue;
-  private final Supplier<Tail.Places> places;
+  private final Supplier<AppendOffsetAllocator.Places> places;
   private final BooleanSupplier commitBlocksReads;
 
   /** The number of transfers that are reading from the disk. */
@@ -76,7 +76,7 @@ final class ReplicaMigrationHandler implements MigrationCore.MigrationEffects {
       MigrationTransport migrationTransport,
       MigrationSafetyRules rules,
       ReplicaRequestQueue replicaRequestQueue,
-      Supplier<Tail.Places> places,
+      Supplier<AppendOffsetAllocator.Places> places,
       BooleanSupplier commitBlocksReads) {
     this.objects = objects;
     this.migrationTransport = migrationTransport;
@@ -84,10 +84,10 @@ final class ReplicaMigrationHandler implements MigrationCore.MigrationEffects {
     this.replicaRequestQueue = replicaRequestQueue;
     this.places = places;
     this.commitBlocksReads = commitBlocksReads;
-    this.core = new MigrationCore(this, rules);
+    this.core = new MigrationStateMachine(this, rules);
   }
 
-  MigrationCore core() {
+  MigrationStateMachine core() {
     return core;
   }
 
@@ -325,7 +325,7 @@ final class ReplicaMigrationHandler implements MigrationCore.MigrationEffects {
 
   /** Returns the source of the migration, which is the most recent former owner. */
   static Optional<OsdId> sender(ReplicaRequest.TakeOwnership request) {
-    return request.former().stream().findFirst().map(FormerOsd::osd);
+    return request.former().stream().findFirst().map(MigrationSourceOsd::osd);
   }
 
   /** Whether the local data is an unfinished copy that clients must not access. */
@@ -335,7 +335,7 @@ final class ReplicaMigrationHandler implements MigrationCore.MigrationEffects {
   }
 
   /** Returns the former owners of the data that this OSD takes over. */
-  List<FormerOsd> former(ReplicaRequest.TakeOwnership request) {
+  List<MigrationSourceOsd> former(ReplicaRequest.TakeOwnership request) {
     return rules.isEnabled(MigrationSafetyRules.Rule.NAME_WHO_HAD_IT)
         ? request.former()
         : List.of();
@@ -347,14 +347,14 @@ final class ReplicaMigrationHandler implements MigrationCore.MigrationEffects {
    * Returns the migration's progress, or why it was aborted. An unfinished target returns EBUSY, so
    * that no other stripe column of the file is sent to it.
    */
-  Result<MoveStatus> status() {
+  Result<FileMigrationProgress> status() {
     if (objects.migrationState() instanceof MigrationState.Incoming) {
       return Result.failed(Errno.EBUSY, "a part of the file is migrating to this OSD");
     }
     Optional<Result.Failed<Long>> failure = core.takeFailure();
     return failure.isPresent()
         ? failure.get().as()
-        : Result.ok(new MoveStatus(core.target(), core.hasMoved(), core.copiedBytes()));
+        : Result.ok(new FileMigrationProgress(core.target(), core.hasMoved(), core.copiedBytes()));
   }
 
   // ---- queries of the core
@@ -370,17 +370,17 @@ final class ReplicaMigrationHandler implements MigrationCore.MigrationEffects {
   }
 
   @Override
-  public Tail.Places appendReservations() {
+  public AppendOffsetAllocator.Places appendReservations() {
     return places.get();
   }
 
   @Override
-  public Synced synced() {
-    return new Synced(objects.incarnation(), BootId.ID);
+  public DataSyncReply synced() {
+    return new DataSyncReply(objects.incarnation(), BootId.ID);
   }
 
   @Override
-  public List<FormerOsd> formerOsds() {
+  public List<MigrationSourceOsd> formerOsds() {
     return objects.formerOsds();
   }
 }

@@ -5,18 +5,18 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.FormerOsd;
-import io.troupe.actors.replica.MoveStatus;
-import io.troupe.actors.replica.ReplicaDescription;
+import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.FileMigrationProgress;
+import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.replica.Synced;
-import io.troupe.actors.replica.SyncedEnd;
-import io.troupe.actors.stream.Tail;
+import io.troupe.actors.replica.ReplicaObjectSummary;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
+import io.troupe.actors.stream.AppendOffsetAllocator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** A request to a {@link ReplicaCore}. Each gets exactly one reply. */
+/** A request to a {@link ReplicaRequestScheduler}. Each gets exactly one reply. */
 sealed interface ReplicaRequest {
   void refuse(Errno errno, String detail);
 
@@ -44,7 +44,8 @@ sealed interface ReplicaRequest {
   }
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Sync}. */
-  record Sync(boolean soon, Consumer<Result<Synced>> answer) implements WithResult<Synced> {}
+  record Sync(boolean soon, Consumer<Result<DataSyncReply>> answer)
+      implements WithResult<DataSyncReply> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Truncate}. */
   record Truncate(
@@ -55,8 +56,8 @@ sealed interface ReplicaRequest {
   record Delete(Consumer<Result<Done>> answer) implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Move}. */
-  record Move(Optional<OsdId> to, Consumer<Result<MoveStatus>> answer)
-      implements WithResult<MoveStatus> {}
+  record Move(Optional<OsdId> to, Consumer<Result<FileMigrationProgress>> answer)
+      implements WithResult<FileMigrationProgress> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Receive}. */
   record PrepareTarget(
@@ -67,25 +68,26 @@ sealed interface ReplicaRequest {
   record TakeOwnership(
       int number,
       int truncateEpoch,
-      Tail.Places places,
-      List<FormerOsd> former,
+      AppendOffsetAllocator.Places places,
+      List<MigrationSourceOsd> former,
       Consumer<Result<Done>> answer)
       implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.SyncOf}. */
-  record SyncOfFormerOsd(OsdId former, Consumer<Result<Synced>> answer)
-      implements WithResult<Synced> {}
+  record SyncOfFormerOsd(OsdId former, Consumer<Result<DataSyncReply>> answer)
+      implements WithResult<DataSyncReply> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.GetSyncedEnd}. */
-  record GetSyncedEnd(Consumer<Result<SyncedEnd>> answer) implements WithResult<SyncedEnd> {}
+  record GetSyncedEnd(Consumer<Result<SyncedSizeAndMtime>> answer)
+      implements WithResult<SyncedSizeAndMtime> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Discard}. */
   record Discard(int number, Optional<OsdId> from, Consumer<Result<Done>> answer)
       implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Describe}. */
-  record Describe(Consumer<Result<ReplicaDescription>> answer)
-      implements WithResult<ReplicaDescription> {}
+  record Describe(Consumer<Result<ReplicaObjectSummary>> answer)
+      implements WithResult<ReplicaObjectSummary> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.FindExtents}. */
   record FindExtents(long fromObject, Consumer<Result<ReplicaExtents>> answer)

@@ -2,10 +2,10 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.replica.SyncedEnd;
-import io.troupe.actors.stream.ObjectPosition;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
+import io.troupe.actors.stream.AppendOffsetAllocator;
+import io.troupe.actors.stream.FilePositionCodec;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Tail;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectStoreException;
 import java.lang.foreign.MemorySegment;
@@ -16,13 +16,13 @@ import java.util.Set;
 /**
  * Executes a replica's writes: plain writes, appends, whose offset is chosen here, and replays of
  * writes that an OSD may have lost. It owns the file's {@link WriteSequenceTracker} and {@link
- * Tail}.
+ * AppendOffsetAllocator}.
  */
 final class ReplicaWriteHandler {
   private final FileDataHandle objects;
   private final ReplicaMigrationHandler replicaMigrationHandler;
   private final WriteSequenceTracker writeSequenceTracker;
-  private Tail tail = new Tail(0);
+  private AppendOffsetAllocator tail = new AppendOffsetAllocator(0);
 
   ReplicaWriteHandler(
       FileDataHandle objects,
@@ -99,9 +99,9 @@ final class ReplicaWriteHandler {
     }
   }
 
-  private static SyncedEnd syncedEnd(ObjectRequest r, FileTime mtime) {
-    long end = ObjectPosition.of(r.object(), r.offsetInObject() + r.lengthBytes());
-    return new SyncedEnd(r.truncateEpoch(), end, mtime);
+  private static SyncedSizeAndMtime syncedEnd(ObjectRequest r, FileTime mtime) {
+    long end = FilePositionCodec.of(r.object(), r.offsetInObject() + r.lengthBytes());
+    return new SyncedSizeAndMtime(r.truncateEpoch(), end, mtime);
   }
 
   private long writeNow(ObjectIoTask task, boolean appended) throws ObjectStoreException {
@@ -176,9 +176,9 @@ final class ReplicaWriteHandler {
   // ---- the end of the file
 
   /** Returns the append state, which each truncate resets. */
-  private Tail tail() {
+  private AppendOffsetAllocator tail() {
     if (tail.truncateEpoch() != objects.truncateEpoch()) {
-      tail = new Tail(objects.truncateEpoch());
+      tail = new AppendOffsetAllocator(objects.truncateEpoch());
     }
     return tail;
   }
@@ -191,7 +191,7 @@ final class ReplicaWriteHandler {
             .append(
                 r,
                 a,
-                new Tail.Target<ObjectStoreException>() {
+                new AppendOffsetAllocator.Target<ObjectStoreException>() {
                   @Override
                   public int contentEnd(int from) throws ObjectStoreException {
                     return objects.content().endOf(r.object(), from);
@@ -211,7 +211,7 @@ final class ReplicaWriteHandler {
   }
 
   /** Returns the append state built from the writes and appends since the entity started. */
-  Tail.Places appendReservations() {
+  AppendOffsetAllocator.Places appendReservations() {
     return tail().places();
   }
 
@@ -231,7 +231,7 @@ final class ReplicaWriteHandler {
 
   /** Resets the append state, because all further data comes from the migration's source. */
   void resetAppendState() {
-    tail = new Tail(objects.truncateEpoch()); // the file may have been here before
+    tail = new AppendOffsetAllocator(objects.truncateEpoch()); // the file may have been here before
   }
 
   /** Takes over the source's append state at the end of a migration. */

@@ -2,8 +2,7 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.Referral;
-import io.troupe.osd.OsdSettings;
+import io.troupe.actors.stream.ReadRedirectState;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
@@ -33,7 +32,7 @@ public record ServedObjectStore(
   /** Spreads reads over the members. */
   public interface ReadRedirector {
     /** Returns a redirect to another replica, or empty if the range must be read locally. */
-    Optional<ReadRedirect> redirect(ObjectReadPlan range, Referral reader);
+    Optional<ReadRedirect> redirect(ObjectReadPlan range, ReadRedirectState reader);
   }
 
   /** Starts serving a store that no other node has. */

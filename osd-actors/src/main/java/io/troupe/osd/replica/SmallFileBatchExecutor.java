@@ -1,9 +1,9 @@
 package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.stream.ObjectBatch;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationState;
@@ -52,7 +52,7 @@ final class SmallFileBatchExecutor {
   private final ObjectBatchTask task;
   private final BooleanSupplier serves;
   private final Scheduler disk;
-  private final List<Optional<ObjectBatch.MemberResult>> outcomes = new ArrayList<>();
+  private final List<Optional<SmallIoBatchCodec.MemberResult>> outcomes = new ArrayList<>();
 
   /**
    * Prepares a batch.
@@ -75,9 +75,9 @@ final class SmallFileBatchExecutor {
     if (!carrier.responder().begin()) {
       return;
     }
-    ObjectBatch batch;
+    SmallIoBatchCodec batch;
     try {
-      batch = ObjectBatch.decode(carrier.request(), carrier.payload());
+      batch = SmallIoBatchCodec.decode(carrier.request(), carrier.payload());
     } catch (IllegalArgumentException e) {
       carrier.responder().failed(Errno.EINVAL, String.valueOf(e.getMessage()));
       return;
@@ -93,7 +93,7 @@ final class SmallFileBatchExecutor {
     }
   }
 
-  private void serve(ObjectBatch.Member member, List<PendingWrite> staged) {
+  private void serve(SmallIoBatchCodec.Member member, List<PendingWrite> staged) {
     ObjectRequest request = member.request();
     int index = outcomes.size();
     outcomes.add(Optional.empty());
@@ -134,12 +134,12 @@ final class SmallFileBatchExecutor {
         && objects.truncateEpoch() == request.truncateEpoch();
   }
 
-  private static ObjectBatch.MemberResult read(FileDataHandle objects, int length)
+  private static SmallIoBatchCodec.MemberResult read(FileDataHandle objects, int length)
       throws ObjectStoreException {
     ObjectReadPlan range = objects.content().locate(0, 0, length);
     MemorySegment bytes =
         range.read(ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes()));
-    return new ObjectBatch.MemberResult(
+    return new SmallIoBatchCodec.MemberResult(
         objects.incarnation(),
         range.replyMetadata().sequence(),
         objects.truncateEpoch(),
@@ -190,7 +190,8 @@ final class SmallFileBatchExecutor {
         outcomes.set(
             write.index(),
             Optional.of(
-                new ObjectBatch.MemberResult(objects.incarnation(), rank, 0, MemorySegment.NULL)));
+                new SmallIoBatchCodec.MemberResult(
+                    objects.incarnation(), rank, 0, MemorySegment.NULL)));
         write.close();
       } else if (tries > 1
           && commits.get(i).exceptionNow() instanceof StoreException e
@@ -213,7 +214,7 @@ final class SmallFileBatchExecutor {
   private void reply() {
     ObjectResponder answer = task.carrier().responder();
     if (serves.getAsBoolean()) {
-      answer.ok(ObjectBatch.encodeReply(outcomes), 0);
+      answer.ok(SmallIoBatchCodec.encodeReply(outcomes), 0);
     } else {
       answer.failed(Errno.EREMCHG, ReplicaEntity.NOT_MASTER_MESSAGE);
     }

@@ -2,7 +2,7 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.stream.ObjectResponder;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
@@ -40,8 +40,9 @@ final class SyncedWriteResponder implements ObjectResponder {
     sync = Optional.of(new ReplicaRequest.Sync(false, result -> reply(result, incarnation, rank)));
   }
 
-  private void reply(Result<Synced> result, long incarnation, long rank) {
-    if (result instanceof Result.Ok<Synced>(Synced synced) && synced.incarnation() == incarnation) {
+  private void reply(Result<DataSyncReply> result, long incarnation, long rank) {
+    if (result instanceof Result.Ok<DataSyncReply>(DataSyncReply synced)
+        && synced.incarnation() == incarnation) {
       client.synced(incarnation, rank);
     } else {
       client.ok(MemorySegment.NULL, incarnation, rank);

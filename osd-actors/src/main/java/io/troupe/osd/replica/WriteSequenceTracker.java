@@ -1,6 +1,6 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.stream.ObjectPosition;
+import io.troupe.actors.stream.FilePositionCodec;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.osd.store.WriteSequencer;
 import java.nio.ByteBuffer;
@@ -141,7 +141,7 @@ final class WriteSequenceTracker {
   /** The positions of writes up to this rank are unknown. */
   private long unknownUpTo;
 
-  /** Disjoint ranges, keyed by their starting {@link ObjectPosition}. */
+  /** Disjoint ranges, keyed by their starting {@link FilePositionCodec}. */
   private final NavigableMap<Long, WrittenRange> ranges = new TreeMap<>();
 
   /** The number of ranges reserved from the budget of the {@link WriteSequencer}. */
@@ -277,7 +277,7 @@ final class WriteSequenceTracker {
    */
   long written(long object, int offset, int lengthBytes, boolean appended) {
     last = writeSequencer.next();
-    long begin = ObjectPosition.of(object, offset);
+    long begin = FilePositionCodec.of(object, offset);
     put(
         begin,
         new WrittenRange(
@@ -291,7 +291,7 @@ final class WriteSequenceTracker {
       return;
     }
     last = writeSequencer.next();
-    long begin = ObjectPosition.ofOffset(sizeBytes, objectSizeBytes);
+    long begin = FilePositionCodec.ofOffset(sizeBytes, objectSizeBytes);
     put(begin, new WrittenRange(Long.MAX_VALUE, last, ChangeKind.CUT));
     recordTruncate(begin, last);
   }
@@ -334,7 +334,7 @@ final class WriteSequenceTracker {
     if (w.applied() >= first || spans.stream().anyMatch(s -> s.has(w.applied()))) {
       return new ReplayDecision.AlreadyApplied();
     }
-    long begin = ObjectPosition.of(object, offset);
+    long begin = FilePositionCodec.of(object, offset);
     // Appends beyond a later truncate do not conflict with this write.
     long end = Math.min(begin + lengthBytes, lowestTruncateSince(w.order()));
     if (end <= begin) {
@@ -391,7 +391,7 @@ final class WriteSequenceTracker {
   long replayed(ObjectRequest.Rewrite w, long object, List<MissingPart> parts) {
     hasReplayed = true;
     for (MissingPart p : parts) {
-      long begin = ObjectPosition.of(object, p.offset());
+      long begin = FilePositionCodec.of(object, p.offset());
       long rank =
           rules.contains(ReplaySafetyRule.FIRST_TIME_COUNTS) ? w.order() : writeSequencer.next();
       put(

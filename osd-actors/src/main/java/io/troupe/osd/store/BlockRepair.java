@@ -123,7 +123,7 @@ public final class BlockRepair implements AutoCloseable {
 
   private final ReplicaRepairContext copy;
   private final long completeTo;
-  private final Map<Integer, BlockFile> files = new TreeMap<>();
+  private final Map<Integer, SegmentFileHandle> files = new TreeMap<>();
   private final Set<Integer> written = new HashSet<>();
   private final List<Outcome> outcomes = new ArrayList<>();
   private final List<BlockRun> bad = new ArrayList<>();
@@ -210,7 +210,7 @@ public final class BlockRepair implements AutoCloseable {
   private Optional<String> readLocal(BlockRun run, ReplicaBlockAssembler recovery)
       throws IOException {
     MemorySegment into = local.asSlice(0, run.bytes());
-    Optional<BlockFile> file = existing(run.segment());
+    Optional<SegmentFileHandle> file = existing(run.segment());
     try {
       if (file.isPresent()) {
         file.get().readFromDisk(run.offset(), into.asByteBuffer());
@@ -226,7 +226,7 @@ public final class BlockRepair implements AutoCloseable {
     return Optional.empty();
   }
 
-  private Optional<BlockFile> existing(int segment) throws IOException {
+  private Optional<SegmentFileHandle> existing(int segment) throws IOException {
     if (!files.containsKey(segment) && copy.disk().has(segment)) {
       try {
         files.put(segment, copy.disk().open(segment));
@@ -341,7 +341,7 @@ public final class BlockRepair implements AutoCloseable {
     }
     int firstBad = (missing.isEmpty() ? repaired : missing).nextSetBit(0);
     if (firstBad >= 0 && outcome.missing == 0) {
-      BlockFile file = files.get(run.segment());
+      SegmentFileHandle file = files.get(run.segment());
       outcome.diskPosition =
           file == null
               ? ""
@@ -371,7 +371,7 @@ public final class BlockRepair implements AutoCloseable {
     } catch (ObjectStoreException e) {
       throw new IOException(e.detail(), e);
     }
-    BlockFile file = files.get(run.segment());
+    SegmentFileHandle file = files.get(run.segment());
     if (file == null) {
       file = copy.disk().openOrCreate(run.segment());
       files.put(run.segment(), file);
@@ -391,7 +391,7 @@ public final class BlockRepair implements AutoCloseable {
    */
   public List<Outcome> finish(boolean syncsAll) throws IOException {
     repairAll();
-    for (Map.Entry<Integer, BlockFile> file : files.entrySet()) {
+    for (Map.Entry<Integer, SegmentFileHandle> file : files.entrySet()) {
       if (syncsAll || written.contains(file.getKey())) {
         file.getValue().force();
       }
@@ -405,7 +405,7 @@ public final class BlockRepair implements AutoCloseable {
     if (shared != null) {
       shared.close();
     }
-    for (BlockFile file : files.values()) {
+    for (SegmentFileHandle file : files.values()) {
       file.close();
     }
   }

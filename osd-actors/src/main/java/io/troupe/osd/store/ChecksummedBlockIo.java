@@ -180,9 +180,10 @@ record ChecksummedBlockIo(ObjectStore store, FileId file) {
   private static OtherReplicaState readFromReplicas(
       ReplicaBlockAssembler recovery, DataSegment segment, int at, long bytes) {
     OtherReplicaState otherReplicaState = OtherReplicaState.ALL_BAD;
-    List<BlockFile.RemoteReplica> copies = segment.copies(); // once: members may change meanwhile
+    List<SegmentFileHandle.RemoteReplica> copies =
+        segment.copies(); // once: members may change meanwhile
     if (!copies.isEmpty()) {
-      try (FetchBuffer buffer = FetchBuffer.take()) {
+      try (PeerReadBuffer buffer = PeerReadBuffer.take()) {
         MemorySegment other = buffer.zeros(bytes);
         for (int i = 0; i < copies.size() && !recovery.isDone(); i++) {
           try {

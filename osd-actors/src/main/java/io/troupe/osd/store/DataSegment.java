@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DataSegment implements AutoCloseable {
   private final int id;
-  private final BlockFile file;
+  private final SegmentFileHandle file;
 
   /** The number of blocks that objects reference, committed or not. */
   private final AtomicInteger live = new AtomicInteger();
@@ -30,7 +30,7 @@ final class DataSegment implements AutoCloseable {
    *
    * @param isNew nothing references it yet
    */
-  DataSegment(int id, BlockFile file, boolean isNew) {
+  DataSegment(int id, SegmentFileHandle file, boolean isNew) {
     this.id = id;
     this.file = file;
     this.counted = isNew;
@@ -90,17 +90,18 @@ final class DataSegment implements AutoCloseable {
     file.read(offsetOf(block), into.asByteBuffer());
   }
 
-  List<BlockFile.RemoteReplica> copies() {
+  List<SegmentFileHandle.RemoteReplica> copies() {
     return file.copies();
   }
 
-  /** See {@link BlockFile.RemoteReplica#read}. */
-  static boolean readCopy(BlockFile.RemoteReplica remoteReplica, int block, MemorySegment into)
+  /** See {@link SegmentFileHandle.RemoteReplica#read}. */
+  static boolean readCopy(
+      SegmentFileHandle.RemoteReplica remoteReplica, int block, MemorySegment into)
       throws IOException {
     return remoteReplica.read(offsetOf(block), into.asByteBuffer());
   }
 
-  /** See {@link BlockFile#isKnownToHold}. */
+  /** See {@link SegmentFileHandle#isKnownToHold}. */
   boolean isKnownToHold(int block, long bytes) {
     return file.isKnownToHold(offsetOf(block), bytes);
   }

@@ -1,9 +1,9 @@
 package io.troupe.osd.store;
 
+import io.troupe.lsm.disk.AtomicFileIo;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
-import io.troupe.lsm.disk.FileDisk;
-import io.troupe.lsm.disk.WholeFile;
+import io.troupe.lsm.disk.LocalDirectoryDisk;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -29,7 +29,7 @@ public final class DirectorySegmentDisk implements SegmentDisk {
 
   /** Opens the directory, and creates it if it is missing. */
   public static DirectorySegmentDisk in(Path directory) throws IOException {
-    return new DirectorySegmentDisk(directory, FileDisk.in(directory));
+    return new DirectorySegmentDisk(directory, LocalDirectoryDisk.in(directory));
   }
 
   /** Deletes all segments and notes. */
@@ -46,12 +46,12 @@ public final class DirectorySegmentDisk implements SegmentDisk {
 
   @Override
   public Optional<byte[]> readNote(String note) throws IOException {
-    return exists(note) ? Optional.of(WholeFile.read(disk, note).array()) : Optional.empty();
+    return exists(note) ? Optional.of(AtomicFileIo.read(disk, note).array()) : Optional.empty();
   }
 
   @Override
   public void writeNote(String note, byte[] bytes) throws IOException {
-    WholeFile.replace(disk, note, ByteBuffer.wrap(bytes));
+    AtomicFileIo.replace(disk, note, ByteBuffer.wrap(bytes));
   }
 
   @Override
@@ -85,7 +85,7 @@ public final class DirectorySegmentDisk implements SegmentDisk {
   }
 
   @Override
-  public BlockFile create(int id) throws IOException {
+  public SegmentFileHandle create(int id) throws IOException {
     DiskFile created = disk.create(file(id));
     try {
       disk.sync();
@@ -97,7 +97,7 @@ public final class DirectorySegmentDisk implements SegmentDisk {
   }
 
   @Override
-  public BlockFile open(int id) throws IOException {
+  public SegmentFileHandle open(int id) throws IOException {
     return new SegmentFile(directory.resolve(file(id)).toString(), disk.open(file(id)));
   }
 
@@ -116,7 +116,7 @@ public final class DirectorySegmentDisk implements SegmentDisk {
     return disk.totalBytes();
   }
 
-  private record SegmentFile(String name, DiskFile file) implements BlockFile {
+  private record SegmentFile(String name, DiskFile file) implements SegmentFileHandle {
     @Override
     public void write(long offset, ByteBuffer from) throws IOException {
       file.write(offset, from);

@@ -1,7 +1,7 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -13,12 +13,12 @@ import java.util.Arrays;
  *   | format 2 (u8) | truncate epoch (i32) | position (i64) | mtime (i64, ns) | the owner's note |
  * </pre>
  */
-record FileCommitRecord(SyncedEnd syncedEnd, byte[] ownerState) {
+record FileCommitRecord(SyncedSizeAndMtime syncedEnd, byte[] ownerState) {
   private static final byte FORMAT = 2;
   private static final int HEADER_BYTES = 21;
 
   byte[] encode() {
-    return syncedEnd.equals(SyncedEnd.NONE)
+    return syncedEnd.equals(SyncedSizeAndMtime.NONE)
         ? ownerState
         : ByteBuffer.allocate(HEADER_BYTES + ownerState.length)
             .put(FORMAT)
@@ -32,10 +32,10 @@ record FileCommitRecord(SyncedEnd syncedEnd, byte[] ownerState) {
   static FileCommitRecord decode(byte[] value) {
     ByteBuffer in = ByteBuffer.wrap(value);
     if (value.length <= HEADER_BYTES || in.get() != FORMAT) {
-      return new FileCommitRecord(SyncedEnd.NONE, value);
+      return new FileCommitRecord(SyncedSizeAndMtime.NONE, value);
     }
     return new FileCommitRecord(
-        new SyncedEnd(in.getInt(), in.getLong(), FileTime.ofNanos(in.getLong())),
+        new SyncedSizeAndMtime(in.getInt(), in.getLong(), FileTime.ofNanos(in.getLong())),
         Arrays.copyOfRange(value, HEADER_BYTES, value.length));
   }
 }

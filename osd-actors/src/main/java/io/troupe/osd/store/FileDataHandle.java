@@ -3,9 +3,9 @@ package io.troupe.osd.store;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.replica.FormerOsd;
+import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.lsm.Durability;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
@@ -80,7 +80,7 @@ public final class FileDataHandle {
   private final ObjectIndex.LastCommit lastCommit;
   private boolean hasCommitRecord;
   private @Nullable Supplier<byte[]> ownerStateSupplier;
-  private SyncedEnd syncedEnd;
+  private SyncedSizeAndMtime syncedEnd;
 
   /** Whether {@link BlockAllocationTracker} knows that this file may have uncommitted blocks. */
   private boolean isPinned;
@@ -93,7 +93,7 @@ public final class FileDataHandle {
     this.lastCommit = lastCommit;
     this.hasCommitRecord = lastCommit.commitRecord().isPresent();
     this.syncedEnd =
-        lastCommit.commitRecord().map(FileCommitRecord::syncedEnd).orElse(SyncedEnd.NONE);
+        lastCommit.commitRecord().map(FileCommitRecord::syncedEnd).orElse(SyncedSizeAndMtime.NONE);
     this.store = store;
     this.file = file;
     this.checksummedBlockIo = new ChecksummedBlockIo(store, file);
@@ -146,12 +146,12 @@ public final class FileDataHandle {
   }
 
   /** Returns the synced end, including writes whose commit is pending. */
-  public SyncedEnd syncedEnd() {
+  public SyncedSizeAndMtime syncedEnd() {
     return syncedEnd;
   }
 
   /** Records the end of a write, for the commit that makes the write durable. */
-  public void extendSyncedEnd(SyncedEnd ofWrite) {
+  public void extendSyncedEnd(SyncedSizeAndMtime ofWrite) {
     syncedEnd = syncedEnd.and(ofWrite);
   }
 
@@ -196,7 +196,7 @@ public final class FileDataHandle {
   }
 
   /** Returns the OSDs that had the data before, most recent first. */
-  public List<FormerOsd> formerOsds() {
+  public List<MigrationSourceOsd> formerOsds() {
     return record.formerOsds();
   }
 
@@ -600,7 +600,7 @@ public final class FileDataHandle {
 
   /** Commits the migration state with at most {@link #MAX_FORMER_OSDS} former owners. */
   public CompletionStage<Void> commitMigrationState(
-      MigrationState next, List<FormerOsd> formerOsds) {
+      MigrationState next, List<MigrationSourceOsd> formerOsds) {
     requireNoCommit();
     FileIndexRecord after = record.withMigrationState(next, formerOsds);
     inFlight = new Commit.UpdateMigrationState(after);

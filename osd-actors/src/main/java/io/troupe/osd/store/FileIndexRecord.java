@@ -1,8 +1,8 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.FormerOsd;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.MigrationSourceOsd;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ record FileIndexRecord(
     boolean missesTruncates,
     boolean mayMissTruncates,
     MigrationState migrationState,
-    List<FormerOsd> formerOsds) {
+    List<MigrationSourceOsd> formerOsds) {
   /** A client may still have unsynced writes from several migrations ago. */
   static final int MAX_FORMER_OSDS = 8;
 
@@ -125,7 +125,7 @@ record FileIndexRecord(
         List.of());
   }
 
-  FileIndexRecord withMigrationState(MigrationState where, List<FormerOsd> before) {
+  FileIndexRecord withMigrationState(MigrationState where, List<MigrationSourceOsd> before) {
     return new FileIndexRecord(
         truncateEpoch,
         pendingTruncates,
@@ -306,17 +306,17 @@ record FileIndexRecord(
         hasMigrationState ? formerOsds(in) : List.of());
   }
 
-  private static void encode(FormerOsd f, ByteBuffer out) {
+  private static void encode(MigrationSourceOsd f, ByteBuffer out) {
     UUID uuid = f.osd().uuid();
     out.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
     out.putLong(f.last().incarnation()).putLong(f.last().boot());
   }
 
-  private static List<FormerOsd> formerOsds(ByteBuffer in) {
-    List<FormerOsd> found = new ArrayList<>();
+  private static List<MigrationSourceOsd> formerOsds(ByteBuffer in) {
+    List<MigrationSourceOsd> found = new ArrayList<>();
     for (int left = in.get(); left > 0; left--) {
       OsdId osd = new OsdId(new UUID(in.getLong(), in.getLong()));
-      found.add(new FormerOsd(osd, new Synced(in.getLong(), in.getLong())));
+      found.add(new MigrationSourceOsd(osd, new DataSyncReply(in.getLong(), in.getLong())));
     }
     return List.copyOf(found);
   }

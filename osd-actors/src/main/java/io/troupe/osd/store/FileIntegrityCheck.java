@@ -2,8 +2,8 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.replica.CheckedCopy;
 import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.lsm.StoreException;
 import java.io.IOException;
 import java.util.List;
@@ -40,9 +40,9 @@ record FileIntegrityCheck(ObjectStore store, FileId file) {
       }
       long next =
           batchResult.next().map(last -> ObjectIndexKeys.objectIn(last) + 1).orElse(Long.MAX_VALUE);
-      CheckedCopy others =
+      ReplicaScrubResult others =
           batchResult.objects() == 0
-              ? CheckedCopy.NONE
+              ? ReplicaScrubResult.NONE
               : store
                   .disk()
                   .checkCopies(

@@ -1,6 +1,6 @@
 package io.troupe.osd.store;
 
-import io.troupe.actors.replica.ReplicaDescription;
+import io.troupe.actors.replica.ReplicaObjectSummary;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,7 +31,7 @@ public final class FileUsageScan {
         .objects()
         .forEach(
             (object, map) -> {
-              if (first.size() < ReplicaDescription.MAX_LISTED) {
+              if (first.size() < ReplicaObjectSummary.MAX_LISTED) {
                 first.add(object);
               }
               blocks += map.allocatedBlocks();
@@ -42,8 +42,8 @@ public final class FileUsageScan {
   }
 
   /** Returns the totals so far. */
-  public ReplicaDescription result() {
-    return new ReplicaDescription(
+  public ReplicaObjectSummary result() {
+    return new ReplicaObjectSummary(
         file.truncateEpoch(), objects, first, blocks * BlockMap.BLOCK_BYTES);
   }
 }

@@ -1,7 +1,7 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.DataSyncReply;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
@@ -49,7 +49,7 @@ public sealed interface MigrationState {
    * @param last this OSD's reply to all later syncs
    * @param isKnownToMrc the MRC knows the new location, so the file no longer depends on this OSD
    */
-  record Migrated(int number, OsdId to, Synced last, boolean isKnownToMrc)
+  record Migrated(int number, OsdId to, DataSyncReply last, boolean isKnownToMrc)
       implements MigrationState {
     public Migrated knownToMrc() {
       return new Migrated(number, to, last, true);
@@ -73,14 +73,15 @@ public sealed interface MigrationState {
 
   default void encode(ByteBuffer out) {
     switch (this) {
-      case Local h -> put(out, 0, NO_OSD, new Synced(0, 0));
-      case Incoming c -> put(out, 1, c.from().map(OsdId::uuid).orElse(NO_OSD), new Synced(0, 0));
-      case Outgoing g -> put(out, 2, g.to().uuid(), new Synced(0, 0));
+      case Local h -> put(out, 0, NO_OSD, new DataSyncReply(0, 0));
+      case Incoming c ->
+          put(out, 1, c.from().map(OsdId::uuid).orElse(NO_OSD), new DataSyncReply(0, 0));
+      case Outgoing g -> put(out, 2, g.to().uuid(), new DataSyncReply(0, 0));
       case Migrated g -> put(out, g.isKnownToMrc() ? 4 : 3, g.to().uuid(), g.last());
     }
   }
 
-  private void put(ByteBuffer out, int kind, UUID other, Synced last) {
+  private void put(ByteBuffer out, int kind, UUID other, DataSyncReply last) {
     out.put((byte) kind).putInt(number());
     out.putLong(other.getMostSignificantBits()).putLong(other.getLeastSignificantBits());
     out.putLong(last.incarnation()).putLong(last.boot());
@@ -91,7 +92,7 @@ public sealed interface MigrationState {
     byte kind = in.get();
     int number = in.getInt();
     OsdId other = new OsdId(new UUID(in.getLong(), in.getLong()));
-    Synced last = new Synced(in.getLong(), in.getLong());
+    DataSyncReply last = new DataSyncReply(in.getLong(), in.getLong());
     return switch (kind) {
       case 0 -> new Local(number);
       case 1 -> new Incoming(number, Optional.of(other).filter(o -> !o.uuid().equals(NO_OSD)));

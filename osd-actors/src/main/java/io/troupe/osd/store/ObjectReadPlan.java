@@ -1,7 +1,7 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.TransferResult;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,9 +67,9 @@ public record ObjectReadPlan(
   }
 
   /** Returns the metadata of the read's reply. */
-  public TransferResult replyMetadata() {
+  public ObjectIoResult replyMetadata() {
     // Truncates wait for reads.
-    return new TransferResult(
+    return new ObjectIoResult(
         length, owner.incarnation(), owner.truncateEpoch(), owner.sequencer().isUnique() ? 1 : 0);
   }
 }

@@ -234,7 +234,7 @@ final class ObjectStoreIdentity {
 
   private boolean hasContent(int id) throws IOException {
     ByteBuffer part = ByteBuffer.allocate(1 << 20);
-    try (BlockFile file = disk.open(id)) {
+    try (SegmentFileHandle file = disk.open(id)) {
       for (long at = 0; at < file.sizeBytes(); at += part.capacity()) {
         file.read(at, part.clear());
         for (int i = 0; i < part.capacity(); i += Long.BYTES) {

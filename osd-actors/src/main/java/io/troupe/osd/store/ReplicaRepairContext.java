@@ -2,7 +2,7 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.CheckedCopy;
+import io.troupe.actors.replica.ReplicaScrubResult;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -86,7 +86,7 @@ public final class ReplicaRepairContext {
   }
 
   /** Verifies and repairs a range of a file's objects. The copy must have been complete. */
-  public CheckedCopy check(FileId file, long from, long below) throws IOException {
+  public ReplicaScrubResult check(FileId file, long from, long below) throws IOException {
     ScrubReader reader = new ScrubReader(this, () -> true);
     long repaired = 0;
     long unchecked = 0;
@@ -105,7 +105,7 @@ public final class ReplicaRepairContext {
       unchecked += batchResult.undecided().size() + batchResult.damaged().size();
       next = batchResult.next();
     }
-    return new CheckedCopy(repaired, unchecked);
+    return new ReplicaScrubResult(repaired, unchecked);
   }
 
   public ReferencedBlockIndex index() {

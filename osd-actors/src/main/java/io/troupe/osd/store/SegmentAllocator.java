@@ -264,7 +264,7 @@ final class SegmentAllocator implements AutoCloseable {
       return known;
     }
     try {
-      Optional<BlockFile> file = id < firstNew ? disk.find(id) : Optional.empty();
+      Optional<SegmentFileHandle> file = id < firstNew ? disk.find(id) : Optional.empty();
       if (file.isEmpty()) {
         throw ObjectStoreException.damage("there is no segment " + id);
       }

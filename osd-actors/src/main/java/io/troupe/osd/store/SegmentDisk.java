@@ -1,7 +1,7 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.replica.CheckedCopy;
+import io.troupe.actors.replica.ReplicaScrubResult;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -36,8 +36,9 @@ public interface SegmentDisk {
    * @param objects how many objects the range holds
    * @param lost how many of them are known to be damaged in all copies
    */
-  default CheckedCopy checkCopies(FileId file, long from, long below, int objects, int lost) {
-    return CheckedCopy.NONE;
+  default ReplicaScrubResult checkCopies(
+      FileId file, long from, long below, int objects, int lost) {
+    return ReplicaScrubResult.NONE;
   }
 
   /** Whether a block that no index references may be overwritten in place. */
@@ -58,20 +59,20 @@ public interface SegmentDisk {
   List<Integer> list() throws IOException;
 
   /** Creates a segment and makes its directory entry durable. */
-  BlockFile create(int id) throws IOException;
+  SegmentFileHandle create(int id) throws IOException;
 
-  BlockFile open(int id) throws IOException;
+  SegmentFileHandle open(int id) throws IOException;
 
   default boolean has(int id) throws IOException {
     return list().contains(id);
   }
 
-  default BlockFile openOrCreate(int id) throws IOException {
+  default SegmentFileHandle openOrCreate(int id) throws IOException {
     return has(id) ? open(id) : create(id);
   }
 
   /** Opens a segment that {@link #list} did not return, if other replicas may have its data. */
-  default Optional<BlockFile> find(int id) throws IOException {
+  default Optional<SegmentFileHandle> find(int id) throws IOException {
     return Optional.empty();
   }
 

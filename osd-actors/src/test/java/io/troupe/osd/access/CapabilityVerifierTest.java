@@ -2,9 +2,9 @@ package io.troupe.osd.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.access.AccessBits;
-import io.troupe.actors.access.Capability;
-import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.FileCapabilityToken;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -33,7 +33,7 @@ final class CapabilityVerifierTest {
   private static final byte[] SECRET = new byte[32];
   private static final CertificateSubject LIMITED =
       CertificateSubject.newUntrustedClient(
-          "pc", new Grant(false, Optional.empty(), Optional.empty(), false));
+          "pc", new KeyPermissions(false, Optional.empty(), Optional.empty(), false));
 
   private final List<String> logged = new ArrayList<>();
   private Instant now = Instant.ofEpochSecond(1_000_000);
@@ -83,14 +83,14 @@ final class CapabilityVerifierTest {
   }
 
   private static byte[] signedAt(Instant then) {
-    return new Capability(
+    return new FileCapabilityToken(
             MRC,
             1,
             LIMITED.uuid(),
             FILE,
-            AccessBits.READ,
+            PermissionBits.READ,
             1,
-            then.plus(Capability.VALIDITY),
+            then.plus(FileCapabilityToken.VALIDITY),
             List.of(OSD))
         .signed(SECRET);
   }
@@ -132,15 +132,15 @@ final class CapabilityVerifierTest {
   @Test
   void aCapabilityForARunCoversExactlyItsFiles() {
     FileId before = new FileId(FILE.volume(), FILE.inode() - 1);
-    Capability run =
-        new Capability(
+    FileCapabilityToken run =
+        new FileCapabilityToken(
             MRC,
             1,
             LIMITED.uuid(),
             before,
-            AccessBits.WRITE,
+            PermissionBits.WRITE,
             1,
-            now.plus(Capability.VALIDITY),
+            now.plus(FileCapabilityToken.VALIDITY),
             List.of(OSD),
             3);
 
@@ -194,7 +194,7 @@ final class CapabilityVerifierTest {
 
   @Test
   void unrestrictedKeyNeedsNoCapabilityButCannotActAsOsd() {
-    CertificateSubject full = CertificateSubject.newUntrustedClient("operator", Grant.ALL);
+    CertificateSubject full = CertificateSubject.newUntrustedClient("operator", KeyPermissions.ALL);
 
     assertThat(admits(full, request(ObjectRequest.Kind.WRITE, FILE, 1))).isTrue();
     assertThat(admits(full, request(ObjectRequest.Kind.WRITE, FILE, ObjectRequest.COPIES)))

@@ -11,12 +11,12 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.stream.ObjectPosition;
+import io.troupe.actors.stream.FilePositionCodec;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.move.MigrationCore;
-import io.troupe.osd.move.MigrationRequest;
-import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.osd.migration.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
@@ -90,7 +90,7 @@ final class MigrationEdgeCasesTest {
           }
         }
         case MigrationRequest.NotifyMrc q ->
-            answer.accept(Result.ok(isOpen ? MigrationCore.OPEN : 0L));
+            answer.accept(Result.ok(isOpen ? MigrationStateMachine.OPEN : 0L));
         default -> sent.run();
       }
     }
@@ -325,30 +325,30 @@ final class MigrationEdgeCasesTest {
   @Test
   void appendsContinueAtTheEndOfFileAfterMigration() {
     // Blocks are copied whole, so trailing zeros look like padding.
-    assertThat(append(from, 1, 0, new byte[] {1, 2, 0, 0})).isEqualTo(ObjectPosition.of(0, 0));
+    assertThat(append(from, 1, 0, new byte[] {1, 2, 0, 0})).isEqualTo(FilePositionCodec.of(0, 0));
 
     move();
     settle();
 
     assertThat(from.residence()).isInstanceOf(MigrationState.Migrated.class);
-    assertThat(append(to, 2, 0, new byte[] {3})).isEqualTo(ObjectPosition.of(0, 4));
-    assertThat(append(to, 3, 5, new byte[] {3})).isEqualTo(ObjectPosition.of(0, 5));
+    assertThat(append(to, 2, 0, new byte[] {3})).isEqualTo(FilePositionCodec.of(0, 4));
+    assertThat(append(to, 3, 5, new byte[] {3})).isEqualTo(FilePositionCodec.of(0, 5));
   }
 
   /** Otherwise the file would have a gap of zeros, or a duplicate append. */
   @Test
   void appendReservationsSurviveMigration() {
-    long four = ObjectPosition.of(0, 4);
-    assertThat(append(from, 1, 0, new byte[] {1, 2, 3, 4})).isEqualTo(ObjectPosition.of(0, 0));
+    long four = FilePositionCodec.of(0, 4);
+    assertThat(append(from, 1, 0, new byte[] {1, 2, 3, 4})).isEqualTo(FilePositionCodec.of(0, 0));
     assertThat(append(from, 2, 0, new byte[] {5})).isEqualTo(four); // not written there yet
 
     move();
     settle();
 
-    assertThat(append(to, 3, 4, new byte[] {6})).isEqualTo(ObjectPosition.of(0, 5));
+    assertThat(append(to, 3, 4, new byte[] {6})).isEqualTo(FilePositionCodec.of(0, 5));
     assertThat(append(to, 2, 4, new byte[] {5})).isEqualTo(four);
     // A retry after a lost reply.
-    assertThat(append(to, 1, 0, new byte[] {1, 2, 3, 4})).isEqualTo(ObjectPosition.of(0, 0));
+    assertThat(append(to, 1, 0, new byte[] {1, 2, 3, 4})).isEqualTo(FilePositionCodec.of(0, 0));
   }
 
   /**

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.MigrationState;
 import java.time.Duration;
 import java.util.Optional;

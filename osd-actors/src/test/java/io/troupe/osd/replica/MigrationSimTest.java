@@ -9,13 +9,13 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.MoveStatus;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.move.MigrationCore;
-import io.troupe.osd.move.MigrationRequest;
-import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.osd.migration.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.testkit.SeededSimulationRunner;
@@ -394,7 +394,8 @@ final class MigrationSimTest {
           Optional.empty(),
           (known, status) ->
               answer.accept(
-                  status instanceof Result.Ok<MoveStatus>(MoveStatus m) && m.moved()
+                  status instanceof Result.Ok<FileMigrationProgress>(FileMigrationProgress m)
+                          && m.moved()
                       ? relocated(known, from.id, m.to().orElseThrow())
                       : Result.failed(Errno.EAGAIN, "it has not moved")));
     }
@@ -406,14 +407,17 @@ final class MigrationSimTest {
           from,
           Optional.of(other(location)),
           (known, status) -> {
-            if (status instanceof Result.Ok<MoveStatus>(MoveStatus m) && m.moved()) {
+            if (status instanceof Result.Ok<FileMigrationProgress>(FileMigrationProgress m)
+                && m.moved()) {
               Result<Long> unused = relocated(known, from.id, m.to().orElseThrow());
             }
           });
     }
 
     private void status(
-        SimMigrationOsd of, Optional<OsdId> to, BiConsumer<Integer, Result<MoveStatus>> then) {
+        SimMigrationOsd of,
+        Optional<OsdId> to,
+        BiConsumer<Integer, Result<FileMigrationProgress>> then) {
       int known = view;
       ask(of, new ReplicaRequest.Move(to, r -> send(() -> then.accept(known, r))));
     }
@@ -438,7 +442,7 @@ final class MigrationSimTest {
         open.forEach(c -> c.isEvicted = true);
         return Result.ok(0L);
       }
-      return open.isEmpty() ? Result.ok(0L) : Result.ok(MigrationCore.OPEN);
+      return open.isEmpty() ? Result.ok(0L) : Result.ok(MigrationStateMachine.OPEN);
     }
 
     /** A transfer that was reported as failed does not run later, unless its sender has died. */
@@ -465,7 +469,7 @@ final class MigrationSimTest {
         ask(
             to,
             new ReplicaRequest.Sync(
-                true, result -> answer.accept(result.map(Synced::incarnation))));
+                true, result -> answer.accept(result.map(DataSyncReply::incarnation))));
         return;
       }
       List<Result<Long>> results = new ArrayList<>();
@@ -784,7 +788,8 @@ final class MigrationSimTest {
                     next(left, isLost);
                   }
                 });
-        Consumer<Result<Synced>> synced = result -> answer.accept(result.map(Synced::incarnation));
+        Consumer<Result<DataSyncReply>> synced =
+            result -> answer.accept(result.map(DataSyncReply::incarnation));
         boolean isUnreachable = !by.getKey().equals(location) && random.nextBoolean();
         ask(
             osd(isUnreachable ? location : by.getKey()),

@@ -9,12 +9,12 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.MoveStatus;
+import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.move.MigrationCore;
-import io.troupe.osd.move.MigrationRequest;
-import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.osd.migration.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import java.lang.foreign.MemorySegment;
@@ -103,8 +103,8 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
     runUntil(() -> target.residence() instanceof MigrationState.Local);
   }
 
-  Result<MoveStatus> status() {
-    List<Result<MoveStatus>> reply = new ArrayList<>();
+  Result<FileMigrationProgress> status() {
+    List<Result<FileMigrationProgress>> reply = new ArrayList<>();
     source.submit(new ReplicaRequest.Move(Optional.empty(), reply::add));
     runUntil(() -> !reply.isEmpty());
     return reply.getFirst();
@@ -258,7 +258,7 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
     Consumer<Result<Long>> reply =
         r -> from.deliver(life, core -> core.onMigrationReply(ticket, r));
     if (migrationRequest instanceof MigrationRequest.NotifyMrc) {
-      wire.add(() -> reply.accept(Result.ok(MigrationCore.OPEN)));
+      wire.add(() -> reply.accept(Result.ok(MigrationStateMachine.OPEN)));
     } else {
       send(reply, () -> target.submit(from.requestFor(migrationRequest, reply)));
     }

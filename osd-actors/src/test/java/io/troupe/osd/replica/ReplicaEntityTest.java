@@ -8,22 +8,21 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.BootId;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.Referral;
+import io.troupe.actors.stream.ReadRedirectState;
 import io.troupe.lsm.StoreException;
-import io.troupe.osd.OsdSettings;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
 import io.troupe.sharding.group.GroupLeadership;
-import io.troupe.sharding.group.Mastership;
+import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -162,12 +161,12 @@ final class ReplicaEntityTest {
         ObjectRequest.Kind.WRITE, object, at, data.length, epoch, MemorySegment.ofArray(data));
   }
 
-  private TestProbe<Result<Synced>> sync() {
+  private TestProbe<Result<DataSyncReply>> sync() {
     return sync(false);
   }
 
-  private TestProbe<Result<Synced>> sync(boolean soon) {
-    TestProbe<Result<Synced>> probe = kit.createTestProbe();
+  private TestProbe<Result<DataSyncReply>> sync(boolean soon) {
+    TestProbe<Result<DataSyncReply>> probe = kit.createTestProbe();
     replica.tell(new ReplicaCommand.Sync(soon, probe.getRef()));
     return probe;
   }
@@ -200,12 +199,12 @@ final class ReplicaEntityTest {
     write(0, 0, 0, 1, 1).ok();
     AtomicBoolean serves = new AtomicBoolean(true);
     AtomicBoolean isDeposed = new AtomicBoolean();
-    Mastership elected = new Mastership(new Epoch(2), Instant.MAX);
+    GroupMasterLease elected = new GroupMasterLease(new MasterEpoch(2), Instant.MAX);
     ServedObjectStore served =
         new ServedObjectStore(
             store::open,
             SETTINGS,
-            GroupLeadership.inCurrentEpoch(() -> serves.get() ? elected : Mastership.NONE),
+            GroupLeadership.inCurrentEpoch(() -> serves.get() ? elected : GroupMasterLease.NONE),
             (range, reader) -> {
               serves.set(!isDeposed.get());
               return Optional.of(
@@ -232,7 +231,7 @@ final class ReplicaEntityTest {
     RecordingResponder a = new RecordingResponder();
     ObjectRequest request =
         new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 2, 0, 1)
-            .with(Optional.of(new Referral(Referral.Step.ASKS, 1, 1)));
+            .with(Optional.of(new ReadRedirectState(ReadRedirectState.Step.ASKS, 1, 1)));
     replica.tell(new ObjectIoTask(request, MemorySegment.NULL, a));
     return a;
   }
@@ -290,10 +289,10 @@ final class ReplicaEntityTest {
   void ioContinuesDuringASyncAndTheNextSyncCommitsSeparately() throws Exception {
     write(0, 0, 0, 1).ok();
     store.hold(true);
-    TestProbe<Result<Synced>> first = sync();
+    TestProbe<Result<DataSyncReply>> first = sync();
     write(0, 0, 1, 2).ok();
     assertThat(read(0, 0, 2).ok()).containsExactly(1, 2);
-    TestProbe<Result<Synced>> second = sync();
+    TestProbe<Result<DataSyncReply>> second = sync();
     first.expectNoMessage(SHORT_WAIT);
     assertThat(store.heldCommits()).isEqualTo(1);
 
@@ -310,7 +309,7 @@ final class ReplicaEntityTest {
     write(0, 0, 0, 1, 1).ok();
     write(0, 5, 0, 5).ok();
     store.hold(true);
-    TestProbe<Result<Synced>> sync = sync();
+    TestProbe<Result<DataSyncReply>> sync = sync();
     TestProbe<Result<Done>> truncate = truncate(1, 1);
     RecordingResponder late = write(0, 0, 1, 9);
     RecordingResponder next = write(1, 0, 2, 3);
@@ -336,7 +335,7 @@ final class ReplicaEntityTest {
   void aDeleteWaitsForTheSyncUnderWayAndLeavesNothing() throws Exception {
     write(0, 0, 0, 1).ok();
     store.hold(true);
-    TestProbe<Result<Synced>> sync = sync();
+    TestProbe<Result<DataSyncReply>> sync = sync();
     write(0, 3, 0, 1).ok();
     replica.tell(new ReplicaCommand.Delete(done.getRef()));
     done.expectNoMessage(SHORT_WAIT);
@@ -370,7 +369,7 @@ final class ReplicaEntityTest {
     store.hold(true);
     TestProbe<Result<Done>> truncate = truncate(1, 1);
     TestProbe<Result<Done>> again = truncate(1, 1);
-    TestProbe<Result<Synced>> sync = sync();
+    TestProbe<Result<DataSyncReply>> sync = sync();
     RecordingResponder read = read(0, 0, 2);
     again.expectNoMessage(SHORT_WAIT);
     sync.expectNoMessage(Duration.ZERO);
@@ -441,7 +440,7 @@ final class ReplicaEntityTest {
   void aStopWaitsForTheCommitUnderWayAndSyncsTheRest() throws Exception {
     write(0, 0, 0, 1).ok();
     store.hold(true);
-    TestProbe<Result<Synced>> sync = sync();
+    TestProbe<Result<DataSyncReply>> sync = sync();
     write(0, 0, 1, 2).ok();
     replica.tell(new ReplicaEntity.Stop());
     done.expectNoMessage(SHORT_WAIT);
@@ -473,7 +472,7 @@ final class ReplicaEntityTest {
 
     assertThat(write(0, 0, 1, 2).failed()).isEqualTo(Errno.EBUSY);
     assertThat(read(0, 0, 1).failed()).isEqualTo(Errno.EBUSY);
-    TestProbe<Result<Synced>> sync = sync();
+    TestProbe<Result<DataSyncReply>> sync = sync();
     sync.expectNoMessage(SHORT_WAIT);
     store.hold(false);
 
@@ -509,11 +508,11 @@ final class ReplicaEntityTest {
   void groupedSyncsUseTheStrictestDurability() throws Exception {
     write(0, 0, 0, 1).ok();
     store.hold(true);
-    TestProbe<Result<Synced>> first = sync(true);
+    TestProbe<Result<DataSyncReply>> first = sync(true);
     Eventually.holds("the sync is held", TIMEOUT, () -> store.heldCommits() == 1);
     write(0, 0, 1, 2).ok();
-    TestProbe<Result<Synced>> atOnce = sync(false);
-    TestProbe<Result<Synced>> soon = sync(true);
+    TestProbe<Result<DataSyncReply>> atOnce = sync(false);
+    TestProbe<Result<DataSyncReply>> soon = sync(true);
 
     store.hold(false);
 
@@ -545,13 +544,13 @@ final class ReplicaEntityTest {
     RecordingResponder write = write(0, 0, 0, 1);
     long incarnation = write.incarnation.get(5, TimeUnit.SECONDS);
     assertThat(sync().receiveMessage(TIMEOUT))
-        .isEqualTo(Result.ok(new Synced(incarnation, BootId.ID, true)));
+        .isEqualTo(Result.ok(new DataSyncReply(incarnation, BootId.ID, true)));
     write(0, 0, 0, 2).ok();
     replica.tell(new ReplicaEntity.Stop());
     done.expectTerminated(replica, Duration.ofSeconds(5));
     replica = start(Runnable::run);
     assertThat(sync().receiveMessage(TIMEOUT))
-        .isEqualTo(Result.ok(new Synced(incarnation, BootId.ID, true)));
+        .isEqualTo(Result.ok(new DataSyncReply(incarnation, BootId.ID, true)));
     assertThat(read(0, 0, 1).ok()).containsExactly(2);
 
     write(0, 0, 0, 3).ok();
@@ -559,7 +558,7 @@ final class ReplicaEntityTest {
     replica = start(Runnable::run);
 
     assertThat(sync().receiveMessage(TIMEOUT))
-        .isNotEqualTo(Result.ok(new Synced(incarnation, BootId.ID, true)));
+        .isNotEqualTo(Result.ok(new DataSyncReply(incarnation, BootId.ID, true)));
     assertThat(read(0, 0, 1).ok()).containsExactly(2);
   }
 
@@ -586,7 +585,7 @@ final class ReplicaEntityTest {
         .isInstanceOfSatisfying(
             Result.Ok.class,
             ok ->
-                assertThat(((Synced) ok.value()).incarnation())
+                assertThat(((DataSyncReply) ok.value()).incarnation())
                     .isNotEqualTo(lost.incarnation.join()));
     write(0, 0, 0, 3).ok();
     assertOk(sync());
@@ -596,7 +595,7 @@ final class ReplicaEntityTest {
   void syncIsRetriedWhileTheLogIsOverloaded() throws Exception {
     write(0, 0, 0, 1).ok();
     store.refuse(Optional.of(StoreException.Kind.OVERLOADED));
-    TestProbe<Result<Synced>> sync = sync();
+    TestProbe<Result<DataSyncReply>> sync = sync();
     sync.expectNoMessage(Duration.ofMillis(200));
 
     store.refuse(Optional.empty());

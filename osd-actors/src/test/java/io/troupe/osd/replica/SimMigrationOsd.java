@@ -4,9 +4,9 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.Synced;
-import io.troupe.osd.move.MigrationRequest;
-import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
@@ -46,7 +46,7 @@ final class SimMigrationOsd {
   private final Network network;
   private final MigrationSafetyRules rules;
   private SimReplicaMailbox mailbox;
-private SimReplicaEntity entity;
+  private SimReplicaEntity entity;
   private FileDataHandle objects;
   private boolean moveTimer;
 
@@ -87,8 +87,8 @@ private SimReplicaEntity entity;
     moveTimer = false;
     generation++;
     mailbox = new SimReplicaMailbox();
-entity = new SimReplicaEntity(objects, mailbox, new Transport(), rules);
-entity.core.begin();
+    entity = new SimReplicaEntity(objects, mailbox, new Transport(), rules);
+    entity.core.begin();
   }
 
   @Override
@@ -99,7 +99,10 @@ entity.core.begin();
         + " epoch "
         + objects.truncateEpoch()
         + (objects.isDeleted() ? " deleted" : "")
-        + " " + mailbox + " " + entity;
+        + " "
+        + mailbox
+        + " "
+        + entity;
   }
 
   int generation() {
@@ -131,7 +134,8 @@ entity.core.begin();
       case MigrationRequest.Truncate q ->
           new ReplicaRequest.Truncate(q.epoch(), q.sizeBytes(), q.location(), done);
       case MigrationRequest.Sync _ ->
-          new ReplicaRequest.Sync(false, result -> answer.accept(result.map(Synced::incarnation)));
+          new ReplicaRequest.Sync(
+              false, result -> answer.accept(result.map(DataSyncReply::incarnation)));
       case MigrationRequest.TakeOwnership q ->
           new ReplicaRequest.TakeOwnership(
               q.number(), q.truncateEpoch(), q.places(), q.formerOsdsIncluding(id), done);
@@ -144,7 +148,7 @@ entity.core.begin();
   }
 
   /** Delivers an event, unless the core that it is meant for has been replaced. */
-  void deliver(int expectedGeneration, Consumer<ReplicaCore> event) {
+  void deliver(int expectedGeneration, Consumer<ReplicaRequestScheduler> event) {
     if (expectedGeneration == generation) {
       event.accept(entity.core);
     }
@@ -152,9 +156,6 @@ entity.core.begin();
 
   private final class Transport implements MigrationTransport {
     private final int ownGeneration = generation;
-
-
-
 
     @Override
     public void copy(ObjectTransfer objectTransfer) {
@@ -175,7 +176,9 @@ entity.core.begin();
                           objectTransfer.object(),
                           0,
                           Result.failed(e.errno(), e.detail())));
-            } }, entity.core::copyRead);
+            }
+          },
+          entity.core::copyRead);
     }
 
     @Override
@@ -197,11 +200,6 @@ entity.core.begin();
     public void wakeMoveAfter(Duration delay) {
       moveTimer = true;
     }
-
-
-
-
-
   }
 
   // ---- simulation steps
@@ -220,7 +218,17 @@ entity.core.begin();
     }
   }
 
-boolean fireTimer(boolean ofMove) { if (!ofMove) { return mailbox.fireTimer(); } if (!moveTimer) { return false; } moveTimer = false; entity.core.onMigrationTimer(moveTick); return true; }
+  boolean fireTimer(boolean ofMove) {
+    if (!ofMove) {
+      return mailbox.fireTimer();
+    }
+    if (!moveTimer) {
+      return false;
+    }
+    moveTimer = false;
+    entity.core.onMigrationTimer(moveTick);
+    return true;
+  }
 
   /** Advances the time by a day and runs the background sweep. */
   void sweep() {

@@ -1,8 +1,7 @@
 package io.troupe.osd.replica;
 
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.OsdSettings;
-import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
@@ -11,8 +10,8 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
-/** One run of a file's real {@link ReplicaCore}, in place of {@link ReplicaEntity}. */
-final class SimReplicaEntity implements ReplicaCore.ReplicaEffects {
+/** One run of a file's real {@link ReplicaRequestScheduler}, in place of {@link ReplicaEntity}. */
+final class SimReplicaEntity implements ReplicaRequestScheduler.ReplicaEffects {
   /** Schedules the entity's events, and observes it. */
   interface Host {
     void soon(Runnable event);
@@ -31,59 +30,87 @@ final class SimReplicaEntity implements ReplicaCore.ReplicaEffects {
     default void unsyncedDataDropped() {}
   }
 
-  final ReplicaCore core;
+  final ReplicaRequestScheduler core;
   private final Host host;
   private boolean isStopping;
 
-  SimReplicaEntity(FileDataHandle objects, int maxWaiting, Host host, Set<WriteSequenceTracker.ReplaySafetyRule> rules) {
+  SimReplicaEntity(
+      FileDataHandle objects,
+      int maxWaiting,
+      Host host,
+      Set<WriteSequenceTracker.ReplaySafetyRule> rules) {
     this.host = host;
-    this.core = new ReplicaCore(objects, settings(maxWaiting), this, rules);
+    this.core = new ReplicaRequestScheduler(objects, settings(maxWaiting), this, rules);
   }
 
-  SimReplicaEntity(FileDataHandle objects, Host host, MigrationTransport transport, MigrationSafetyRules rules) {
+  SimReplicaEntity(
+      FileDataHandle objects, Host host, MigrationTransport transport, MigrationSafetyRules rules) {
     this.host = host;
-    this.core = new ReplicaCore(objects, settings(50), this, transport, rules);
+    this.core = new ReplicaRequestScheduler(objects, settings(50), this, transport, rules);
   }
 
   private static OsdSettings settings(int maxWaiting) {
-    return new OsdSettings(1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, maxWaiting, 10, Duration.ofSeconds(3));
+    return new OsdSettings(
+        1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, maxWaiting, 10, Duration.ofSeconds(3));
   }
 
-  void stop() { isStopping = true; core.stop(); }
+  void stop() {
+    isStopping = true;
+    core.stop();
+  }
 
   /** Whether the core was told to stop and has finished its work. */
-  boolean hasStopped() { return isStopping && core.isIdle(); }
+  boolean hasStopped() {
+    return isStopping && core.isIdle();
+  }
 
   @Override
-  public void read(ObjectReadPlan range, ObjectResponder answer) { host.read(() -> readNow(range, answer), core::readDone); }
+  public void read(ObjectReadPlan range, ObjectResponder answer) {
+    host.read(() -> readNow(range, answer), core::readDone);
+  }
 
   private static void readNow(ObjectReadPlan range, ObjectResponder answer) {
     try {
       if (answer.begin()) {
         MemorySegment scratch = MemorySegment.ofArray(new byte[range.scratchBytes()]);
-        answer.read(range.read(scratch), range.owner().incarnation(), range.owner().truncateEpoch(), 1);
+        answer.read(
+            range.read(scratch), range.owner().incarnation(), range.owner().truncateEpoch(), 1);
       }
-    } catch (ObjectStoreException e) { answer.failed(e.errno(), e.detail()); }
+    } catch (ObjectStoreException e) {
+      answer.failed(e.errno(), e.detail());
+    }
   }
 
   @Override
   public void watchCommit(CompletionStage<Void> commit) {
     host.commitStarted();
-    var unused = commit.whenComplete((nothing, failure) -> host.soon(() -> core.commitDone(failure)));
+    var unused =
+        commit.whenComplete((nothing, failure) -> host.soon(() -> core.commitDone(failure)));
   }
 
   @Override
-  public void wakeAfter(Duration delay) { host.setTimer(delay, core::onTimer); }
+  public void wakeAfter(Duration delay) {
+    host.setTimer(delay, core::onTimer);
+  }
 
   @Override
-  public void scheduleResume() { host.soon(core::resume); }
+  public void scheduleResume() {
+    host.soon(core::resume);
+  }
 
   @Override
-  public void failed(Throwable why) { host.failed(); host.soon(this::stop); }
+  public void failed(Throwable why) {
+    host.failed();
+    host.soon(this::stop);
+  }
 
   @Override
-  public void unsyncedDataDropped(int lost) { host.unsyncedDataDropped(); }
+  public void unsyncedDataDropped(int lost) {
+    host.unsyncedDataDropped();
+  }
 
   @Override
-  public String toString() { return (isStopping ? "stopping " : "") + core; }
+  public String toString() {
+    return (isStopping ? "stopping " : "") + core;
+  }
 }

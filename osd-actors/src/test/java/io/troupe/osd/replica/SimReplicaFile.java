@@ -8,11 +8,11 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.lsm.Durability;
-import io.troupe.osd.move.MigrationSafetyRules;
+import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
@@ -85,7 +85,7 @@ final class SimReplicaFile {
   private final Deque<TruncateOrDelete> pendingTruncates = new ArrayDeque<>();
   private final List<CandidateState> possible = new ArrayList<>();
   private SimReplicaMailbox mailbox;
-private SimReplicaEntity entity;
+  private SimReplicaEntity entity;
   private FileDataHandle objects;
   private FileState expected;
   private long version;
@@ -117,34 +117,50 @@ private SimReplicaEntity entity;
     unanswered = 0;
     currentGeneration++;
     mailbox = new ObservingMailbox();
-entity = new SimReplicaEntity(objects, mailbox, MigrationTransport.NONE, MigrationSafetyRules.ALL);
+    entity =
+        new SimReplicaEntity(objects, mailbox, MigrationTransport.NONE, MigrationSafetyRules.ALL);
     entity.core.begin();
   }
 
-/** Updates the model when the core commits or fails. */
-private final class ObservingMailbox extends SimReplicaMailbox {
-@Override
-public void read(Runnable read, Runnable done) { if (waitsForReads) { super.read(read, done); } else { super.read(read, () -> {}); soon(done); } }
+  /** Updates the model when the core commits or fails. */
+  private final class ObservingMailbox extends SimReplicaMailbox {
+    @Override
+    public void read(Runnable read, Runnable done) {
+      if (waitsForReads) {
+        super.read(read, done);
+      } else {
+        super.read(read, () -> {});
+        soon(done);
+      }
+    }
 
-@Override
-public void commitStarted() { possible.add(new CandidateState(version, expected)); if (!pendingTruncates.isEmpty()) { possible.add(new CandidateState(version + 1, pendingTruncates.peek().after(expected))); } }
+    @Override
+    public void commitStarted() {
+      possible.add(new CandidateState(version, expected));
+      if (!pendingTruncates.isEmpty()) {
+        possible.add(new CandidateState(version + 1, pendingTruncates.peek().after(expected)));
+      }
+    }
 
-@Override
-public void failed() {
-damaged = true; // reads in flight may miss what the disk has dropped
-} }
+    @Override
+    public void failed() {
+      damaged = true; // reads in flight may miss what the disk has dropped
+    }
+  }
 
   // ---- simulation steps
 
   /** Runs one pending task. Returns false if there is none. */
   boolean step() {
-    return mailbox.step(random); }
+    return mailbox.step(random);
+  }
 
-/** Fires the timer, if it is set. */
+  /** Fires the timer, if it is set. */
   boolean fireTimer() {
-    return mailbox.fireTimer(); }
+    return mailbox.fireTimer();
+  }
 
-void stop() {
+  void stop() {
     entity.stop();
   }
 
@@ -405,7 +421,7 @@ void stop() {
             soon,
             answer(
                 result -> {
-                  if (result instanceof Result.Ok<Synced>(Synced s)) {
+                  if (result instanceof Result.Ok<DataSyncReply>(DataSyncReply s)) {
                     assertThat(wasDamaged && damaged).as("damaged blocks were synced").isFalse();
                     assertThat(s.incarnation()).isEqualTo(objects.incarnation());
                     survivesKill = Math.max(survivesKill, asked);

@@ -6,25 +6,40 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.Random;
 
-/** Holds the events of one {@link SimReplicaEntity} for a simulator that chooses each step itself. */
+/**
+ * Holds the events of one {@link SimReplicaEntity} for a simulator that chooses each step itself.
+ */
 class SimReplicaMailbox implements SimReplicaEntity.Host {
   private final Deque<Runnable> events = new ArrayDeque<>();
   private final Deque<Runnable> reads = new ArrayDeque<>();
   private Optional<Runnable> timer = Optional.empty();
 
   @Override
-  public void soon(Runnable event) { events.add(event); }
+  public void soon(Runnable event) {
+    events.add(event);
+  }
 
   @Override
-  public void setTimer(Duration delay, Runnable event) { timer = Optional.of(event); }
+  public void setTimer(Duration delay, Runnable event) {
+    timer = Optional.of(event);
+  }
 
   @Override
-  public void read(Runnable read, Runnable done) { reads.add(() -> { read.run(); done.run(); }); }
+  public void read(Runnable read, Runnable done) {
+    reads.add(
+        () -> {
+          read.run();
+          done.run();
+        });
+  }
 
   /** Runs one event or read. Returns false if there is none. */
   boolean step(Random random) {
-    Runnable next = (events.isEmpty() || (!reads.isEmpty() && random.nextBoolean()) ? reads : events).poll();
-    if (next != null) { next.run(); }
+    Runnable next =
+        (events.isEmpty() || (!reads.isEmpty() && random.nextBoolean()) ? reads : events).poll();
+    if (next != null) {
+      next.run();
+    }
     return next != null;
   }
 
@@ -37,5 +52,7 @@ class SimReplicaMailbox implements SimReplicaEntity.Host {
   }
 
   @Override
-  public String toString() { return "events " + events.size() + " reads " + reads.size(); }
+  public String toString() {
+    return "events " + events.size() + " reads " + reads.size();
+  }
 }

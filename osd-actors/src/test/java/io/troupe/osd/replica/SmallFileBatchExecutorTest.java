@@ -7,10 +7,10 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.stream.ObjectBatch;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.actors.stream.TransferResult;
+import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationState;
@@ -58,12 +58,12 @@ final class SmallFileBatchExecutorTest {
     return bytes;
   }
 
-  private static ObjectBatch batch(ObjectRequest.Kind kind, int files, int version) {
-    ObjectBatch batch = new ObjectBatch();
+  private static SmallIoBatchCodec batch(ObjectRequest.Kind kind, int files, int version) {
+    SmallIoBatchCodec batch = new SmallIoBatchCodec();
     for (long inode = FIRST; inode < FIRST + files; inode++) {
       byte[] bytes = content(inode, version);
       batch.add(
-          new ObjectBatch.Member(
+          new SmallIoBatchCodec.Member(
               new ObjectRequest(kind, file(inode), 0, 0, bytes.length, 0, 1),
               MemorySegment.ofArray(bytes)));
     }
@@ -99,11 +99,11 @@ final class SmallFileBatchExecutorTest {
     }
   }
 
-  private CompletableFuture<Result<MemorySegment>> begin(ObjectBatch batch) {
+  private CompletableFuture<Result<MemorySegment>> begin(SmallIoBatchCodec batch) {
     RecordingResponder recordingResponder = new RecordingResponder();
     ObjectIoTask carrier =
         new ObjectIoTask(
-            batch.request(), ObjectBatch.payloadOf(batch.encode()), recordingResponder);
+            batch.request(), SmallIoBatchCodec.payloadOf(batch.encode()), recordingResponder);
     new SmallFileBatchExecutor(
             root,
             new ObjectBatchTask(carrier, isPermitted),
@@ -117,14 +117,14 @@ final class SmallFileBatchExecutorTest {
     while (store.runSync() || store.commit() || store.runBackground()) {}
   }
 
-  private List<Optional<TransferResult>> run(ObjectBatch batch) {
+  private List<Optional<ObjectIoResult>> run(SmallIoBatchCodec batch) {
     CompletableFuture<Result<MemorySegment>> reply = begin(batch);
     settle();
     assertThat(reply).isCompleted();
     return batch.decodeReply(reply.join().orThrow());
   }
 
-  private List<Optional<TransferResult>> write(int files, int version) {
+  private List<Optional<ObjectIoResult>> write(int files, int version) {
     return run(batch(ObjectRequest.Kind.WRITE, files, version));
   }
 
@@ -165,11 +165,11 @@ final class SmallFileBatchExecutorTest {
   @Test
   void readsWhatWasWritten() {
     write(FILES, 1);
-    ObjectBatch reads = batch(ObjectRequest.Kind.READ, FILES, 0);
+    SmallIoBatchCodec reads = batch(ObjectRequest.Kind.READ, FILES, 0);
 
     assertThat(run(reads)).allMatch(Optional::isPresent);
 
-    for (ObjectBatch.Member read : reads.members()) {
+    for (SmallIoBatchCodec.Member read : reads.members()) {
       assertThat(read.memory().toArray(ValueLayout.JAVA_BYTE))
           .isEqualTo(content(read.request().file().inode(), 1));
     }
@@ -231,7 +231,7 @@ final class SmallFileBatchExecutorTest {
 
   @Test
   void triesAgainWhileTheLogIsOverloaded() {
-    ObjectBatch batch = batch(ObjectRequest.Kind.WRITE, 3, 1);
+    SmallIoBatchCodec batch = batch(ObjectRequest.Kind.WRITE, 3, 1);
     var reply = begin(batch);
     while (store.runSync()) {}
 

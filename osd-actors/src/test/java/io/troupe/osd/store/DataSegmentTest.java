@@ -16,7 +16,7 @@ final class DataSegmentTest {
     assertThatThrownBy(segment::force).isInstanceOf(NotReplicaSetMasterException.class);
   }
 
-  private static final class DeposedMasterFile implements BlockFile {
+  private static final class DeposedMasterFile implements SegmentFileHandle {
     @Override
     public String name() {
       return "segment";

@@ -2,7 +2,7 @@ package io.troupe.osd.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.replica.ReplicaDescription;
+import io.troupe.actors.replica.ReplicaObjectSummary;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.concurrent.CompletionStage;
@@ -24,7 +24,7 @@ final class FileDataHandleSteps {
     f.committed();
   }
 
-  static ReplicaDescription described(FileDataHandle f) throws ObjectStoreException {
+  static ReplicaObjectSummary described(FileDataHandle f) throws ObjectStoreException {
     FileUsageScan fileUsageScan = new FileUsageScan(f);
     while (fileUsageScan.step()) {}
     return fileUsageScan.result();

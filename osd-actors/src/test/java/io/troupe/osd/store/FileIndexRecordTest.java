@@ -3,8 +3,8 @@ package io.troupe.osd.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.FormerOsd;
-import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.MigrationSourceOsd;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -38,13 +38,15 @@ final class FileIndexRecordTest {
                     r.withMigrationState(
                         new MigrationState.Outgoing(4, OsdId.ofSet(5)), r.formerOsds()),
                     r.withMigrationState(
-                        new MigrationState.Migrated(6, OsdId.ofSet(7), new Synced(-8, 9), false),
+                        new MigrationState.Migrated(
+                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9), false),
                         r.formerOsds()),
                     r.withMigrationState(
-                        new MigrationState.Migrated(6, OsdId.ofSet(7), new Synced(-8, 9), true),
+                        new MigrationState.Migrated(
+                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9), true),
                         List.of(
-                            new FormerOsd(OsdId.ofSet(8), new Synced(1, -2)),
-                            new FormerOsd(OsdId.ofSet(9), new Synced(3, 4))))));
+                            new MigrationSourceOsd(OsdId.ofSet(8), new DataSyncReply(1, -2)),
+                            new MigrationSourceOsd(OsdId.ofSet(9), new DataSyncReply(3, 4))))));
   }
 
   @ParameterizedTest

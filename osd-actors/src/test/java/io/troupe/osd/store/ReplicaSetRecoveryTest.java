@@ -12,10 +12,10 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.osd.set.ReplicaSetClient;
-import io.troupe.osd.set.ReplicaSetMonitor;
-import io.troupe.osd.set.ReplicatedDisk;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.osd.replicaset.ReplicaSetClient;
+import io.troupe.osd.replicaset.ReplicaSetMonitor;
+import io.troupe.osd.replicaset.ReplicatedDisk;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -180,7 +180,7 @@ final class ReplicaSetRecoveryTest {
 
   /** Corrupts the first block of the master's last segment, which holds the first object. */
   private void corruptMasterCopy() throws IOException {
-    BlockFile own = disks[A].open(Collections.max(disks[A].list()));
+    SegmentFileHandle own = disks[A].open(Collections.max(disks[A].list()));
     own.write(0, ByteBuffer.wrap(new byte[BLOCK]));
   }
 
@@ -285,8 +285,8 @@ final class ReplicaSetRecoveryTest {
 
   @Test
   void rejoinedMemberIsIncompleteUntilItReports() throws Exception {
-    MemberId before = new MemberId("before");
-    MemberId after = new MemberId("after");
+    GroupMemberId before = new GroupMemberId("before");
+    GroupMemberId after = new GroupMemberId("after");
     put(D, true, true, true, false);
     write(2);
     assertThat(monitor.recoveredPercent(node(D), before)).isLessThan(100);
@@ -377,7 +377,7 @@ final class ReplicaSetRecoveryTest {
             ObjectStoreException.class, e -> assertThat(e.errno()).isEqualTo(Errno.EBUSY));
 
     put(E, true, true, true, false);
-    BlockFile other = disks[E].open(Collections.max(disks[E].list()));
+    SegmentFileHandle other = disks[E].open(Collections.max(disks[E].list()));
     ByteBuffer good = ByteBuffer.allocate(BLOCK);
     other.read(0, good);
     other.write(0, ByteBuffer.wrap(new byte[BLOCK]));
@@ -466,7 +466,7 @@ final class ReplicaSetRecoveryTest {
 
   @Test
   void unreachableMemberBlocksTheRemovalOfOthers() throws Exception {
-    MemberId id = new MemberId("e");
+    GroupMemberId id = new GroupMemberId("e");
     write(2);
     assertThat(monitor.recoveredPercent(node(E), id)).isLessThan(100);
     steps(2);
@@ -559,7 +559,7 @@ final class ReplicaSetRecoveryTest {
     put(D, false, true, true, false);
     bursts = 1;
     steps(6);
-    assertThat(monitor.recoveredPercent(node(D), new MemberId("d"))).isEqualTo(80);
+    assertThat(monitor.recoveredPercent(node(D), new GroupMemberId("d"))).isEqualTo(80);
 
     start(D, disks[D].afterPowerLoss());
     serve();

@@ -10,15 +10,15 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.TransferResult;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.StoreException;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.osd.set.ReplicaSetMonitor;
-import io.troupe.osd.set.ReplicaStatusReport;
-import io.troupe.osd.set.ReplicaWatermark;
-import io.troupe.osd.set.ReplicatedDisk;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.osd.replicaset.ReplicaSetMonitor;
+import io.troupe.osd.replicaset.ReplicaStatusReport;
+import io.troupe.osd.replicaset.ReplicaWatermark;
+import io.troupe.osd.replicaset.ReplicatedDisk;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -395,7 +395,7 @@ class ReplicaSetSimTest {
     /** Silently corrupts blocks of one disk. */
     private void damage(int member) throws IOException {
       for (int segment : disks[member].list()) {
-        BlockFile file = disks[member].open(segment);
+        SegmentFileHandle file = disks[member].open(segment);
         for (long at = 0; at < file.sizeBytes(); at += BLOCK) {
           if (random.nextInt(4) == 0) {
             file.write(at + 100, ByteBuffer.wrap(new byte[] {1, 2, 3}));
@@ -526,7 +526,7 @@ class ReplicaSetSimTest {
     }
 
     private boolean isReady(int member) {
-      MemberId as = new MemberId(member + "/" + joined[member]);
+      GroupMemberId as = new GroupMemberId(member + "/" + joined[member]);
       return monitor.recoveredPercent(node(member), as) == 100 || mutant == Mutant.VOTES_TOO_EARLY;
     }
 
@@ -876,7 +876,7 @@ class ReplicaSetSimTest {
       int member = readers.nextInt(NODES);
       MemorySegment memory = MemorySegment.ofArray(new byte[reader.content.length]);
       ReadRedirect.FetchResult fetchResult =
-          new ReadRedirect(node(member), 0, new TransferResult(reader.content.length, 0), reader.to)
+          new ReadRedirect(node(member), 0, new ObjectIoResult(reader.content.length, 0), reader.to)
               .fetch(
                   1, (file, o, at, into) -> read(member, (int) file.inode(), o, at, into), memory)
               .toCompletableFuture()

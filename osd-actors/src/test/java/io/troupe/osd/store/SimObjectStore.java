@@ -359,10 +359,20 @@ public final class SimObjectStore {
   // ---- inspection
 
   /** Opens a file in a copy of the store that has lost all unsynced data. */
-public FileDataHandle openDurable(FileId file) throws IOException, ObjectStoreException {
-return new ObjectStore(OSD, records.asOf(records.synced()), List.of(), disk.backup(), sizes, () -> now, Runnable::run, task -> {}).open(file); }
+  public FileDataHandle openDurable(FileId file) throws IOException, ObjectStoreException {
+    return new ObjectStore(
+            OSD,
+            records.asOf(records.synced()),
+            List.of(),
+            disk.backup(),
+            sizes,
+            () -> now,
+            Runnable::run,
+            task -> {})
+        .open(file);
+  }
 
-/** Whether all commits would survive a power loss. */
+  /** Whether all commits would survive a power loss. */
   public boolean isSynced() {
     return records.synced() == records.done();
   }
@@ -385,7 +395,7 @@ return new ObjectStore(OSD, records.asOf(records.synced()), List.of(), disk.back
   public int corruptBlocksOf(byte first) throws IOException {
     int corrupted = 0;
     for (int id : disk.list()) {
-      BlockFile segment = disk.open(id);
+      SegmentFileHandle segment = disk.open(id);
       for (long at = 0; at < sizes.segmentBytes(); at += BlockMap.BLOCK_BYTES) {
         ByteBuffer block = ByteBuffer.allocate(BlockMap.BLOCK_BYTES);
         segment.read(at, block);

@@ -3,10 +3,10 @@ package io.troupe.osd.store;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ByteRange;
-import io.troupe.actors.replica.CheckedCopy;
-import io.troupe.osd.set.ReplicaSetClient;
-import io.troupe.osd.set.ReplicaStatusReport;
-import io.troupe.osd.set.ReplicaWatermark;
+import io.troupe.actors.replica.ReplicaScrubResult;
+import io.troupe.osd.replicaset.ReplicaSetClient;
+import io.troupe.osd.replicaset.ReplicaStatusReport;
+import io.troupe.osd.replicaset.ReplicaWatermark;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -70,7 +70,8 @@ abstract class SimReplicaSetClient implements ReplicaSetClient {
   }
 
   @Override
-  public CompletionStage<CheckedCopy> check(NodeId node, FileId file, long from, long below) {
+  public CompletionStage<ReplicaScrubResult> check(
+      NodeId node, FileId file, long from, long below) {
     return ask(node, m -> m.member.stored().check(file, from, below));
   }
 

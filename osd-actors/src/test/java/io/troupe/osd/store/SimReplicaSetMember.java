@@ -3,12 +3,12 @@ package io.troupe.osd.store;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.lsm.StoreException;
-import io.troupe.osd.set.LocalReplicaDisk;
-import io.troupe.osd.set.RecoveryThrottle;
-import io.troupe.osd.set.ReplicaSetClient;
-import io.troupe.osd.set.ReplicaSetMember;
-import io.troupe.osd.set.ReplicaStatusReport;
-import io.troupe.osd.set.ReplicaWatermark;
+import io.troupe.osd.replicaset.LocalReplicaDisk;
+import io.troupe.osd.replicaset.RecoveryThrottle;
+import io.troupe.osd.replicaset.ReplicaSetClient;
+import io.troupe.osd.replicaset.ReplicaSetMember;
+import io.troupe.osd.replicaset.ReplicaStatusReport;
+import io.troupe.osd.replicaset.ReplicaWatermark;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
@@ -27,7 +27,7 @@ final class SimReplicaSetMember {
   final SimIndexRecordStore index;
   final ReplicaSetMember member;
   private final SimSegmentDisk disk;
-  private final Map<Integer, BlockFile> files = new HashMap<>();
+  private final Map<Integer, SegmentFileHandle> files = new HashMap<>();
 
   /** Whether it runs a release that does not heal itself. */
   boolean runsOldRelease;
@@ -63,8 +63,8 @@ final class SimReplicaSetMember {
     return member.local();
   }
 
-  BlockFile file(int segment) throws IOException {
-    BlockFile file = files.get(segment);
+  SegmentFileHandle file(int segment) throws IOException {
+    SegmentFileHandle file = files.get(segment);
     if (file == null) {
       file = local().openOrCreate(segment);
       files.put(segment, file);

@@ -307,7 +307,7 @@ public final class SimSegmentDisk implements SegmentDisk {
   }
 
   @Override
-  public synchronized BlockFile create(int id) throws IOException {
+  public synchronized SegmentFileHandle create(int id) throws IOException {
     Fault f = operation();
     if (files.containsKey(id)) {
       throw new IOException("segment " + id + " exists");
@@ -320,7 +320,7 @@ public final class SimSegmentDisk implements SegmentDisk {
   }
 
   @Override
-  public synchronized BlockFile open(int id) throws IOException {
+  public synchronized SegmentFileHandle open(int id) throws IOException {
     requirePower();
     FileImage c = files.get(id);
     if (c == null) {
@@ -348,7 +348,7 @@ public final class SimSegmentDisk implements SegmentDisk {
     return TOTAL_BYTES;
   }
 
-  private final class SimSegmentFile implements BlockFile {
+  private final class SimSegmentFile implements SegmentFileHandle {
     private final int id;
     private final FileImage fileImage;
 

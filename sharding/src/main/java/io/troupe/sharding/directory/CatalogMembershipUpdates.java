@@ -10,7 +10,7 @@ import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
-import io.troupe.sharding.group.GroupStatus;
+import io.troupe.sharding.group.ReplicationGroupStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,8 +28,8 @@ final class CatalogMembershipUpdates {
    *
    * @param online whether an MRC has sent a recent heartbeat
    */
-  static Result<Optional<DirectoryState>> change(
-      DirectoryState state,
+  static Result<Optional<ClusterCatalogState>> change(
+      ClusterCatalogState state,
       String volumeName,
       int number,
       PartitionChange change,
@@ -52,8 +52,8 @@ final class CatalogMembershipUpdates {
    *
    * @param online whether a DIR node has sent a recent heartbeat
    */
-  static Result<Optional<DirectoryState>> changeDirMembers(
-      DirectoryState state, PartitionChange change, Predicate<NodeId> online) {
+  static Result<Optional<ClusterCatalogState>> changeDirMembers(
+      ClusterCatalogState state, PartitionChange change, Predicate<NodeId> online) {
     if (state.dirGroup().isEmpty()) {
       return Result.failed(
           Errno.EINVAL,
@@ -65,7 +65,7 @@ final class CatalogMembershipUpdates {
   }
 
   private static Result<Optional<PartitionRecord>> changed(
-      DirectoryState state,
+      ClusterCatalogState state,
       String what,
       Role role,
       PartitionRecord before,
@@ -90,11 +90,11 @@ final class CatalogMembershipUpdates {
     if (nodes.isEmpty()) {
       return Result.failed(Errno.EINVAL, "cannot remove the last member of " + what);
     }
-    if (nodes.size() > DirStateMachine.MAX_METADATA_REPLICAS) {
+    if (nodes.size() > DirServiceStateMachine.MAX_METADATA_REPLICAS) {
       return Result.failed(
           Errno.EINVAL,
           "at most %d nodes can be members of %s"
-              .formatted(DirStateMachine.MAX_METADATA_REPLICAS, what));
+              .formatted(DirServiceStateMachine.MAX_METADATA_REPLICAS, what));
     }
     long onlineCount = nodes.stream().filter(online).count();
     return 2 * onlineCount > nodes.stream().filter(isVacancy.negate()).count()
@@ -106,7 +106,7 @@ final class CatalogMembershipUpdates {
   }
 
   private static Result<List<NodeId>> desiredMembers(
-      DirectoryState state,
+      ClusterCatalogState state,
       String what,
       Role role,
       PartitionRecord before,
@@ -138,7 +138,11 @@ final class CatalogMembershipUpdates {
   }
 
   private static Result<List<NodeId>> withNewMember(
-      DirectoryState state, Role role, List<NodeId> others, NodeId node, Predicate<NodeId> online) {
+      ClusterCatalogState state,
+      Role role,
+      List<NodeId> others,
+      NodeId node,
+      Predicate<NodeId> online) {
     if (others.contains(node)) {
       return Result.ok(others);
     }
@@ -158,8 +162,9 @@ final class CatalogMembershipUpdates {
   }
 
   /** Applies the memberships that masters reported; empty if the catalog is unchanged. */
-  static Optional<DirectoryState> reported(DirectoryState state, List<PartitionStatus> partitions) {
-    DirectoryState next = state;
+  static Optional<ClusterCatalogState> reported(
+      ClusterCatalogState state, List<PartitionStatus> partitions) {
+    ClusterCatalogState next = state;
     for (PartitionStatus p : partitions) {
       int set = OsdSet.ofLog(p.partition());
       if (set != 0) {
@@ -181,7 +186,8 @@ final class CatalogMembershipUpdates {
     return next.equals(state) ? Optional.empty() : Optional.of(next);
   }
 
-  private static DirectoryState reported(DirectoryState state, int number, PartitionStatus p) {
+  private static ClusterCatalogState reported(
+      ClusterCatalogState state, int number, PartitionStatus p) {
     return state.sets().stream()
         .filter(s -> s.number() == number && s.keepers().view() < p.view())
         .findFirst()
@@ -199,8 +205,8 @@ final class CatalogMembershipUpdates {
    * Marks a new set as initialized once its master reports a complete replica, which it does only
    * after opening the set.
    */
-  private static DirectoryState markInitialized(
-      DirectoryState state, int number, PartitionStatus p) {
+  private static ClusterCatalogState markInitialized(
+      ClusterCatalogState state, int number, PartitionStatus p) {
     return state.sets().stream()
         .filter(s -> s.number() == number && s.begins())
         .filter(s -> p.members().stream().anyMatch(MemberStatus::isCompleteReplica))
@@ -210,7 +216,8 @@ final class CatalogMembershipUpdates {
   }
 
   /** Applies the membership of the DIR's own group; empty if the catalog is unchanged. */
-  static Optional<DirectoryState> reported(DirectoryState state, GroupStatus group) {
+  static Optional<ClusterCatalogState> reported(
+      ClusterCatalogState state, ReplicationGroupStatus group) {
     List<NodeId> members = voters(group.members());
     Optional<PartitionRecord> before = state.dirGroup();
     return members.isEmpty() || before.filter(b -> b.view() >= group.view()).isPresent()

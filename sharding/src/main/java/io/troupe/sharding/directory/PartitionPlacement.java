@@ -19,11 +19,11 @@ final class PartitionPlacement {
 
   /** Places each partition on the MRCs with the fewest partitions, to balance their load. */
   static Result<List<PartitionRecord>> partitions(
-      DirectoryState state, int metadataReplicas, int count, List<NodeId> online) {
-    if (count < 1 || count > DirStateMachine.MAX_PARTITIONS) {
+      ClusterCatalogState state, int metadataReplicas, int count, List<NodeId> online) {
+    if (count < 1 || count > DirServiceStateMachine.MAX_PARTITIONS) {
       return Result.failed(
           Errno.EINVAL,
-          "partitions must be 1 to " + DirStateMachine.MAX_PARTITIONS + ", not " + count);
+          "partitions must be 1 to " + DirServiceStateMachine.MAX_PARTITIONS + ", not " + count);
     }
     Map<NodeId, Integer> load = new HashMap<>();
     state.volumes().stream()
@@ -43,12 +43,15 @@ final class PartitionPlacement {
 
   /** Chooses MRCs, preferring different hosts and zones, and then the fewest partitions. */
   private static Result<List<NodeId>> members(
-      DirectoryState state, Map<NodeId, Integer> load, int metadataReplicas, List<NodeId> online) {
-    if (metadataReplicas < 1 || metadataReplicas > DirStateMachine.MAX_METADATA_REPLICAS) {
+      ClusterCatalogState state,
+      Map<NodeId, Integer> load,
+      int metadataReplicas,
+      List<NodeId> online) {
+    if (metadataReplicas < 1 || metadataReplicas > DirServiceStateMachine.MAX_METADATA_REPLICAS) {
       return Result.failed(
           Errno.EINVAL,
           "metadata replicas must be 1 to "
-              + DirStateMachine.MAX_METADATA_REPLICAS
+              + DirServiceStateMachine.MAX_METADATA_REPLICAS
               + ", not "
               + metadataReplicas);
     }

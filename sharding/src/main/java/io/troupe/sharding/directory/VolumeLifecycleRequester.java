@@ -1,6 +1,6 @@
 package io.troupe.sharding.directory;
 
-import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -21,14 +21,14 @@ final class VolumeLifecycleRequester {
 
   /** A partition's reply, with the volume record that caused the request. */
   record PartitionReply(VolumeRecord asked, PartitionId partition, Result<Done> result)
-      implements DirectoryCommand.Local {}
+      implements DirServiceCommand.Local {}
 
-  private final ActorContext<DirectoryCommand> context;
+  private final ActorContext<DirServiceCommand> context;
   private final BiConsumer<PartitionId, VolumeCommand> volumes;
   private final PartitionAckTracker acks = new PartitionAckTracker();
 
   VolumeLifecycleRequester(
-      ActorContext<DirectoryCommand> context, BiConsumer<PartitionId, VolumeCommand> volumes) {
+      ActorContext<DirServiceCommand> context, BiConsumer<PartitionId, VolumeCommand> volumes) {
     this.context = context;
     this.volumes = volumes;
   }
@@ -52,7 +52,7 @@ final class VolumeLifecycleRequester {
 
   /** Spawns an actor that forwards one reply or a timeout, and stops. */
   private ActorRef<Result<Done>> replyHandler(VolumeRecord asked, PartitionId partition) {
-    ActorRef<DirectoryCommand> self = context.getSelf();
+    ActorRef<DirServiceCommand> self = context.getSelf();
     return context.spawnAnonymous(
         Behaviors.<Result<Done>>withTimers(
             timers -> {

@@ -2,7 +2,7 @@ package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
@@ -33,8 +33,8 @@ final class WitnessPlacement {
 
   /** Gives witnesses to sets that are about to be created. */
   static List<OsdSet> forNew(
-      DirectoryState state, List<OsdSet> created, List<ServiceRecord> eligible) {
-    if (state.protocol() < Protocol.RESILIENCE) {
+      ClusterCatalogState state, List<OsdSet> created, List<ServiceRecord> eligible) {
+    if (state.protocol() < ProtocolVersions.RESILIENCE) {
       return created;
     }
     Map<NodeId, Integer> load = load(state.sets());
@@ -59,8 +59,11 @@ final class WitnessPlacement {
    * @param gone whether an OSD is to be replaced
    */
   List<OsdSet> changes(
-      DirectoryState state, List<ServiceRecord> eligible, Predicate<NodeId> gone, Instant now) {
-    if (state.protocol() < Protocol.RESILIENCE) {
+      ClusterCatalogState state,
+      List<ServiceRecord> eligible,
+      Predicate<NodeId> gone,
+      Instant now) {
+    if (state.protocol() < ProtocolVersions.RESILIENCE) {
       return List.of();
     }
     List<OsdSet> sets = state.sets().stream().filter(OsdSet::needsWitness).toList();

@@ -1,6 +1,6 @@
 /**
  * The DIR: the entity that registers all services and volumes. Its catalog is durable; heartbeat
- * state is kept only in memory. Start with {@link io.troupe.sharding.directory.DirEntity}.
+ * state is kept only in memory. Start with {@link io.troupe.sharding.directory.DirServiceEntity}.
  */
 @NullMarked
 package io.troupe.sharding.directory;

@@ -1,6 +1,7 @@
 package io.troupe.sharding.downing;
 
 import com.typesafe.config.Config;
+import io.troupe.sharding.link.TcpLivenessProbe;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.LongSupplier;

@@ -3,9 +3,11 @@ package io.troupe.sharding.downing;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.ClusterMemberInfo;
-import io.troupe.sharding.DirViewCache;
-import io.troupe.sharding.directory.DirReplicaCount;
+import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.DirServiceReplicaCount;
 import io.troupe.sharding.joining.FencedNodes;
+import io.troupe.sharding.joining.RemoteContactEvent;
+import io.troupe.sharding.link.TcpLivenessProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -106,7 +108,7 @@ final class NodeEvictionActor {
       Cluster cluster,
       NodeEvictionPolicy rule,
       Map<Address, TcpLivenessProbe> probes) {
-    DirViewCache dirViewCache = DirViewCache.get(context.getSystem());
+    ClusterViewCache dirViewCache = ClusterViewCache.get(context.getSystem());
     List<NodeId> dirMembers = dirViewCache.dirMembers();
     List<NodeEvictionPolicy.Peer> peers = peers(cluster, dirViewCache, probes);
     for (Address gone :
@@ -122,7 +124,7 @@ final class NodeEvictionActor {
    * @param probes the probes of unreachable members, kept between checks
    */
   private static List<NodeEvictionPolicy.Peer> peers(
-      Cluster cluster, DirViewCache dirViewCache, Map<Address, TcpLivenessProbe> probes) {
+      Cluster cluster, ClusterViewCache dirViewCache, Map<Address, TcpLivenessProbe> probes) {
     List<NodeId> dirMembers = dirViewCache.dirMembers();
     List<NodeEvictionPolicy.Peer> peers = new ArrayList<>();
     Set<Address> unreachable = new HashSet<>();
@@ -149,7 +151,7 @@ final class NodeEvictionActor {
 
   /** Probes a member. A decommissioned node counts as exited without a probe. */
   private static TcpLivenessProbe.Outcome probeOutcome(
-      Member m, DirViewCache dirViewCache, Map<Address, TcpLivenessProbe> probes) {
+      Member m, ClusterViewCache dirViewCache, Map<Address, TcpLivenessProbe> probes) {
     return ClusterMemberInfo.nodeOf(m).filter(dirViewCache::isDecommissioned).isPresent()
         ? TcpLivenessProbe.Outcome.REFUSED
         : probe(m.address(), probes);
@@ -180,14 +182,14 @@ final class NodeEvictionActor {
     }
     int most = 1;
     for (Member m : cluster.state().getMembers()) {
-      most = Math.max(most, DirReplicaCount.ofRoles(m.getRoles()));
+      most = Math.max(most, DirServiceReplicaCount.ofRoles(m.getRoles()));
     }
     return most;
   }
 
   private static void onQuarantined(
       ActorContext<Object> context, Cluster cluster, NodeEvictionPolicy rule, Address by) {
-    DirViewCache dirViewCache = DirViewCache.get(context.getSystem());
+    ClusterViewCache dirViewCache = ClusterViewCache.get(context.getSystem());
     List<NodeId> dirMembers = dirViewCache.dirMembers();
     if (rule.isEvictedBy(
         by, peers(cluster, dirViewCache, new HashMap<>()), dirMemberCount(cluster, dirMembers))) {

@@ -1,5 +1,6 @@
 package io.troupe.sharding.downing;
 
+import io.troupe.sharding.link.TcpLivenessProbe;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;

@@ -5,13 +5,14 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
-import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.GroupMemberStorage;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.ReplicationGroupId;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.lsm.tool.Loss;
-import io.troupe.sharding.directory.DirReplicaCount;
+import io.troupe.sharding.DirServiceReplicaCount;
+import io.troupe.sharding.ReplicationGroupIdFactory;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -59,7 +60,7 @@ public final class DamagedMemberTracker implements Extension {
   /** With such a gap, a member would miss files or volumes, and free referenced blocks. */
   private final List<Loss> lossesOfState;
 
-  private final Set<GroupId> groups = new HashSet<>();
+  private final Set<ReplicationGroupId> groups = new HashSet<>();
   private final Set<Kind> incomplete = EnumSet.noneOf(Kind.class);
 
   private DamagedMemberTracker(ActorSystem<?> system) {
@@ -77,15 +78,16 @@ public final class DamagedMemberTracker implements Extension {
     if (roles.contains(Role.OSD.label())) {
       incomplete.add(Kind.SETS);
     }
-    if (roles.contains(Role.DIR.label()) && DirReplicaCount.ofRoles(roles) > 1) {
+    if (roles.contains(Role.DIR.label()) && DirServiceReplicaCount.ofRoles(roles) > 1) {
       incomplete.add(Kind.DIRECTORY);
     }
-    GroupStore all = GroupStore.of(store);
+    ReplicationGroupStore all = ReplicationGroupStore.of(store);
     GroupMemberStorage.names(all).entrySet().stream()
         .filter(group -> !losses.isEmpty() || mayHaveLostState(group.getValue()))
         .forEach(group -> groups.add(group.getKey()));
-    if (isDamaged(DirStorageKeys.RANGES) && GroupMemberStorage.exists(all, GroupIds.DIR)) {
-      groups.add(GroupIds.DIR);
+    if (isDamaged(DirStorageKeys.RANGES)
+        && GroupMemberStorage.exists(all, ReplicationGroupIdFactory.DIR)) {
+      groups.add(ReplicationGroupIdFactory.DIR);
     }
     if (system.settings().config().getBoolean(TRUST_REPAIRED_KEY)) {
       LOG.warn("event=trusts-repaired-store groups={}", groups.size());
@@ -147,7 +149,7 @@ public final class DamagedMemberTracker implements Extension {
   }
 
   /** Keeps the vote of a member that only shares a damaged index with other groups. */
-  void clearIfIntact(GroupId group, GroupRanges ranges) {
+  void clearIfIntact(ReplicationGroupId group, GroupRanges ranges) {
     if (!isDamaged(ranges)) {
       clear(group);
     }
@@ -166,12 +168,12 @@ public final class DamagedMemberTracker implements Extension {
     return !losses.isEmpty() || !lossesOfState.isEmpty();
   }
 
-  public synchronized boolean contains(GroupId group) {
+  public synchronized boolean contains(ReplicationGroupId group) {
     return groups.contains(group);
   }
 
   /** The node has rejoined the group, has left it, or has no member to restore it from. */
-  public synchronized void clear(GroupId group) {
+  public synchronized void clear(ReplicationGroupId group) {
     if (groups.remove(group)) {
       resolveIfNone();
     }

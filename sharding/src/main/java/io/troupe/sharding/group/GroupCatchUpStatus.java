@@ -1,6 +1,6 @@
 package io.troupe.sharding.group;
 
-import io.troupe.lsm.group.GroupId;
+import io.troupe.lsm.group.ReplicationGroupId;
 
 /**
  * How far this node's member of a group has caught up.
@@ -10,4 +10,5 @@ import io.troupe.lsm.group.GroupId;
  *     member
  * @param percent approximate progress
  */
-public record GroupCatchUpStatus(GroupId group, String name, boolean complete, int percent) {}
+public record GroupCatchUpStatus(
+    ReplicationGroupId group, String name, boolean complete, int percent) {}

@@ -1,6 +1,6 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.pekko.CommitRoute;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +11,7 @@ public final class GroupCommitRoute implements CommitRoute {
   private final ReplicationGroupHandle group;
 
   /** The epoch at the route's creation, used for writes that name none. */
-  private final Epoch defaultEpoch;
+  private final MasterEpoch defaultEpoch;
 
   /**
    * Creates a route. Each write needs a new one, created before the reads on which the write is
@@ -29,7 +29,7 @@ public final class GroupCommitRoute implements CommitRoute {
 
   @Override
   public CompletionStage<Long> commit(WriteBatch batch, long epoch) {
-    return group.propose(batch, new Epoch(epoch));
+    return group.propose(batch, new MasterEpoch(epoch));
   }
 
   /** Returns a route that fails every commit. */

@@ -1,8 +1,8 @@
 package io.troupe.sharding.group;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.lsm.group.GroupId;
-import io.troupe.lsm.group.GroupMember;
+import io.troupe.lsm.group.ReplicationGroupId;
+import io.troupe.lsm.group.ReplicationGroupMember;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -33,7 +33,7 @@ final class GroupFailoverLogger {
     }
   }
 
-  private final GroupId group;
+  private final ReplicationGroupId group;
   private final Logger log;
   private final Stall expired = new Stall();
   private final Stall recovering = new Stall();
@@ -42,7 +42,7 @@ final class GroupFailoverLogger {
   private long masterActiveAt = System.nanoTime();
   private long leaseWonAt = masterActiveAt;
 
-  GroupFailoverLogger(GroupId group, Logger log) {
+  GroupFailoverLogger(ReplicationGroupId group, Logger log) {
     this.group = group;
     this.log = log;
   }
@@ -74,9 +74,9 @@ final class GroupFailoverLogger {
   }
 
   /** Logs stalls. Called periodically. */
-  void checkStalls(GroupMember member, MasterElection lease, Instant now) {
+  void checkStalls(ReplicationGroupMember member, MasterElection lease, Instant now) {
     long nanos = System.nanoTime();
-    Mastership mastership = lease.mastership();
+    GroupMasterLease mastership = lease.mastership();
     boolean over = !mastership.until().equals(Instant.MIN) && !mastership.isValid(now);
     if (expired.shouldLog(over, nanos)) {
       log.warn("group={} event=lease-not-renewed until={}", group, mastership.until());

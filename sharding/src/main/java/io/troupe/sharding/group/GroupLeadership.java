@@ -1,6 +1,6 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -20,11 +20,11 @@ public final class GroupLeadership {
   private final Supplier<ReplicationGroup> currentGroup;
   private final InstantSource clock;
   private final boolean isSole;
-  private volatile Epoch epoch;
+  private volatile MasterEpoch epoch;
   private volatile boolean ended;
 
   /** Completes when the leadership resumes in a new epoch, and fails when it ends. */
-  private CompletableFuture<Epoch> resumed = new CompletableFuture<>();
+  private CompletableFuture<MasterEpoch> resumed = new CompletableFuture<>();
 
   /**
    * Creates a leadership. Unless this node is the sole member, it starts with {@link #tryBegin}.
@@ -35,7 +35,7 @@ public final class GroupLeadership {
     this.currentGroup = currentGroup;
     this.clock = clock;
     this.isSole = currentGroup.get().isSole();
-    this.epoch = isSole ? ReplicationGroup.SOLE_MASTERSHIP.epoch() : Epoch.NONE;
+    this.epoch = isSole ? ReplicationGroup.SOLE_MASTERSHIP.epoch() : MasterEpoch.NONE;
   }
 
   /** Starts a leadership on the system clock, in the epoch that the group has now. */
@@ -61,24 +61,24 @@ public final class GroupLeadership {
 
   /** Starts the leadership if this node is master. Returns whether it has ever started. */
   public boolean tryBegin() {
-    return !epoch.equals(Epoch.NONE) || beginIfMaster();
+    return !epoch.equals(MasterEpoch.NONE) || beginIfMaster();
   }
 
   private synchronized boolean beginIfMaster() {
-    if (epoch.equals(Epoch.NONE)) {
-      epoch = leasedEpoch().orElse(Epoch.NONE);
+    if (epoch.equals(MasterEpoch.NONE)) {
+      epoch = leasedEpoch().orElse(MasterEpoch.NONE);
     }
-    return !epoch.equals(Epoch.NONE);
+    return !epoch.equals(MasterEpoch.NONE);
   }
 
   /** The epoch that fences this leadership's writes, or NONE before it has started. */
-  public Epoch epoch() {
+  public MasterEpoch epoch() {
     return epoch;
   }
 
   /** The epoch in which this node is master now. It may be later than {@link #epoch}. */
-  public Optional<Epoch> leasedEpoch() {
-    Mastership now = group().mastership();
+  public Optional<MasterEpoch> leasedEpoch() {
+    GroupMasterLease now = group().mastership();
     return now.isValid(clock.instant()) ? Optional.of(now.epoch()) : Optional.empty();
   }
 
@@ -95,13 +95,13 @@ public final class GroupLeadership {
     return isCurrent(group().mastership());
   }
 
-  private boolean isCurrent(Mastership now) {
-    return !ended && !now.epoch().equals(Epoch.NONE) && now.epoch().equals(epoch);
+  private boolean isCurrent(GroupMasterLease now) {
+    return !ended && !now.epoch().equals(MasterEpoch.NONE) && now.epoch().equals(epoch);
   }
 
   /** Whether the leadership is current and holds the lease. A sole member reads no clock. */
   public boolean serves() {
-    Mastership now = group().mastership();
+    GroupMasterLease now = group().mastership();
     return (isSole || now.isValid(clock.instant())) && isCurrent(now);
   }
 
@@ -122,8 +122,8 @@ public final class GroupLeadership {
   /**
    * Continues in a new epoch. The caller must have verified that no other member has served since.
    */
-  public void resume(Epoch now) {
-    CompletableFuture<Epoch> waiting;
+  public void resume(MasterEpoch now) {
+    CompletableFuture<MasterEpoch> waiting;
     synchronized (this) {
       if (ended || now.equals(epoch)) {
         return;
@@ -137,7 +137,7 @@ public final class GroupLeadership {
 
   /** Ends the leadership for good, so that it cannot resume. */
   public void end() {
-    CompletableFuture<Epoch> waiting;
+    CompletableFuture<MasterEpoch> waiting;
     synchronized (this) {
       ended = true;
       waiting = resumed;
@@ -154,7 +154,7 @@ public final class GroupLeadership {
    * Returns the epoch in which to retry a refused proposal: a newer one as soon as it exists, or
    * the same one after a pause. Fails if the leadership ends first.
    */
-  public synchronized CompletionStage<Epoch> retryEpoch(Epoch used, Duration pause) {
+  public synchronized CompletionStage<MasterEpoch> retryEpoch(MasterEpoch used, Duration pause) {
     return used.equals(epoch)
         ? resumed.copy().completeOnTimeout(used, pause.toMillis(), TimeUnit.MILLISECONDS)
         : CompletableFuture.completedFuture(epoch);

@@ -1,24 +1,24 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseNodeCommand;
+import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.LeaseEntity;
 import io.troupe.lease.LeaseNodeActor;
 import io.troupe.lsm.group.CatchUpProgress;
-import io.troupe.lsm.group.GroupMember;
 import io.troupe.lsm.group.GroupMemberEffects;
 import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.GroupMessage;
-import io.troupe.lsm.group.GroupSettings;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.ReplicationGroupMember;
+import io.troupe.lsm.group.ReplicationGroupMessage;
+import io.troupe.lsm.group.ReplicationGroupSettings;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.group.SnapshotTransferProgress;
-import io.troupe.lsm.replicated.LogMessage;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogReplicationMessage;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -36,9 +36,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one {@link GroupMember}: delivers messages, the lease and time, and sends its messages.
- * {@link MasterElection} decides when it becomes master, and {@link MembershipChangeExecutor}
- * changes the membership.
+ * Runs one {@link ReplicationGroupMember}: delivers messages, the lease and time, and sends its
+ * messages. {@link MasterElection} decides when it becomes master, and {@link
+ * MembershipChangeExecutor} changes the membership.
  */
 final class GroupMemberActor {
   /** The delay before a failed member restarts. */
@@ -49,7 +49,7 @@ final class GroupMemberActor {
 
   /** The services that a member needs from its node. */
   interface NodeContext {
-    void send(MemberId from, MemberId to, GroupMessage message);
+    void send(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message);
 
     /** Announces this member as a learner. */
     void announce(List<NodeId> to, MembershipChangePlan.Learner self, int percent);
@@ -65,12 +65,12 @@ final class GroupMemberActor {
     void progress(CatchUpProgress progress);
 
     /** The member serves from now on. */
-    void serving(Mastership mastership);
+    void serving(GroupMasterLease mastership);
   }
 
   /** The member's state, which is discarded after a failure. */
   private record RunningMember(
-      GroupMember member, MemberId self, MembershipChangeExecutor changes) {}
+      ReplicationGroupMember member, GroupMemberId self, MembershipChangeExecutor changes) {}
 
   private final ActorContext<GroupMemberCommand> context;
   private final TimerScheduler<GroupMemberCommand> timers;
@@ -101,7 +101,7 @@ final class GroupMemberActor {
       TimerScheduler<GroupMemberCommand> timers,
       ReplicationGroupSpec spec,
       NodeId node,
-      GroupStore store,
+      ReplicationGroupStore store,
       Executor blocking,
       NodeContext nodeContext,
       CompletableFuture<ReplicationGroupHandle> joined) {
@@ -131,7 +131,7 @@ final class GroupMemberActor {
   static Behavior<GroupMemberCommand> create(
       ReplicationGroupSpec spec,
       NodeId node,
-      GroupStore store,
+      ReplicationGroupStore store,
       Executor blocking,
       NodeContext nodeContext,
       CompletableFuture<ReplicationGroupHandle> joined) {
@@ -172,9 +172,10 @@ final class GroupMemberActor {
               ReplicationGroupSpec.newMember(node, ThreadLocalRandom.current().nextLong()),
               spec.membership());
     }
-    MemberId self =
+    GroupMemberId self =
         GroupMemberStorage.member(store, spec.id()).orElse(ReplicationGroupSpec.member(node));
-    return GroupMemberStorage.load(store, GroupSettings.of(spec.id(), self, spec.ranges()));
+    return GroupMemberStorage.load(
+        store, ReplicationGroupSettings.of(spec.id(), self, spec.ranges()));
   }
 
   private Behavior<GroupMemberCommand> behavior() {
@@ -227,10 +228,13 @@ final class GroupMemberActor {
                 ? lease.onViewClosed(closed, now)
                 : lease.onLeaseReply(view, reply, now));
       }
-      case GroupMemberCommand.PeerMessage(MemberId from, MemberId to, GroupMessage message) -> {
+      case GroupMemberCommand.PeerMessage(
+              GroupMemberId from,
+              GroupMemberId to,
+              ReplicationGroupMessage message) -> {
         // A node that left and rejoined is a new member, without the old one's promises.
         if (a != null && to.equals(a.self())) {
-          if (message instanceof GroupMessage.OfLog(LogMessage.Append _)) {
+          if (message instanceof ReplicationGroupMessage.OfLog(LogReplicationMessage.Append _)) {
             failoverLog.masterActive();
           }
           a.member().received(from, message);
@@ -277,9 +281,9 @@ final class GroupMemberActor {
   private void startMember(GroupMemberStorage start) {
     loading = false;
     ActorRef<GroupMemberCommand> me = context.getSelf();
-    MemberId self = start.settings().self();
-    GroupMember member =
-        new GroupMember(
+    GroupMemberId self = start.settings().self();
+    ReplicationGroupMember member =
+        new ReplicationGroupMember(
             start,
             task -> me.tell(new GroupMemberCommand.Run(task)),
             blocking,
@@ -321,19 +325,19 @@ final class GroupMemberActor {
     group.updateSpace(a.member().hasSpace(), a.member().isHandingOverForSpace());
     group.setSoleVoter(a.member().membership().voters().size() == 1);
     failoverLog.checkStalls(a.member(), lease, now);
-    Membership committed = a.member().committedMembership();
+    VoterConfiguration committed = a.member().committedMembership();
     if (lease.mastership().isValid(now) && lease.isActiveView(committed.view())) {
       a.changes().step(a.member(), group::isReady, group.beforeHandOver(), System.nanoTime());
       group.status(a.changes().status(a.member(), group::backfillProgress));
       // after the status, or a removed member would briefly count again
       group.leaving(a.changes().leaving());
     } else {
-      group.status(GroupStatus.NONE);
+      group.status(ReplicationGroupStatus.NONE);
       announce(a, committed);
     }
   }
 
-  private void announce(RunningMember a, Membership committed) {
+  private void announce(RunningMember a, VoterConfiguration committed) {
     long now = System.nanoTime();
     // A member that was offline may not know that it has lost its vote.
     boolean votes = committed.voters().contains(a.self()) && members.contains(node);
@@ -392,7 +396,8 @@ final class GroupMemberActor {
    * Removes the data of a group that has no running member here. The same condition applies, since
    * the member may merely not have started yet.
    */
-  static void leave(GroupStore store, GroupsCommand.Leave leave, Executor blocking) {
+  static void leave(
+      ReplicationGroupStore store, ReplicationGroupHostCommand.Leave leave, Executor blocking) {
     var unused =
         CompletableFuture.supplyAsync(
                 () -> {
@@ -447,7 +452,7 @@ final class GroupMemberActor {
   private void syncMembership() {
     RunningMember a = running;
     if (a != null) {
-      Membership now = a.member().committedMembership();
+      VoterConfiguration now = a.member().committedMembership();
       if (!lease.knows(now.view())) {
         context.getLog().info("group={} event=members now=\"{}\"", spec.id(), now);
         execute(
@@ -466,7 +471,7 @@ final class GroupMemberActor {
     for (MasterElection.Effect effect : effects) {
       RunningMember a = running;
       switch (effect) {
-        case MasterElection.Effect.Hold(CellView view) ->
+        case MasterElection.Effect.Hold(LeaseParticipantView view) ->
             nodeContext.sendToLeaseEntity(
                 node,
                 new LeaseCommand.Hold(spec.cell(), view, spec.lease(), leaseWatcherFor(view)));
@@ -476,7 +481,7 @@ final class GroupMemberActor {
             nodeContext.sendToLeaseActor(new LeaseNodeActor.Confirm(spec.cell(), known));
           }
         }
-        case MasterElection.Effect.Release(Epoch epoch, Optional<NodeId> successor) -> {
+        case MasterElection.Effect.Release(MasterEpoch epoch, Optional<NodeId> successor) -> {
           nodeContext.sendToLeaseActor(new LeaseNodeActor.Release(spec.cell(), epoch, successor));
           failoverLog.leaseReleased(successor);
         }
@@ -506,7 +511,7 @@ final class GroupMemberActor {
   }
 
   /** Returns the lease watcher. Each view has its own, so that late replies can be recognized. */
-  private ActorRef<LeaseReply> leaseWatcherFor(CellView view) {
+  private ActorRef<LeaseReply> leaseWatcherFor(LeaseParticipantView view) {
     ActorRef<LeaseReply> known = leaseWatcher;
     if (known != null) {
       return known;
@@ -534,14 +539,14 @@ final class GroupMemberActor {
   }
 
   private final class MemberEffects implements GroupMemberEffects {
-    private final MemberId self;
+    private final GroupMemberId self;
 
-    MemberEffects(MemberId self) {
+    MemberEffects(GroupMemberId self) {
       this.self = self;
     }
 
     @Override
-    public void send(MemberId to, GroupMessage message) {
+    public void send(GroupMemberId to, ReplicationGroupMessage message) {
       nodeContext.send(self, to, message);
     }
 
@@ -570,7 +575,7 @@ final class GroupMemberActor {
     }
 
     @Override
-    public void releaseLease(Optional<MemberId> to) {
+    public void releaseLease(Optional<GroupMemberId> to) {
       execute(lease.stepDown(to.map(ReplicationGroupSpec::node), Instant.now()));
     }
 

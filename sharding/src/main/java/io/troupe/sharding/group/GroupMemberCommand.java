@@ -1,18 +1,18 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.GroupMessage;
-import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.group.ReplicationGroupMessage;
+import io.troupe.lsm.replicated.GroupMemberId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A node-local message to the actor of one group member. */
 sealed interface GroupMemberCommand {
-  record PeerMessage(MemberId from, MemberId to, GroupMessage message)
+  record PeerMessage(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message)
       implements GroupMemberCommand {}
 
   /** The known current members and the desired members. */
@@ -36,7 +36,7 @@ sealed interface GroupMemberCommand {
    */
   record Leave(int view, CompletableFuture<Boolean> left) implements GroupMemberCommand {}
 
-  record Propose(WriteBatch batch, Epoch epoch, CompletableFuture<Long> done)
+  record Propose(WriteBatch batch, MasterEpoch epoch, CompletableFuture<Long> done)
       implements GroupMemberCommand {}
 
   record MoveTo(NodeId node, Runnable onDeclined) implements GroupMemberCommand {}

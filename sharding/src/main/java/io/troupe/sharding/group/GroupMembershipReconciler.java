@@ -1,16 +1,17 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Handovers;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.id.CellId;
+import io.troupe.actors.directory.PendingLeadershipTransfers;
+import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.ReplicationGroupIdFactory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -94,7 +95,7 @@ public final class GroupMembershipReconciler {
 
   private record Report() implements Command {}
 
-  private record HandoversRequested(Handovers handovers) implements Command {}
+  private record HandoversRequested(PendingLeadershipTransfers handovers) implements Command {}
 
   private record Serving(PartitionId id) implements Command {}
 
@@ -130,7 +131,7 @@ public final class GroupMembershipReconciler {
   private static final int MAX_REPORTED = 200;
 
   private final ActorContext<Command> context;
-  private final DirViewCache dirViewCache;
+  private final ClusterViewCache dirViewCache;
   private final NodeId self;
   private final Entities entities;
   private final ReplicationGroupHost replicationGroupHost;
@@ -148,7 +149,7 @@ public final class GroupMembershipReconciler {
 
   private GroupMembershipReconciler(
       ActorContext<Command> context,
-      DirViewCache dirViewCache,
+      ClusterViewCache dirViewCache,
       Entities entities,
       ReplicationGroupHost replicationGroupHost,
       GroupAdapter groupAdapter,
@@ -163,8 +164,8 @@ public final class GroupMembershipReconciler {
     this.lease = lease;
     this.damagedMemberTracker = DamagedMemberTracker.get(context.getSystem());
     for (PartitionId p : groupAdapter.localGroups()) {
-      damagedMemberTracker.clearIfIntact(GroupIds.of(p), groupAdapter.ranges(p));
-      boolean damaged = damagedMemberTracker.contains(GroupIds.of(p));
+      damagedMemberTracker.clearIfIntact(ReplicationGroupIdFactory.of(p), groupAdapter.ranges(p));
+      boolean damaged = damagedMemberTracker.contains(ReplicationGroupIdFactory.of(p));
       stages.put(
           p, damaged ? LocalMembershipAction.Stage.DOUBTFUL : LocalMembershipAction.Stage.LEFT);
     }
@@ -176,7 +177,7 @@ public final class GroupMembershipReconciler {
    * @param lease the duration of master leases
    */
   public static Behavior<Command> create(
-      DirViewCache dirViewCache,
+      ClusterViewCache dirViewCache,
       Entities entities,
       ReplicationGroupHost replicationGroupHost,
       GroupAdapter groupAdapter,
@@ -192,13 +193,14 @@ public final class GroupMembershipReconciler {
   private Behavior<Command> behavior(TimerScheduler<Command> timers) {
     timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
     timers.startTimerWithFixedDelay(new Report(), REPORT_INTERVAL);
-    ActorRef<Handovers> replyTo = context.messageAdapter(Handovers.class, HandoversRequested::new);
+    ActorRef<PendingLeadershipTransfers> replyTo =
+        context.messageAdapter(PendingLeadershipTransfers.class, HandoversRequested::new);
     return Behaviors.receiveMessage(
         command -> {
           switch (command) {
             case Tick l -> reconcile(dirViewCache.view());
             case Report r -> report(replyTo);
-            case HandoversRequested(Handovers handovers) ->
+            case HandoversRequested(PendingLeadershipTransfers handovers) ->
                 handovers
                     .all()
                     .forEach(
@@ -224,7 +226,7 @@ public final class GroupMembershipReconciler {
               appliedRecords.remove(id);
               missingSince.remove(id);
               groupAdapter.left(id);
-              damagedMemberTracker.clear(GroupIds.of(id));
+              damagedMemberTracker.clear(ReplicationGroupIdFactory.of(id));
             }
             case Failed(
                     PartitionId id,
@@ -314,7 +316,7 @@ public final class GroupMembershipReconciler {
   private boolean isServedElsewhere(PartitionId id, List<NodeId> nodes) {
     return entities
         .masters()
-        .of(GroupIds.of(id), nodes)
+        .of(ReplicationGroupIdFactory.of(id), nodes)
         .filter(master -> !master.equals(self))
         .isPresent();
   }
@@ -324,7 +326,8 @@ public final class GroupMembershipReconciler {
     context.getLog().info("group={} event=joins-anew", id);
     stages.put(id, LocalMembershipAction.Stage.UNDER_WAY);
     context.pipeToSelf(
-        replicationGroupHost.leave(GroupIds.of(id), groupAdapter.ranges(id), Integer.MAX_VALUE),
+        replicationGroupHost.leave(
+            ReplicationGroupIdFactory.of(id), groupAdapter.ranges(id), Integer.MAX_VALUE),
         (left, failure) ->
             failure == null && left
                 ? new StateDeleted(id, known)
@@ -336,9 +339,9 @@ public final class GroupMembershipReconciler {
     stages.put(id, LocalMembershipAction.Stage.UNDER_WAY);
     ReplicationGroupSpec spec =
         new ReplicationGroupSpec(
-            GroupIds.of(id),
+            ReplicationGroupIdFactory.of(id),
             id.toString(),
-            CellId.ofPartition(id),
+            LeasedResourceId.ofPartition(id),
             startMode,
             known,
             groupAdapter.ranges(id),
@@ -359,7 +362,7 @@ public final class GroupMembershipReconciler {
         .filter(l -> l.id().equals(id))
         .forEach(l -> group.witnesses(l.witnesses()));
     groupAdapter.joined(id, group);
-    damagedMemberTracker.clear(GroupIds.of(id));
+    damagedMemberTracker.clear(ReplicationGroupIdFactory.of(id));
     groupAdapter.mastershipChanged(id);
   }
 
@@ -374,7 +377,7 @@ public final class GroupMembershipReconciler {
       PartitionId id, LocalMembershipAction.Stage stage, List<NodeId> known, int view) {
     stages.put(id, LocalMembershipAction.Stage.UNDER_WAY);
     context.pipeToSelf(
-        replicationGroupHost.leave(GroupIds.of(id), groupAdapter.ranges(id), view),
+        replicationGroupHost.leave(ReplicationGroupIdFactory.of(id), groupAdapter.ranges(id), view),
         (left, failure) -> {
           if (failure != null) {
             return new Failed(id, stage, Optional.of(failure));
@@ -388,12 +391,12 @@ public final class GroupMembershipReconciler {
         });
   }
 
-  private void report(ActorRef<Handovers> replyTo) {
+  private void report(ActorRef<PendingLeadershipTransfers> replyTo) {
     List<PartitionStatus> served = new ArrayList<>();
     members.forEach(
         (id, group) -> {
-          Mastership mastership = group.mastership();
-          GroupStatus status = group.status();
+          GroupMasterLease mastership = group.mastership();
+          ReplicationGroupStatus status = group.status();
           if (mastership.isValid(Instant.now()) && !status.members().isEmpty()) {
             served.add(
                 new PartitionStatus(
@@ -409,7 +412,7 @@ public final class GroupMembershipReconciler {
     for (int from = 0; from < served.size(); from += MAX_REPORTED) {
       List<PartitionStatus> some =
           served.subList(from, Math.min(served.size(), from + MAX_REPORTED));
-      entities.tell(new DirectoryCommand.ReportPartitions(self, some, replyTo));
+      entities.tell(new DirServiceCommand.ReportPartitions(self, some, replyTo));
     }
   }
 }

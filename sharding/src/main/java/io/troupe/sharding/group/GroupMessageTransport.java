@@ -4,8 +4,8 @@ import com.typesafe.config.Config;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.serialization.SerializationException;
-import io.troupe.lsm.group.GroupMessage;
-import io.troupe.lsm.replicated.LogMessage;
+import io.troupe.lsm.group.ReplicationGroupMessage;
+import io.troupe.lsm.replicated.LogReplicationMessage;
 import io.troupe.sharding.SystemActorRouter;
 import io.troupe.sharding.link.DirectPeerLinkPool;
 import io.troupe.sharding.security.ArteryTlsProvider;
@@ -31,7 +31,7 @@ final class GroupMessageTransport implements AutoCloseable {
 
   private final NodeId self;
   private final String host;
-  private final SystemActorRouter<GroupsCommand> routes;
+  private final SystemActorRouter<ReplicationGroupHostCommand> routes;
   private final Serializer serializer;
   private final Optional<DirectPeerLinkPool> links;
 
@@ -41,7 +41,10 @@ final class GroupMessageTransport implements AutoCloseable {
    * @param actor receives the incoming messages
    */
   GroupMessageTransport(
-      ActorSystem<?> system, NodeId self, String name, ActorRef<GroupsCommand> actor) {
+      ActorSystem<?> system,
+      NodeId self,
+      String name,
+      ActorRef<ReplicationGroupHostCommand> actor) {
     Config config = system.settings().config();
     this.self = self;
     this.host = config.getString(ARTERY + "canonical.hostname");
@@ -59,14 +62,14 @@ final class GroupMessageTransport implements AutoCloseable {
   private static Serializer serializer(ActorSystem<?> system) {
     try {
       return SerializationExtension.get(system.classicSystem())
-          .serializerFor(GroupsCommand.Envelope.class);
+          .serializerFor(ReplicationGroupHostCommand.Envelope.class);
     } catch (NotSerializableException e) {
       throw new IllegalStateException("messages of groups have no serializer", e);
     }
   }
 
   private Optional<DirectPeerLinkPool> open(
-      TlsContext tlsContext, int maxBytes, ActorRef<GroupsCommand> actor) {
+      TlsContext tlsContext, int maxBytes, ActorRef<ReplicationGroupHostCommand> actor) {
     try {
       return Optional.of(
           DirectPeerLinkPool.open(
@@ -75,35 +78,37 @@ final class GroupMessageTransport implements AutoCloseable {
               maxBytes,
               bytes -> deliver(bytes, actor),
               System::nanoTime,
-              (node, reconnect) -> routes.send(node, new GroupsCommand.AskLink(self, reconnect))));
+              (node, reconnect) ->
+                  routes.send(node, new ReplicationGroupHostCommand.AskLink(self, reconnect))));
     } catch (IOException e) {
       LOG.warn("host={} event=no-links reason=\"{}\"", host, e.getMessage());
       return Optional.empty();
     }
   }
 
-  private void deliver(byte[] bytes, ActorRef<GroupsCommand> actor) {
+  private void deliver(byte[] bytes, ActorRef<ReplicationGroupHostCommand> actor) {
     try {
-      actor.tell((GroupsCommand) serializer.fromBinary(bytes));
+      actor.tell((ReplicationGroupHostCommand) serializer.fromBinary(bytes));
     } catch (SerializationException e) {
       LOG.warn("event=message-refused reason=\"{}\"", e.getMessage()); // perhaps from a newer node
     }
   }
 
   /** Sends a message, or drops it if the node is not a cluster member. */
-  void send(NodeId to, GroupsCommand message) {
+  void send(NodeId to, ReplicationGroupHostCommand message) {
     routes.send(to, message);
   }
 
   /** Like {@link #send}, but uses a direct link for log messages. */
-  void sendEnvelope(NodeId to, GroupsCommand.Envelope envelope) {
+  void sendEnvelope(NodeId to, ReplicationGroupHostCommand.Envelope envelope) {
     routes
         .to(to)
         .ifPresent(
             route -> {
               boolean sent =
                   links.isPresent()
-                      && envelope.message() instanceof GroupMessage.OfLog(LogMessage message)
+                      && envelope.message()
+                          instanceof ReplicationGroupMessage.OfLog(LogReplicationMessage message)
                       && kind(message) != Kind.ASIDE
                       && links
                           .get()
@@ -126,48 +131,52 @@ final class GroupMessageTransport implements AutoCloseable {
     ASIDE
   }
 
-  private static Kind kind(LogMessage message) {
+  private static Kind kind(LogReplicationMessage message) {
     return switch (message) {
-      case LogMessage.Append a -> Kind.QUESTION;
-      case LogMessage.Prepare p -> Kind.QUESTION;
-      case LogMessage.Fetch f -> Kind.QUESTION;
-      case LogMessage.Appended a -> Kind.ANSWER;
-      case LogMessage.Promised p -> Kind.ANSWER;
-      case LogMessage.Refused r -> Kind.ANSWER;
-      case LogMessage.Fetched f -> Kind.ANSWER;
-      case LogMessage.Mismatch m -> Kind.ANSWER;
-      case LogMessage.AskMaster a -> Kind.ASIDE;
-      case LogMessage.NoMaster n -> Kind.ASIDE;
-      case LogMessage.Needed n -> Kind.ASIDE;
+      case LogReplicationMessage.Append a -> Kind.QUESTION;
+      case LogReplicationMessage.Prepare p -> Kind.QUESTION;
+      case LogReplicationMessage.Fetch f -> Kind.QUESTION;
+      case LogReplicationMessage.Appended a -> Kind.ANSWER;
+      case LogReplicationMessage.Promised p -> Kind.ANSWER;
+      case LogReplicationMessage.Refused r -> Kind.ANSWER;
+      case LogReplicationMessage.Fetched f -> Kind.ANSWER;
+      case LogReplicationMessage.Mismatch m -> Kind.ANSWER;
+      case LogReplicationMessage.AskMaster a -> Kind.ASIDE;
+      case LogReplicationMessage.NoMaster n -> Kind.ASIDE;
+      case LogReplicationMessage.Needed n -> Kind.ASIDE;
     };
   }
 
   /** Sends to all members of the cluster. */
-  void sendAll(GroupsCommand message) {
+  void sendAll(ReplicationGroupHostCommand message) {
     routes.sendAll(message);
   }
 
-  void onReceived(GroupsCommand.Envelope envelope) {
+  void onReceived(ReplicationGroupHostCommand.Envelope envelope) {
     if (links.isPresent()
-        && envelope.message() instanceof GroupMessage.OfLog(LogMessage message)
+        && envelope.message()
+            instanceof ReplicationGroupMessage.OfLog(LogReplicationMessage message)
         && kind(message) == Kind.ANSWER) {
       links.get().onReply(ReplicationGroupSpec.node(envelope.from()));
     }
   }
 
   /** Handles another node's request for a link to this one. */
-  void onLinkRequest(GroupsCommand.AskLink by) {
+  void onLinkRequest(ReplicationGroupHostCommand.AskLink by) {
     links.ifPresent(
         all -> {
           if (by.reconnect()) {
             all.drop(by.from());
           }
           all.invitation()
-              .ifPresent(i -> routes.send(by.from(), new GroupsCommand.Invites(self, host, i)));
+              .ifPresent(
+                  i ->
+                      routes.send(
+                          by.from(), new ReplicationGroupHostCommand.Invites(self, host, i)));
         });
   }
 
-  void onInvitation(GroupsCommand.Invites by) {
+  void onInvitation(ReplicationGroupHostCommand.Invites by) {
     links.ifPresent(all -> all.onInvitation(by.by(), by.host(), by.to()));
   }
 

@@ -1,8 +1,8 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
+import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import java.time.Duration;
 import java.time.Instant;
@@ -61,13 +61,13 @@ final class MasterElection {
   /** An action to perform, in order. */
   sealed interface Effect {
     /** Acquire and renew the lease in this view instead of any other. */
-    record Hold(CellView view) implements Effect {}
+    record Hold(LeaseParticipantView view) implements Effect {}
 
     /** Confirm that the member is alive and wants the lease that it holds or waits for. */
     record Confirm() implements Effect {}
 
     /** Release the lease of the epoch; the successor may try first. */
-    record Release(Epoch epoch, Optional<NodeId> successor) implements Effect {}
+    record Release(MasterEpoch epoch, Optional<NodeId> successor) implements Effect {}
 
     /** Release any lease and cancel the request. */
     record Withdraw() implements Effect {}
@@ -102,7 +102,7 @@ final class MasterElection {
   /** Returns a random number in [0, bound). */
   private final LongUnaryOperator random;
 
-  private CellView view = CellView.ALONE;
+  private LeaseParticipantView view = LeaseParticipantView.ALONE;
   private boolean viewStarted;
 
   /**
@@ -117,7 +117,7 @@ final class MasterElection {
   private Instant latest = Instant.EPOCH;
   private MemberState member = new MemberState(false, false, false, Optional.empty());
   private boolean searching;
-  private Epoch leaseEpoch = Epoch.NONE;
+  private MasterEpoch leaseEpoch = MasterEpoch.NONE;
   private Instant leasedUntil = Instant.MIN;
 
   /**
@@ -125,7 +125,7 @@ final class MasterElection {
    * never be reported, and two masters would keep deposing each other. Compared for equality, since
    * epochs can decrease if clocks were ahead and the nodes that remember are gone.
    */
-  private Epoch pastEpoch = Epoch.NONE;
+  private MasterEpoch pastEpoch = MasterEpoch.NONE;
 
   private long logEpoch;
 
@@ -135,8 +135,10 @@ final class MasterElection {
   }
 
   /** Whether this member may act, and until when. */
-  Mastership mastership() {
-    return logEpoch == 0 ? Mastership.NONE : new Mastership(new Epoch(logEpoch), leasedUntil);
+  GroupMasterLease mastership() {
+    return logEpoch == 0
+        ? GroupMasterLease.NONE
+        : new GroupMasterLease(new MasterEpoch(logEpoch), leasedUntil);
   }
 
   /**
@@ -159,7 +161,7 @@ final class MasterElection {
       release(Optional.empty(), effects);
     }
     effects.add(new Effect.Withdraw());
-    view = CellView.ALONE;
+    view = LeaseParticipantView.ALONE;
     viewStarted = false;
     searching = false;
     logEpoch = 0;
@@ -171,7 +173,7 @@ final class MasterElection {
   }
 
   private boolean isHeld() {
-    return !leaseEpoch.equals(Epoch.NONE);
+    return !leaseEpoch.equals(MasterEpoch.NONE);
   }
 
   /**
@@ -191,7 +193,7 @@ final class MasterElection {
       effects.add(new Effect.Follow());
     }
     effects.add(new Effect.Withdraw());
-    view = new CellView(number, members);
+    view = new LeaseParticipantView(number, members);
     viewStarted = false;
     searching = false;
     closed.clear();
@@ -350,7 +352,7 @@ final class MasterElection {
           effects.add(new Effect.Lead());
         }
       }
-      case LeaseReply.Lost lost when lost.epoch().equals(Epoch.NONE) -> {
+      case LeaseReply.Lost lost when lost.epoch().equals(MasterEpoch.NONE) -> {
         // The lease actor does not know this request.
         if (isHeld()) {
           stop(effects);
@@ -396,14 +398,14 @@ final class MasterElection {
   }
 
   private void release(Optional<NodeId> successor, List<Effect> effects) {
-    Epoch held = leaseEpoch;
+    MasterEpoch held = leaseEpoch;
     stop(effects);
     effects.add(new Effect.Release(held, successor));
   }
 
   private void stop(List<Effect> effects) {
     pastEpoch = leaseEpoch;
-    leaseEpoch = Epoch.NONE;
+    leaseEpoch = MasterEpoch.NONE;
     leasedUntil = Instant.MIN;
     effects.add(new Effect.Follow());
   }

@@ -3,9 +3,9 @@ package io.troupe.sharding.group;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.GroupMember;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
+import io.troupe.lsm.group.ReplicationGroupMember;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,11 +37,11 @@ final class MembershipChangeExecutor {
 
   private record Announcement(MembershipChangePlan.Learner learner, int percent, long at) {}
 
-  private final MemberId self;
-  private final Predicate<MemberId> isWitness;
+  private final GroupMemberId self;
+  private final Predicate<GroupMemberId> isWitness;
   private final Map<NodeId, Announcement> announcements = new HashMap<>();
   private List<NodeId> wanted = List.of();
-  private Set<MemberId> learners = Set.of();
+  private Set<GroupMemberId> learners = Set.of();
   private boolean waiting;
 
   /** The requested next master, if any. */
@@ -66,7 +66,7 @@ final class MembershipChangeExecutor {
   /** The index of the empty proposal, which responsive members have; 0 if there is none. */
   private long probe;
 
-  MembershipChangeExecutor(MemberId self, Predicate<MemberId> isWitness) {
+  MembershipChangeExecutor(GroupMemberId self, Predicate<GroupMemberId> isWitness) {
     this.self = self;
     this.isWitness = isWitness;
   }
@@ -116,11 +116,11 @@ final class MembershipChangeExecutor {
    * @param beforeHandOver closes that data cleanly before another member becomes master
    */
   void step(
-      GroupMember member,
-      Predicate<MemberId> ready,
+      ReplicationGroupMember member,
+      Predicate<GroupMemberId> ready,
       Optional<Consumer<NodeId>> beforeHandOver,
       long nowNanos) {
-    Membership now = member.committedMembership();
+    VoterConfiguration now = member.committedMembership();
     announcements
         .values()
         .removeIf(
@@ -150,7 +150,7 @@ final class MembershipChangeExecutor {
     }
     long probeIndex = probe;
     probe = 0;
-    Predicate<MemberId> responsive =
+    Predicate<GroupMemberId> responsive =
         m -> probeIndex > 0 && member.matchIndex(m).orElse(0L) >= probeIndex && ready.test(m);
     MembershipChangePlan plan =
         MembershipChangePlan.next(
@@ -177,7 +177,7 @@ final class MembershipChangeExecutor {
     } else if (plan.change().isPresent() && selfComplete) {
       change(member, plan.change().get());
     } else if (probeIndex > 0 && (plan.successor().isPresent() || successor.isPresent())) {
-      Optional<MemberId> named =
+      Optional<GroupMemberId> named =
           now.voters().stream()
               .filter(v -> successor.filter(ReplicationGroupSpec.node(v)::equals).isPresent())
               .filter(responsive)
@@ -198,34 +198,34 @@ final class MembershipChangeExecutor {
     }
   }
 
-  private static Optional<NodeId> removedNode(Membership now, Membership next) {
+  private static Optional<NodeId> removedNode(VoterConfiguration now, VoterConfiguration next) {
     return now.voters().stream()
         .filter(v -> !next.voters().contains(v))
         .map(ReplicationGroupSpec::node)
         .findFirst();
   }
 
-  private void handOver(GroupMember member, MemberId to, long nowNanos) {
+  private void handOver(ReplicationGroupMember member, GroupMemberId to, long nowNanos) {
     handingOverSince = Optional.of(nowNanos);
     member.transfer(to);
   }
 
-  private boolean isDone(Membership now) {
+  private boolean isDone(VoterConfiguration now) {
     return wanted.isEmpty() || Set.copyOf(nodesOf(now)).equals(Set.copyOf(wanted));
   }
 
-  private static List<NodeId> nodesOf(Membership membership) {
+  private static List<NodeId> nodesOf(VoterConfiguration membership) {
     return membership.voters().stream().map(ReplicationGroupSpec::node).toList();
   }
 
-  private void setLearners(GroupMember member, Set<MemberId> next) {
-    Set<MemberId> before = learners;
+  private void setLearners(ReplicationGroupMember member, Set<GroupMemberId> next) {
+    Set<GroupMemberId> before = learners;
     learners = next;
     next.stream().filter(m -> !before.contains(m)).forEach(m -> member.setLearner(m, true));
     before.stream().filter(m -> !next.contains(m)).forEach(m -> member.setLearner(m, false));
   }
 
-  private void sendProbe(GroupMember member) {
+  private void sendProbe(ReplicationGroupMember member) {
     int startRound = round;
     waiting = true;
     var unused =
@@ -240,7 +240,7 @@ final class MembershipChangeExecutor {
                 });
   }
 
-  private void change(GroupMember member, Membership next) {
+  private void change(ReplicationGroupMember member, VoterConfiguration next) {
     int startRound = round;
     waiting = true;
     LOG.info("member={} event=changing-members to={}", self, next);
@@ -262,12 +262,13 @@ final class MembershipChangeExecutor {
    *
    * @param backfillPercent the percentage that a member has of the group's data outside the log
    */
-  GroupStatus status(GroupMember member, ToIntFunction<MemberId> backfillPercent) {
-    Membership now = member.committedMembership();
-    Predicate<MemberId> votes = now.voters()::contains;
-    List<MemberId> all = new ArrayList<>(now.voters());
+  ReplicationGroupStatus status(
+      ReplicationGroupMember member, ToIntFunction<GroupMemberId> backfillPercent) {
+    VoterConfiguration now = member.committedMembership();
+    Predicate<GroupMemberId> votes = now.voters()::contains;
+    List<GroupMemberId> all = new ArrayList<>(now.voters());
     learners.stream().filter(votes.negate()).forEach(all::add);
-    return new GroupStatus(
+    return new ReplicationGroupStatus(
         now.view(),
         all.stream()
             .map(
@@ -279,11 +280,13 @@ final class MembershipChangeExecutor {
             .toList());
   }
 
-  private int percent(GroupMember member, MemberId of) {
+  private int percent(ReplicationGroupMember member, GroupMemberId of) {
     long last = member.lastIndex();
     long match = of.equals(self) ? last : member.matchIndex(of).orElse(0L);
     if (match > 0) {
-      return match + GroupMember.MAX_CAUGHT_UP_LAG >= last ? 100 : (int) (100 * match / last);
+      return match + ReplicationGroupMember.MAX_CAUGHT_UP_LAG >= last
+          ? 100
+          : (int) (100 * match / last);
     }
     return Optional.ofNullable(announcements.get(ReplicationGroupSpec.node(of)))
         .map(Announcement::percent)

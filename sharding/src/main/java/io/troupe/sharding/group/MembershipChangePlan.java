@@ -1,8 +1,8 @@
 package io.troupe.sharding.group;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -27,7 +27,9 @@ import java.util.function.Predicate;
  * @param successor the member to hand over to, so that this master can be removed
  */
 record MembershipChangePlan(
-    List<MemberId> learners, Optional<Membership> change, Optional<MemberId> successor) {
+    List<GroupMemberId> learners,
+    Optional<VoterConfiguration> change,
+    Optional<GroupMemberId> successor) {
   private static final MembershipChangePlan DONE =
       new MembershipChangePlan(List.of(), Optional.empty(), Optional.empty());
 
@@ -36,7 +38,7 @@ record MembershipChangePlan(
    *
    * @param view the number of the newest membership in its log
    */
-  record Learner(MemberId member, int view) {}
+  record Learner(GroupMemberId member, int view) {}
 
   /**
    * Plans the next step.
@@ -48,11 +50,11 @@ record MembershipChangePlan(
    * @param current whether a member responds and is caught up
    */
   static MembershipChangePlan next(
-      Membership now,
-      MemberId self,
+      VoterConfiguration now,
+      GroupMemberId self,
       Collection<NodeId> wanted,
       Collection<Learner> waiting,
-      Predicate<MemberId> current) {
+      Predicate<GroupMemberId> current) {
     return next(now, self, wanted, waiting, current, false, m -> false);
   }
 
@@ -64,18 +66,18 @@ record MembershipChangePlan(
    * @param isWitness whether a member cannot succeed the master
    */
   static MembershipChangePlan next(
-      Membership now,
-      MemberId self,
+      VoterConfiguration now,
+      GroupMemberId self,
       Collection<NodeId> wanted,
       Collection<Learner> waiting,
-      Predicate<MemberId> current,
+      Predicate<GroupMemberId> current,
       boolean hasDataOutsideLog,
-      Predicate<MemberId> isWitness) {
-    Predicate<MemberId> responsive = m -> m.equals(self) || current.test(m);
-    List<MemberId> learners = new ArrayList<>();
+      Predicate<GroupMemberId> isWitness) {
+    Predicate<GroupMemberId> responsive = m -> m.equals(self) || current.test(m);
+    List<GroupMemberId> learners = new ArrayList<>();
     boolean complete = true;
     for (NodeId node : wanted) {
-      Optional<MemberId> voter =
+      Optional<GroupMemberId> voter =
           now.voters().stream().filter(v -> ReplicationGroupSpec.node(v).equals(node)).findFirst();
       if (voter.isPresent()) {
         boolean another =
@@ -94,7 +96,7 @@ record MembershipChangePlan(
       for (Learner w : waiting) {
         if (ReplicationGroupSpec.node(w.member()).equals(node)) {
           learners.add(w.member());
-          Membership more = now.with(w.member());
+          VoterConfiguration more = now.with(w.member());
           if (responsive.test(w.member()) && more.majority(responsive)) {
             return new MembershipChangePlan(learners, Optional.of(more), Optional.empty());
           }
@@ -123,18 +125,18 @@ record MembershipChangePlan(
   }
 
   private static MembershipChangePlan planRemoval(
-      Membership now,
-      MemberId self,
+      VoterConfiguration now,
+      GroupMemberId self,
       Collection<NodeId> wanted,
-      Predicate<MemberId> responsive,
-      Predicate<MemberId> isWitness) {
-    TreeSet<MemberId> surplus = new TreeSet<>(now.voters());
+      Predicate<GroupMemberId> responsive,
+      Predicate<GroupMemberId> isWitness) {
+    TreeSet<GroupMemberId> surplus = new TreeSet<>(now.voters());
     surplus.removeIf(v -> wanted.contains(ReplicationGroupSpec.node(v)));
-    Optional<MemberId> lost = surplus.stream().filter(v -> !responsive.test(v)).findFirst();
-    Optional<MemberId> other = surplus.stream().filter(v -> !v.equals(self)).findFirst();
-    Optional<MemberId> going = lost.or(() -> other);
+    Optional<GroupMemberId> lost = surplus.stream().filter(v -> !responsive.test(v)).findFirst();
+    Optional<GroupMemberId> other = surplus.stream().filter(v -> !v.equals(self)).findFirst();
+    Optional<GroupMemberId> going = lost.or(() -> other);
     if (going.isPresent()) {
-      Membership fewer = now.without(going.get());
+      VoterConfiguration fewer = now.without(going.get());
       return fewer.majority(responsive)
           ? new MembershipChangePlan(List.of(), Optional.of(fewer), Optional.empty())
           : DONE;

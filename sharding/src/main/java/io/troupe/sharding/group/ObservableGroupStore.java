@@ -4,16 +4,16 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /** Passes each batch of a group member to an observer, before readers can see it. Thread-safe. */
-final class ObservableGroupStore implements GroupStore {
-  private final GroupStore store;
+final class ObservableGroupStore implements ReplicationGroupStore {
+  private final ReplicationGroupStore store;
   private Consumer<WriteBatch> observer = batch -> {};
 
-  ObservableGroupStore(GroupStore store) {
+  ObservableGroupStore(ReplicationGroupStore store) {
     this.store = store;
   }
 

@@ -3,14 +3,14 @@ package io.troupe.sharding.group;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.ForcedRecovery;
-import io.troupe.lsm.group.GroupId;
+import io.troupe.lsm.group.ForcedQuorumRecovery;
 import io.troupe.lsm.group.GroupMemberStorage;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.lsm.group.GroupSettings;
-import io.troupe.lsm.group.GroupStore;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
+import io.troupe.lsm.group.ReplicationGroupId;
+import io.troupe.lsm.group.ReplicationGroupSettings;
+import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
@@ -26,30 +26,30 @@ public final class OfflineGroupMember {
 
   /** Empty unless the node is a voter according to its own log. */
   public static Optional<OfflineGroupMember> voter(
-      GroupStore store, NodeId node, GroupId group, GroupRanges ranges) {
+      ReplicationGroupStore store, NodeId node, ReplicationGroupId group, GroupRanges ranges) {
     if (GroupMemberStorage.newestView(store, group) < 1) {
       return Optional.empty();
     }
-    MemberId self =
+    GroupMemberId self =
         GroupMemberStorage.member(store, group).orElse(ReplicationGroupSpec.member(node));
     GroupMemberStorage start =
-        GroupMemberStorage.load(store, GroupSettings.of(group, self, ranges));
-    return ForcedRecovery.membership(start).voters().contains(self)
+        GroupMemberStorage.load(store, ReplicationGroupSettings.of(group, self, ranges));
+    return ForcedQuorumRecovery.membership(start).voters().contains(self)
         ? Optional.of(new OfflineGroupMember(start))
         : Optional.empty();
   }
 
   /** The newest membership in its log. */
   public PartitionRecord membership() {
-    Membership newest = ForcedRecovery.membership(start);
+    VoterConfiguration newest = ForcedQuorumRecovery.membership(start);
     List<NodeId> voters = newest.voters().stream().map(ReplicationGroupSpec::node).toList();
     return new PartitionRecord(newest.view(), voters, voters);
   }
 
-  /** See {@link ForcedRecovery#continueAlone}. This object is out of date afterwards. */
+  /** See {@link ForcedQuorumRecovery#continueAlone}. This object is out of date afterwards. */
   public void continueAlone(Consumer<WriteBatch> amend) {
     NodeId node = ReplicationGroupSpec.node(start.settings().self());
-    ForcedRecovery.continueAlone(
+    ForcedQuorumRecovery.continueAlone(
         start, ReplicationGroupSpec.newMember(node, ThreadLocalRandom.current().nextLong()), amend);
   }
 }

@@ -1,6 +1,6 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.pekko.CommitRoute;
 import java.time.Instant;
@@ -19,13 +19,13 @@ public interface ReplicationGroup {
    * The permanent mastership of a sole member. A log that later adopts the member's data never
    * serves in this epoch, and so refuses writes that were still in flight.
    */
-  Mastership SOLE_MASTERSHIP = new Mastership(new Epoch(1), Instant.MAX);
+  GroupMasterLease SOLE_MASTERSHIP = new GroupMasterLease(new MasterEpoch(1), Instant.MAX);
 
   /** A group that has only ever had this node. It has no log and commits straight to the store. */
   ReplicationGroup SOLE =
       new ReplicationGroup() {
         @Override
-        public Mastership mastership() {
+        public GroupMasterLease mastership() {
           return SOLE_MASTERSHIP;
         }
 
@@ -41,10 +41,10 @@ public interface ReplicationGroup {
       };
 
   /** A group with a log in which this node does not participate now. It refuses all writes. */
-  ReplicationGroup ABSENT = () -> Mastership.NONE;
+  ReplicationGroup ABSENT = () -> GroupMasterLease.NONE;
 
   /** The most recently published mastership. Callers must check its validity against the clock. */
-  Mastership mastership();
+  GroupMasterLease mastership();
 
   /** Whether the group has no log. A group that shrinks to one member keeps its log. */
   default boolean isSole() {
@@ -60,8 +60,8 @@ public interface ReplicationGroup {
   }
 
   /** The log's recent status on its master; elsewhere it lists no members. */
-  default GroupStatus status() {
-    return GroupStatus.NONE;
+  default ReplicationGroupStatus status() {
+    return ReplicationGroupStatus.NONE;
   }
 
   /** False if the log recently refused writes that need space, on this node or on a majority. */

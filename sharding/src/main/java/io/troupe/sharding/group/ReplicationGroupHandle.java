@@ -1,12 +1,12 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.ProposalException;
+import io.troupe.lsm.group.ReplicationGroupId;
 import io.troupe.lsm.pekko.CommitRoute;
-import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.replicated.GroupMemberId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -36,14 +36,14 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
      *
      * @param member changes each time the node joins, when it starts without data
      */
-    int percentOf(NodeId node, MemberId member);
+    int percentOf(NodeId node, GroupMemberId member);
   }
 
-  private final GroupId id;
+  private final ReplicationGroupId id;
   private final NodeId self;
   private final ObservableGroupStore store;
-  private volatile Mastership mastership = Mastership.NONE;
-  private volatile GroupStatus status = GroupStatus.NONE;
+  private volatile GroupMasterLease mastership = GroupMasterLease.NONE;
+  private volatile ReplicationGroupStatus status = ReplicationGroupStatus.NONE;
   private final ActorRef<GroupMemberCommand> member;
 
   /**
@@ -68,14 +68,17 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
   private long handedOverAt = System.nanoTime() - HAND_OVER_INTERVAL_NANOS;
 
   ReplicationGroupHandle(
-      GroupId id, NodeId self, ActorRef<GroupMemberCommand> member, ObservableGroupStore store) {
+      ReplicationGroupId id,
+      NodeId self,
+      ActorRef<GroupMemberCommand> member,
+      ObservableGroupStore store) {
     this.id = id;
     this.store = store;
     this.self = self;
     this.member = member;
   }
 
-  public GroupId id() {
+  public ReplicationGroupId id() {
     return id;
   }
 
@@ -90,11 +93,11 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
   }
 
   @Override
-  public Mastership mastership() {
-    return witnesses.contains(self) ? Mastership.NONE : mastership;
+  public GroupMasterLease mastership() {
+    return witnesses.contains(self) ? GroupMasterLease.NONE : mastership;
   }
 
-  void mastership(Mastership now) {
+  void mastership(GroupMasterLease now) {
     mastership = now;
   }
 
@@ -104,11 +107,11 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
   }
 
   @Override
-  public GroupStatus status() {
+  public ReplicationGroupStatus status() {
     return status;
   }
 
-  void status(GroupStatus now) {
+  void status(ReplicationGroupStatus now) {
     status = now;
   }
 
@@ -130,7 +133,7 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
    *
    * @param epoch the epoch of the reads on which the batch is based; it is refused in any other
    */
-  public CompletionStage<Long> propose(WriteBatch batch, Epoch epoch) {
+  public CompletionStage<Long> propose(WriteBatch batch, MasterEpoch epoch) {
     CompletableFuture<Long> done = new CompletableFuture<>();
     GroupMemberCommand.Propose proposal = new GroupMemberCommand.Propose(batch, epoch, done);
     pending.add(proposal);
@@ -146,7 +149,7 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
    */
   void markStopped() {
     stopped = true;
-    mastership = Mastership.NONE;
+    mastership = GroupMasterLease.NONE;
     pending.forEach(
         proposal ->
             proposal
@@ -228,17 +231,17 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
     witnesses = nodes;
   }
 
-  boolean isWitness(MemberId member) {
+  boolean isWitness(GroupMemberId member) {
     return !witnesses.isEmpty() && witnesses.contains(ReplicationGroupSpec.node(member));
   }
 
-  int backfillProgress(MemberId member) {
+  int backfillProgress(GroupMemberId member) {
     return isWitness(member)
         ? 100
         : backfillProgress.percentOf(ReplicationGroupSpec.node(member), member);
   }
 
-  boolean isReady(MemberId member) {
+  boolean isReady(GroupMemberId member) {
     return backfillProgress(member) == 100;
   }
 

@@ -5,12 +5,12 @@ import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.CatchUpProgress;
-import io.troupe.lsm.group.GroupId;
-import io.troupe.lsm.group.GroupMessage;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.lsm.group.GroupSettings;
-import io.troupe.lsm.group.GroupStore;
-import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.group.ReplicationGroupId;
+import io.troupe.lsm.group.ReplicationGroupMessage;
+import io.troupe.lsm.group.ReplicationGroupSettings;
+import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.joining.FencedNodes;
 import java.time.Instant;
@@ -47,14 +47,14 @@ public final class ReplicationGroupHost {
   /** Allows for actor paths and other envelope data. */
   private static final int ENVELOPE_OVERHEAD_BYTES = 16 << 10;
 
-  private final ActorRef<GroupsCommand> actor;
-  private final Map<GroupId, ReplicationGroupHandle> joined;
-  private final Map<GroupId, GroupCatchUpStatus> progress;
+  private final ActorRef<ReplicationGroupHostCommand> actor;
+  private final Map<ReplicationGroupId, ReplicationGroupHandle> joined;
+  private final Map<ReplicationGroupId, GroupCatchUpStatus> progress;
 
   private ReplicationGroupHost(
-      ActorRef<GroupsCommand> actor,
-      Map<GroupId, ReplicationGroupHandle> joined,
-      Map<GroupId, GroupCatchUpStatus> progress) {
+      ActorRef<ReplicationGroupHostCommand> actor,
+      Map<ReplicationGroupId, ReplicationGroupHandle> joined,
+      Map<ReplicationGroupId, GroupCatchUpStatus> progress) {
     this.actor = actor;
     this.joined = joined;
     this.progress = progress;
@@ -63,17 +63,17 @@ public final class ReplicationGroupHost {
   /** To be called once for a node. */
   public static ReplicationGroupHost start(
       ActorSystem<?> system, NodeId self, Entities entities, Store store) {
-    return start(system, self, entities, GroupStore.of(store));
+    return start(system, self, entities, ReplicationGroupStore.of(store));
   }
 
-  /** Starts the host on any {@link GroupStore}. */
+  /** Starts the host on any {@link ReplicationGroupStore}. */
   public static ReplicationGroupHost start(
-      ActorSystem<?> system, NodeId self, Entities entities, GroupStore store) {
+      ActorSystem<?> system, NodeId self, Entities entities, ReplicationGroupStore store) {
     requireFrameSize(system);
     Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
-    Map<GroupId, ReplicationGroupHandle> joined = new ConcurrentHashMap<>();
-    Map<GroupId, GroupCatchUpStatus> progress = new ConcurrentHashMap<>();
-    ActorRef<GroupsCommand> actor =
+    Map<ReplicationGroupId, ReplicationGroupHandle> joined = new ConcurrentHashMap<>();
+    Map<ReplicationGroupId, GroupCatchUpStatus> progress = new ConcurrentHashMap<>();
+    ActorRef<ReplicationGroupHostCommand> actor =
         system.systemActorOf(
             Behaviors.setup(
                 context ->
@@ -91,19 +91,21 @@ public final class ReplicationGroupHost {
             onOwnThreads(system));
     entities
         .masters()
-        .setLookUp((group, members) -> actor.tell(new GroupsCommand.LookUpMaster(group, members)));
+        .setLookUp(
+            (group, members) ->
+                actor.tell(new ReplicationGroupHostCommand.LookUpMaster(group, members)));
     return new ReplicationGroupHost(actor, joined, progress);
   }
 
   /** A message that is too large for the transport would be sent again for ever. */
   private static void requireFrameSize(ActorSystem<?> system) {
     long frame = system.settings().config().getBytes(FRAME_SIZE_KEY);
-    if (frame < GroupSettings.MAX_MESSAGE_BYTES + ENVELOPE_OVERHEAD_BYTES) {
+    if (frame < ReplicationGroupSettings.MAX_MESSAGE_BYTES + ENVELOPE_OVERHEAD_BYTES) {
       throw new IllegalStateException(
           "%s must be at least %d bytes, not %d"
               .formatted(
                   FRAME_SIZE_KEY,
-                  GroupSettings.MAX_MESSAGE_BYTES + ENVELOPE_OVERHEAD_BYTES,
+                  ReplicationGroupSettings.MAX_MESSAGE_BYTES + ENVELOPE_OVERHEAD_BYTES,
                   frame));
     }
   }
@@ -115,7 +117,7 @@ public final class ReplicationGroupHost {
   }
 
   /** This node's member of a group; empty until it has joined. */
-  public Optional<ReplicationGroupHandle> member(GroupId group) {
+  public Optional<ReplicationGroupHandle> member(ReplicationGroupId group) {
     return Optional.ofNullable(joined.get(group));
   }
 
@@ -135,7 +137,7 @@ public final class ReplicationGroupHost {
   public CompletionStage<ReplicationGroupHandle> join(
       ReplicationGroupSpec spec, Runnable onServing) {
     CompletableFuture<ReplicationGroupHandle> done = new CompletableFuture<>();
-    actor.tell(new GroupsCommand.Join(spec, onServing, done));
+    actor.tell(new ReplicationGroupHostCommand.Join(spec, onServing, done));
     return done;
   }
 
@@ -147,36 +149,37 @@ public final class ReplicationGroupHost {
    * @return false if the member must stay for now, because its log has that or a newer membership
    *     and it may be about to become a voter
    */
-  public CompletionStage<Boolean> leave(GroupId group, GroupRanges ranges, int view) {
+  public CompletionStage<Boolean> leave(ReplicationGroupId group, GroupRanges ranges, int view) {
     CompletableFuture<Boolean> left = new CompletableFuture<>();
-    actor.tell(new GroupsCommand.Leave(group, ranges, view, left));
+    actor.tell(new ReplicationGroupHostCommand.Leave(group, ranges, view, left));
     return left;
   }
 
   private static final class HostActor {
-    private final ActorContext<GroupsCommand> context;
+    private final ActorContext<ReplicationGroupHostCommand> context;
     private final NodeId self;
     private final Entities entities;
-    private final GroupStore store;
+    private final ReplicationGroupStore store;
     private final Executor blocking;
     private final GroupMessageTransport routes;
     private final FencedNodes fenced;
-    private final Map<GroupId, ReplicationGroupHandle> joined;
-    private final Map<GroupId, GroupCatchUpStatus> progress;
-    private final Map<GroupId, ActorRef<GroupMemberCommand>> members = new HashMap<>();
+    private final Map<ReplicationGroupId, ReplicationGroupHandle> joined;
+    private final Map<ReplicationGroupId, GroupCatchUpStatus> progress;
+    private final Map<ReplicationGroupId, ActorRef<GroupMemberCommand>> members = new HashMap<>();
 
     /** Removals that wait for their member to stop. The group cannot be rejoined before then. */
-    private final Map<GroupId, GroupsCommand.Leave> leaving = new HashMap<>();
+    private final Map<ReplicationGroupId, ReplicationGroupHostCommand.Leave> leaving =
+        new HashMap<>();
 
     HostActor(
-        ActorContext<GroupsCommand> context,
+        ActorContext<ReplicationGroupHostCommand> context,
         NodeId self,
         Entities entities,
-        GroupStore store,
+        ReplicationGroupStore store,
         Executor blocking,
         GroupMessageTransport routes,
-        Map<GroupId, ReplicationGroupHandle> joined,
-        Map<GroupId, GroupCatchUpStatus> progress) {
+        Map<ReplicationGroupId, ReplicationGroupHandle> joined,
+        Map<ReplicationGroupId, GroupCatchUpStatus> progress) {
       this.context = context;
       this.self = self;
       this.entities = entities;
@@ -188,10 +191,10 @@ public final class ReplicationGroupHost {
       this.progress = progress;
     }
 
-    Behavior<GroupsCommand> behavior() {
-      return Behaviors.receive(GroupsCommand.class)
+    Behavior<ReplicationGroupHostCommand> behavior() {
+      return Behaviors.receive(ReplicationGroupHostCommand.class)
           .onMessage(
-              GroupsCommand.class,
+              ReplicationGroupHostCommand.class,
               command -> {
                 on(command);
                 return Behaviors.same();
@@ -205,9 +208,9 @@ public final class ReplicationGroupHost {
           .build();
     }
 
-    private void on(GroupsCommand command) {
+    private void on(ReplicationGroupHostCommand command) {
       switch (command) {
-        case GroupsCommand.Envelope e -> {
+        case ReplicationGroupHostCommand.Envelope e -> {
           routes.onReceived(e);
           ActorRef<GroupMemberCommand> member = members.get(e.group());
           if (member != null) {
@@ -215,9 +218,10 @@ public final class ReplicationGroupHost {
           }
         }
         // Until its eviction, a fenced node must not become a learner or attract requests.
-        case GroupsCommand.Waits w when fenced.contains(ReplicationGroupSpec.node(w.member())) -> {}
-        case GroupsCommand.Serves s when fenced.contains(s.node()) -> {}
-        case GroupsCommand.Waits w -> {
+        case ReplicationGroupHostCommand.Waits w
+            when fenced.contains(ReplicationGroupSpec.node(w.member())) -> {}
+        case ReplicationGroupHostCommand.Serves s when fenced.contains(s.node()) -> {}
+        case ReplicationGroupHostCommand.Waits w -> {
           ActorRef<GroupMemberCommand> member = members.get(w.group());
           if (member != null) {
             member.tell(
@@ -225,32 +229,40 @@ public final class ReplicationGroupHost {
                     new MembershipChangePlan.Learner(w.member(), w.view()), w.percent()));
           }
         }
-        case GroupsCommand.Join join -> join(join);
-        case GroupsCommand.Leave leave -> leave(leave);
-        case GroupsCommand.MemberStopped(GroupId group) -> onMemberStopped(group);
-        case GroupsCommand.LookUpMaster(GroupId group, List<NodeId> nodes) ->
-            nodes.forEach(n -> routes.send(n, new GroupsCommand.WhoServes(group, self)));
-        case GroupsCommand.WhoServes who -> replyIfMaster(who);
-        case GroupsCommand.AnnounceMaster(GroupId group, long epoch) ->
-            routes.sendAll(new GroupsCommand.Serves(group, self, epoch));
-        case GroupsCommand.Serves(GroupId group, NodeId node, long epoch) ->
+        case ReplicationGroupHostCommand.Join join -> join(join);
+        case ReplicationGroupHostCommand.Leave leave -> leave(leave);
+        case ReplicationGroupHostCommand.MemberStopped(ReplicationGroupId group) ->
+            onMemberStopped(group);
+        case ReplicationGroupHostCommand.LookUpMaster(
+                ReplicationGroupId group,
+                List<NodeId> nodes) ->
+            nodes.forEach(
+                n -> routes.send(n, new ReplicationGroupHostCommand.WhoServes(group, self)));
+        case ReplicationGroupHostCommand.WhoServes who -> replyIfMaster(who);
+        case ReplicationGroupHostCommand.AnnounceMaster(ReplicationGroupId group, long epoch) ->
+            routes.sendAll(new ReplicationGroupHostCommand.Serves(group, self, epoch));
+        case ReplicationGroupHostCommand.Serves(
+                ReplicationGroupId group,
+                NodeId node,
+                long epoch) ->
             entities.masters().onMasterAnnounced(group, node, epoch);
-        case GroupsCommand.AskLink ask -> routes.onLinkRequest(ask);
-        case GroupsCommand.Invites by -> routes.onInvitation(by);
+        case ReplicationGroupHostCommand.AskLink ask -> routes.onLinkRequest(ask);
+        case ReplicationGroupHostCommand.Invites by -> routes.onInvitation(by);
       }
     }
 
-    private void replyIfMaster(GroupsCommand.WhoServes who) {
+    private void replyIfMaster(ReplicationGroupHostCommand.WhoServes who) {
       ReplicationGroupHandle group = joined.get(who.group());
-      Mastership mastership = group == null ? Mastership.NONE : group.mastership();
+      GroupMasterLease mastership = group == null ? GroupMasterLease.NONE : group.mastership();
       if (mastership.isValid(Instant.now())) {
         routes.send(
-            who.from(), new GroupsCommand.Serves(who.group(), self, mastership.epoch().number()));
+            who.from(),
+            new ReplicationGroupHostCommand.Serves(who.group(), self, mastership.epoch().number()));
       }
     }
 
-    private void join(GroupsCommand.Join join) {
-      GroupId id = join.spec().id();
+    private void join(ReplicationGroupHostCommand.Join join) {
+      ReplicationGroupId id = join.spec().id();
       if (members.containsKey(id)) {
         join.joined()
             .completeExceptionally(
@@ -270,11 +282,11 @@ public final class ReplicationGroupHost {
                   join.joined()),
               "group-" + id.value(),
               Props.empty().withDispatcherSameAsParent());
-      context.watchWith(member, new GroupsCommand.MemberStopped(id));
+      context.watchWith(member, new ReplicationGroupHostCommand.MemberStopped(id));
       members.put(id, member);
     }
 
-    private void leave(GroupsCommand.Leave leave) {
+    private void leave(ReplicationGroupHostCommand.Leave leave) {
       ActorRef<GroupMemberCommand> member = members.get(leave.group());
       if (member != null) {
         leaving.put(leave.group(), leave);
@@ -284,14 +296,14 @@ public final class ReplicationGroupHost {
       }
     }
 
-    private void onMemberStopped(GroupId group) {
+    private void onMemberStopped(ReplicationGroupId group) {
       progress.remove(group);
       ReplicationGroupHandle gone = joined.remove(group);
       if (gone != null) {
         gone.markStopped();
       }
       members.remove(group);
-      GroupsCommand.Leave left = leaving.remove(group);
+      ReplicationGroupHostCommand.Leave left = leaving.remove(group);
       if (left != null && !left.left().isDone()) {
         GroupMemberActor.leave(store, left, blocking);
       }
@@ -300,19 +312,20 @@ public final class ReplicationGroupHost {
     /** Creates the context for a member's actor. All members share the thread-safe transport. */
     private GroupMemberActor.NodeContext nodeContext(
         ReplicationGroupSpec spec, Runnable onServing) {
-      ActorRef<GroupsCommand> me = context.getSelf();
+      ActorRef<ReplicationGroupHostCommand> me = context.getSelf();
       return new GroupMemberActor.NodeContext() {
         @Override
-        public void send(MemberId from, MemberId to, GroupMessage message) {
+        public void send(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message) {
           routes.sendEnvelope(
               ReplicationGroupSpec.node(to),
-              new GroupsCommand.Envelope(spec.id(), from, to, message));
+              new ReplicationGroupHostCommand.Envelope(spec.id(), from, to, message));
         }
 
         @Override
         public void announce(List<NodeId> to, MembershipChangePlan.Learner learner, int percent) {
-          GroupsCommand.Waits message =
-              new GroupsCommand.Waits(spec.id(), learner.member(), learner.view(), percent);
+          ReplicationGroupHostCommand.Waits message =
+              new ReplicationGroupHostCommand.Waits(
+                  spec.id(), learner.member(), learner.view(), percent);
           to.forEach(n -> routes.send(n, message));
         }
 
@@ -334,8 +347,10 @@ public final class ReplicationGroupHost {
         }
 
         @Override
-        public void serving(Mastership mastership) {
-          me.tell(new GroupsCommand.AnnounceMaster(spec.id(), mastership.epoch().number()));
+        public void serving(GroupMasterLease mastership) {
+          me.tell(
+              new ReplicationGroupHostCommand.AnnounceMaster(
+                  spec.id(), mastership.epoch().number()));
           onServing.run();
         }
       };

@@ -1,11 +1,11 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.id.CellId;
+import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
-import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
+import io.troupe.lsm.group.ReplicationGroupId;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -21,9 +21,9 @@ import java.util.stream.Collectors;
  * @param lease the duration of the master's lease, which is renewed well before it expires
  */
 public record ReplicationGroupSpec(
-    GroupId id,
+    ReplicationGroupId id,
     String name,
-    CellId cell,
+    LeasedResourceId cell,
     StartMode startMode,
     List<NodeId> known,
     GroupRanges ranges,
@@ -44,28 +44,32 @@ public record ReplicationGroupSpec(
 
   /** Describes a new, empty group with the given members. */
   public ReplicationGroupSpec(
-      GroupId id, CellId cell, List<NodeId> first, GroupRanges ranges, Duration lease) {
+      ReplicationGroupId id,
+      LeasedResourceId cell,
+      List<NodeId> first,
+      GroupRanges ranges,
+      Duration lease) {
     this(id, cell.name(), cell, StartMode.EMPTY, first, ranges, lease);
   }
 
-  Membership membership() {
-    return new Membership(
+  VoterConfiguration membership() {
+    return new VoterConfiguration(
         known.stream().map(ReplicationGroupSpec::member).collect(Collectors.toSet()));
   }
 
   /** The id of a node as an initial member. */
-  static MemberId member(NodeId node) {
-    return new MemberId(node.toString());
+  static GroupMemberId member(NodeId node) {
+    return new GroupMemberId(node.toString());
   }
 
   /**
    * The id of a joining node. It is new each time, so that it is not mistaken for a former member.
    */
-  static MemberId newMember(NodeId node, long incarnation) {
-    return new MemberId(node + "/" + Long.toHexString(incarnation));
+  static GroupMemberId newMember(NodeId node, long incarnation) {
+    return new GroupMemberId(node + "/" + Long.toHexString(incarnation));
   }
 
-  static NodeId node(MemberId member) {
+  static NodeId node(GroupMemberId member) {
     int slash = member.value().indexOf('/');
     return NodeId.of(slash < 0 ? member.value() : member.value().substring(0, slash));
   }

@@ -1,6 +1,6 @@
 package io.troupe.sharding.joining;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ final class ClusterJoinPolicy {
   private final LocalNode localNode;
   private final Timeouts timeouts;
   private final Set<String> known = new LinkedHashSet<>();
-  private final Map<String, Found> results = new LinkedHashMap<>();
+  private final Map<String, PeerProbeResult> results = new LinkedHashMap<>();
   private final Map<String, Integer> silences = new LinkedHashMap<>();
 
   /** When the search started or last found a member. */
@@ -46,7 +46,7 @@ final class ClusterJoinPolicy {
    * The joining node.
    *
    * @param address its own {@code host:port}
-   * @param process see {@link Found.Node}
+   * @param process see {@link PeerProbeResult.Node}
    * @param seeds the nodes to join through; it may bootstrap if there are none or it is the first
    * @param peers the members from its earlier runs
    * @param former the peers that had already left, which are not waited for if unreachable or
@@ -80,7 +80,7 @@ final class ClusterJoinPolicy {
 
     record Join(List<String> through) implements Action {}
 
-    /** Report {@link Stage#BEGINS} to peers. Only the results of later probes count. */
+    /** Report {@link ClusterJoinPhase#BEGINS} to peers. Only the results of later probes count. */
     record Announce() implements Action {}
 
     record Bootstrap() implements Action {}
@@ -98,11 +98,11 @@ final class ClusterJoinPolicy {
   }
 
   /** The stage to report to peers while no member has been found. */
-  Stage stage() {
+  ClusterJoinPhase stage() {
     if (announced) {
-      return Stage.BEGINS;
+      return ClusterJoinPhase.BEGINS;
     }
-    return localNode.mayBootstrap() ? Stage.MAY_BEGIN : Stage.LOOKS;
+    return localNode.mayBootstrap() ? ClusterJoinPhase.MAY_BEGIN : ClusterJoinPhase.LOOKS;
   }
 
   /** The addresses to probe repeatedly. */
@@ -110,15 +110,16 @@ final class ClusterJoinPolicy {
     return Set.copyOf(known);
   }
 
-  void onProbeResult(String address, Found result) {
-    if (result instanceof Found.Node n && n.process() == localNode.process()) {
+  void onProbeResult(String address, PeerProbeResult result) {
+    if (result instanceof PeerProbeResult.Node n && n.process() == localNode.process()) {
       // The address is an alias of this process.
       known.remove(address);
       return;
     }
     results.put(address, result);
-    silences.merge(address, result instanceof Found.NoReply ? 1 : 0, (a, b) -> b == 0 ? 0 : a + b);
-    if (result instanceof Found.Node n) {
+    silences.merge(
+        address, result instanceof PeerProbeResult.NoReply ? 1 : 0, (a, b) -> b == 0 ? 0 : a + b);
+    if (result instanceof PeerProbeResult.Node n) {
       // The members found first may stop before admitting this node. The list may also include a
       // previous incarnation, which must be confirmed as gone.
       n.members().stream()
@@ -131,9 +132,9 @@ final class ClusterJoinPolicy {
   /** The member addresses that peers have reported. */
   Set<String> members() {
     return results.values().stream()
-        .filter(Found.Node.class::isInstance)
-        .flatMap(n -> ((Found.Node) n).members().stream())
-        .map(Found.Resident::address)
+        .filter(PeerProbeResult.Node.class::isInstance)
+        .flatMap(n -> ((PeerProbeResult.Node) n).members().stream())
+        .map(PeerProbeResult.Resident::address)
         .filter(a -> !a.equals(localNode.address()))
         .collect(Collectors.toSet());
   }
@@ -143,8 +144,8 @@ final class ClusterJoinPolicy {
       return new Action.Bootstrap();
     }
     List<String> members = new ArrayList<>();
-    for (Map.Entry<String, Found> e : results.entrySet()) {
-      if (e.getValue() instanceof Found.Node n) {
+    for (Map.Entry<String, PeerProbeResult> e : results.entrySet()) {
+      if (e.getValue() instanceof PeerProbeResult.Node n) {
         if (n.node().equals(localNode.node())) {
           return new Action.Refuse(
               "another process is node %s already, at %s: is this a copy of its data directory? Start it with an empty one"
@@ -156,10 +157,10 @@ final class ClusterJoinPolicy {
                   .formatted(
                       e.getKey(), n.cluster().orElseThrow(), localNode.cluster().orElseThrow()));
         }
-        if (n.protocol() > Protocol.NEWEST && !isOtherCluster(n)) {
+        if (n.protocol() > ProtocolVersions.NEWEST && !isOtherCluster(n)) {
           return new Action.Refuse(
               "the cluster of %s uses protocol %d, and this version of Troupe knows up to %d: install the version that the other nodes run"
-                  .formatted(e.getKey(), n.protocol(), Protocol.NEWEST));
+                  .formatted(e.getKey(), n.protocol(), ProtocolVersions.NEWEST));
         }
         if (n.isMember() && !isOtherCluster(n)) {
           members.add(e.getKey());
@@ -178,7 +179,7 @@ final class ClusterJoinPolicy {
         : new Action.KeepProbing(describePeers());
   }
 
-  private boolean isOtherCluster(Found.Node n) {
+  private boolean isOtherCluster(PeerProbeResult.Node n) {
     return n.cluster().isPresent()
         && localNode.cluster().isPresent()
         && !n.cluster().equals(localNode.cluster());
@@ -190,15 +191,15 @@ final class ClusterJoinPolicy {
    */
   private boolean isPreviousIncarnationGone() {
     return results.values().stream()
-        .filter(Found.Node.class::isInstance)
-        .flatMap(n -> ((Found.Node) n).members().stream())
+        .filter(PeerProbeResult.Node.class::isInstance)
+        .flatMap(n -> ((PeerProbeResult.Node) n).members().stream())
         .filter(m -> m.node().equals(localNode.node()) && !m.address().equals(localNode.address()))
-        .map(Found.Resident::address)
+        .map(PeerProbeResult.Resident::address)
         .allMatch(a -> !known.contains(a) || (results.containsKey(a) && !mayStillReply(a)));
   }
 
   private boolean mayStillReply(String address) {
-    return results.get(address) instanceof Found.NoReply
+    return results.get(address) instanceof PeerProbeResult.NoReply
         && silences.getOrDefault(address, 0) < MAX_SILENT_PROBES;
   }
 
@@ -206,17 +207,17 @@ final class ClusterJoinPolicy {
     boolean allAnswered = true;
     boolean allAsked = true;
     for (String address : known) {
-      Found result = results.get(address);
-      if (result instanceof Found.Node n && !isOtherCluster(n)) {
+      PeerProbeResult result = results.get(address);
+      if (result instanceof PeerProbeResult.Node n && !isOtherCluster(n)) {
         boolean isLower = address.compareTo(localNode.address()) < 0;
-        if (n.stage() == Stage.BEGINS && isLower) {
+        if (n.stage() == ClusterJoinPhase.BEGINS && isLower) {
           announced = false;
         }
         // A peer that may bootstrap will see this node's announcement first.
         boolean goesFirst =
-            n.stage() == Stage.BEGINS
-                || n.stage() == Stage.JOINS
-                || (n.stage() == Stage.MAY_BEGIN && isLower && !announced);
+            n.stage() == ClusterJoinPhase.BEGINS
+                || n.stage() == ClusterJoinPhase.JOINS
+                || (n.stage() == ClusterJoinPhase.MAY_BEGIN && isLower && !announced);
         if (goesFirst) {
           return new Action.KeepProbing(address + " to bootstrap the cluster");
         }
@@ -246,15 +247,16 @@ final class ClusterJoinPolicy {
   }
 
   /** Whether the result rules out an undiscovered member at the address. */
-  private boolean isConclusive(String address, @Nullable Found result) {
+  private boolean isConclusive(String address, @Nullable PeerProbeResult result) {
     return switch (result) {
       case null -> false;
-      case Found.Node n -> true;
-      case Found.NotListening n -> true;
+      case PeerProbeResult.Node n -> true;
+      case PeerProbeResult.NotListening n -> true;
       // Another program may have taken the port.
-      case Found.NoReply s -> localNode.former().contains(address) && !mayStillReply(address);
-      case Found.Unreachable n -> localNode.former().contains(address);
-      case Found.NoSuchHost n -> localNode.former().contains(address);
+      case PeerProbeResult.NoReply s ->
+          localNode.former().contains(address) && !mayStillReply(address);
+      case PeerProbeResult.Unreachable n -> localNode.former().contains(address);
+      case PeerProbeResult.NoSuchHost n -> localNode.former().contains(address);
     };
   }
 
@@ -266,12 +268,12 @@ final class ClusterJoinPolicy {
   private String describe(String address) {
     return switch (results.get(address)) {
       case null -> "(was not asked yet)";
-      case Found.NoSuchHost n -> "(the name has no address)";
-      case Found.Unreachable n -> "(cannot be reached)";
-      case Found.NotListening n -> "(no process listens there)";
-      case Found.NoReply s -> "(is not a Troupe node, or hangs)";
-      case Found.Node n when isOtherCluster(n) -> "(belongs to another cluster)";
-      case Found.Node n -> n.isMember() ? "(is a member)" : "(is also waiting to join)";
+      case PeerProbeResult.NoSuchHost n -> "(the name has no address)";
+      case PeerProbeResult.Unreachable n -> "(cannot be reached)";
+      case PeerProbeResult.NotListening n -> "(no process listens there)";
+      case PeerProbeResult.NoReply s -> "(is not a Troupe node, or hangs)";
+      case PeerProbeResult.Node n when isOtherCluster(n) -> "(belongs to another cluster)";
+      case PeerProbeResult.Node n -> n.isMember() ? "(is a member)" : "(is also waiting to join)";
     };
   }
 }

@@ -1,8 +1,7 @@
 package io.troupe.sharding.joining;
 
 import io.troupe.actors.time.Deadline;
-import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.ClusterSettings;
+import io.troupe.sharding.NodeAddresses;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
@@ -34,7 +33,7 @@ public final class ClusterJoiner {
   private final Cluster cluster;
   private final PeerDiscoveryClient peerDiscoveryClient;
   private final ClusterJoinPolicy clusterJoinPolicy;
-  private final AtomicReference<Stage> stage;
+  private final AtomicReference<ClusterJoinPhase> stage;
   private final StartupWaitReason startupWaitReason;
   private final FencedNodes fenced;
   private final Map<String, PendingProbe> probes = new HashMap<>();
@@ -43,9 +42,10 @@ public final class ClusterJoiner {
   private long lastContactAt;
   private long lastLoggedAt;
 
-  private record PendingProbe(CompletableFuture<Found> answer, long at) {}
+  private record PendingProbe(CompletableFuture<PeerProbeResult> answer, long at) {}
 
-  private ClusterJoiner(ActorSystem<?> system, ClusterSettings s, AtomicReference<Stage> stage) {
+  private ClusterJoiner(
+      ActorSystem<?> system, ClusterSettings s, AtomicReference<ClusterJoinPhase> stage) {
     this.settings = s;
     this.cluster = Cluster.get(system.classicSystem());
     this.peerDiscoveryClient = new PeerDiscoveryClient(system, s.node());
@@ -56,7 +56,7 @@ public final class ClusterJoiner {
     ClusterJoinPolicy.LocalNode localNode =
         new ClusterJoinPolicy.LocalNode(
             s.node(),
-            ClusterNode.addressOf(system),
+            NodeAddresses.addressOf(system),
             cluster.selfUniqueAddress().longUid(),
             s.memory().cluster(),
             s.seeds(),
@@ -82,11 +82,11 @@ public final class ClusterJoiner {
   public static void join(ActorSystem<?> system, ClusterSettings s, Duration limit)
       throws InterruptedException {
     Deadline deadline = Deadline.after(limit);
-    AtomicReference<Stage> stage = new AtomicReference<>(Stage.LOOKS);
+    AtomicReference<ClusterJoinPhase> stage = new AtomicReference<>(ClusterJoinPhase.LOOKS);
     ClusterJoiner clusterJoiner = new ClusterJoiner(system, s, stage);
     system.systemActorOf(
-        Reception.create(s.node(), stage::get, s.memory()),
-        Reception.NAME,
+        PeerDiscoveryEndpoint.create(s.node(), stage::get, s.memory()),
+        PeerDiscoveryEndpoint.NAME,
         DispatcherSelector.blocking());
     CompletableFuture<Boolean> up = new CompletableFuture<>();
     clusterJoiner.cluster.registerOnMemberUp(() -> up.complete(true));
@@ -139,11 +139,11 @@ public final class ClusterJoiner {
         cluster.join(cluster.selfAddress());
       }
       case ClusterJoinPolicy.Action.Join(List<String> through) -> {
-        stage.set(Stage.JOINS);
+        stage.set(ClusterJoinPhase.JOINS);
         // Restarting the join at each step would keep it from completing.
         if (Collections.disjoint(through, joinsThrough)) {
           joinsThrough = through;
-          cluster.joinSeedNodes(through.stream().map(ClusterNode::address).toList());
+          cluster.joinSeedNodes(through.stream().map(NodeAddresses::address).toList());
         }
       }
       case ClusterJoinPolicy.Action.Refuse(String why) -> throw new IllegalStateException(why);

@@ -5,10 +5,9 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
-import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.ClusterSettings;
+import io.troupe.sharding.DirServiceReplicaCount;
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.ShardOwnerResolver;
-import io.troupe.sharding.directory.DirReplicaCount;
 import io.troupe.sharding.link.NodePortServer;
 import io.troupe.sharding.security.ArteryTlsProvider;
 import java.time.Duration;
@@ -44,9 +43,9 @@ public final class ClusterLifecycle {
       throws InterruptedException {
     List<String> roles = new ArrayList<>(s.roles().stream().map(Role::label).toList());
     roles.add(ShardOwnerResolver.nodeRole(s.node()));
-    int replicas = DirReplicaCount.of(s.config());
+    int replicas = DirServiceReplicaCount.of(s.config());
     if (s.roles().contains(Role.DIR) && replicas > 1) {
-      roles.add(DirReplicaCount.role(replicas));
+      roles.add(DirServiceReplicaCount.role(replicas));
     }
     Config config =
         ConfigFactory.parseMap(
@@ -60,7 +59,7 @@ public final class ClusterLifecycle {
                     "pekko.cluster.roles",
                     roles))
             .withFallback(s.config());
-    s.seeds().forEach(ClusterNode::address);
+    s.seeds().forEach(NodeAddresses::address);
     ActorSystem<SpawnProtocol.Command> system = createSystem(config, tlsContext, s.node());
     boolean joined = false;
     try {
@@ -83,7 +82,9 @@ public final class ClusterLifecycle {
     Config config = own.withFallback(ConfigFactory.defaultReference());
     if (!ArteryTlsProvider.allowsLinks(config, tlsContext)) {
       return ActorSystem.create(
-          SpawnProtocol.create(), ClusterNode.SYSTEM, ArteryTlsProvider.setup(config, tlsContext));
+          SpawnProtocol.create(),
+          NodeAddresses.SYSTEM,
+          ArteryTlsProvider.setup(config, tlsContext));
     }
     NodePortServer port = NodePortServer.bind(config, tlsContext, node);
     boolean created = false;
@@ -91,7 +92,7 @@ public final class ClusterLifecycle {
       ActorSystem<SpawnProtocol.Command> system =
           ActorSystem.create(
               SpawnProtocol.create(),
-              ClusterNode.SYSTEM,
+              NodeAddresses.SYSTEM,
               ArteryTlsProvider.setup(port.configure(config), tlsContext).and(port));
       created = true;
       return system;

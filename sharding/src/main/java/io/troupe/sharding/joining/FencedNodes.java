@@ -52,19 +52,19 @@ public final class FencedNodes implements Extension {
     addresses = Map.copyOf(from.fenced());
   }
 
-  List<Found.Resident> all() {
+  List<PeerProbeResult.Resident> all() {
     return addresses.entrySet().stream()
-        .map(e -> new Found.Resident(e.getKey(), e.getValue()))
+        .map(e -> new PeerProbeResult.Resident(e.getKey(), e.getValue()))
         .toList();
   }
 
   /** Adds another node's list, unless that node is fenced itself. May wait for the disk. */
-  synchronized void merge(NodeId from, List<Found.Resident> theirs) {
+  synchronized void merge(NodeId from, List<PeerProbeResult.Resident> theirs) {
     if (contains(from)) {
       return;
     }
     Map<NodeId, String> merged = new HashMap<>(addresses);
-    for (Found.Resident fenced : theirs) {
+    for (PeerProbeResult.Resident fenced : theirs) {
       if (merged.putIfAbsent(fenced.node(), fenced.address()) == null) {
         LOG.warn("node={} address={} event=fenced", fenced.node(), fenced.address());
         isStored = false;

@@ -1,8 +1,8 @@
 package io.troupe.sharding.joining;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.downing.TcpLivenessProbe;
+import io.troupe.sharding.NodeAddresses;
+import io.troupe.sharding.link.TcpLivenessProbe;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;
@@ -19,7 +19,7 @@ final class PeerDiscoveryClient {
   }
 
   /** Probes an address. Completes within a few seconds, and never fails. */
-  CompletionStage<Found> greet(String hostPort) {
+  CompletionStage<PeerProbeResult> greet(String hostPort) {
     return greet(hostPort, false);
   }
 
@@ -27,38 +27,38 @@ final class PeerDiscoveryClient {
    * Probes an address. With {@code notJoining}, the peer does not treat the greeting as a join
    * attempt.
    */
-  CompletionStage<Found> greet(String hostPort, boolean notJoining) {
-    Address address = ClusterNode.address(hostPort);
+  CompletionStage<PeerProbeResult> greet(String hostPort, boolean notJoining) {
+    Address address = NodeAddresses.address(hostPort);
     // Resolve the host name on another thread.
-    return CompletableFuture.supplyAsync(() -> ClusterNode.socket(hostPort))
+    return CompletableFuture.supplyAsync(() -> NodeAddresses.socket(hostPort))
         .thenCompose(
             socket ->
                 socket.isUnresolved()
-                    ? CompletableFuture.completedStage(new Found.NoSuchHost())
+                    ? CompletableFuture.completedStage(new PeerProbeResult.NoSuchHost())
                     : TcpLivenessProbe.probe(socket)
                         .thenCompose(outcome -> afterPortProbe(address, outcome, notJoining)))
-        .exceptionally(failure -> new Found.Unreachable());
+        .exceptionally(failure -> new PeerProbeResult.Unreachable());
   }
 
-  private CompletionStage<Found> afterPortProbe(
+  private CompletionStage<PeerProbeResult> afterPortProbe(
       Address address, TcpLivenessProbe.Outcome outcome, boolean notJoining) {
     return switch (outcome) {
-      case NONE -> CompletableFuture.completedStage(new Found.Unreachable());
-      case REFUSED -> CompletableFuture.completedStage(new Found.NotListening());
+      case NONE -> CompletableFuture.completedStage(new PeerProbeResult.Unreachable());
+      case REFUSED -> CompletableFuture.completedStage(new PeerProbeResult.NotListening());
       case OPENED -> ask(address, notJoining);
     };
   }
 
   /** A fenced node counts as absent, so that no node joins it or waits for it. */
-  private Found applyFencing(Found.Node other) {
+  private PeerProbeResult applyFencing(PeerProbeResult.Node other) {
     FencedNodes fenced = FencedNodes.get(system);
     fenced.merge(other.node(), other.fenced());
-    return fenced.contains(other.node()) ? new Found.NotListening() : other;
+    return fenced.contains(other.node()) ? new PeerProbeResult.NotListening() : other;
   }
 
-  private CompletionStage<Found> ask(Address address, boolean notJoining) {
-    return Reception.ask(system, address, self, notJoining)
+  private CompletionStage<PeerProbeResult> ask(Address address, boolean notJoining) {
+    return PeerDiscoveryEndpoint.ask(system, address, self, notJoining)
         .thenApplyAsync(this::applyFencing)
-        .exceptionally(failure -> new Found.NoReply());
+        .exceptionally(failure -> new PeerProbeResult.NoReply());
   }
 }

@@ -45,7 +45,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
 
   private final TlsContext tlsContext;
   private final AcceptedConnectionSet inbound;
-  private final Invitation invitation;
+  private final PeerLinkCredentials invitation;
 
   /** Runs connects and background writes. */
   private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
@@ -57,7 +57,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
   private DirectPeerLinkPool(
       TlsContext tlsContext,
       AcceptedConnectionSet inbound,
-      Invitation invitation,
+      PeerLinkCredentials invitation,
       LongSupplier nanoClock,
       InvitationRequester invitationRequester) {
     this.tlsContext = tlsContext;
@@ -100,13 +100,13 @@ public final class DirectPeerLinkPool implements AutoCloseable {
     return new DirectPeerLinkPool(
         tlsContext,
         inbound,
-        new Invitation(inbound.listen(host), secret),
+        new PeerLinkCredentials(inbound.listen(host), secret),
         nanoClock,
         invitationRequester);
   }
 
   /** The invitation for a link to this node; empty if the link limit is reached. */
-  public Optional<Invitation> invitation() {
+  public Optional<PeerLinkCredentials> invitation() {
     return inbound.hasCapacity() ? Optional.of(invitation) : Optional.empty();
   }
 
@@ -163,7 +163,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
   }
 
   /** Connects to a node that has sent a requested invitation. */
-  public void onInvitation(NodeId by, String host, Invitation invitation) {
+  public void onInvitation(NodeId by, String host, PeerLinkCredentials invitation) {
     PeerLinkState peerLinkState = states.get(by);
     if (peerLinkState != null && peerLinkState.acceptInvitation()) {
       blocking.execute(
@@ -174,7 +174,10 @@ public final class DirectPeerLinkPool implements AutoCloseable {
   }
 
   private void connect(
-      NodeId to, PeerLinkState peerLinkState, InetSocketAddress address, Invitation invitation) {
+      NodeId to,
+      PeerLinkState peerLinkState,
+      InetSocketAddress address,
+      PeerLinkCredentials invitation) {
     byte[] greeting = ByteBuffer.allocate(Long.BYTES).putLong(invitation.secret()).array();
     try {
       peerLinkState.opened(

@@ -2,7 +2,7 @@ package io.troupe.sharding.security;
 
 import io.troupe.actors.security.PeerTrustManager;
 import io.troupe.actors.security.TlsCredentials;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,7 +30,7 @@ final class BlockingTlsConnection implements AutoCloseable {
       socket.setSSLParameters(PeerTrustManager.parameters());
       socket.setSoTimeout((int) limit.toMillis());
       socket.setTcpNoDelay(true);
-      socket.connect(ClusterNode.socket(hostPort), (int) limit.toMillis());
+      socket.connect(NodeAddresses.socket(hostPort), (int) limit.toMillis());
       return new BlockingTlsConnection(socket);
     } catch (IOException | RuntimeException e) {
       socket.close();

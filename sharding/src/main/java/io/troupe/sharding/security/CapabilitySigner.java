@@ -1,12 +1,12 @@
 package io.troupe.sharding.security;
 
-import io.troupe.actors.access.Capability;
-import io.troupe.actors.access.SecretWanted;
+import io.troupe.actors.access.FileCapabilityToken;
+import io.troupe.actors.access.SigningKeyRequest;
 import io.troupe.actors.ask.InlineAskPattern;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
@@ -39,7 +39,7 @@ public final class CapabilitySigner {
   private final ActorSystem<?> system;
   private final NodeId self;
   private final CapabilitySigningKeys keys = new CapabilitySigningKeys(System::nanoTime);
-  private final SystemActorRouter<SecretWanted> others;
+  private final SystemActorRouter<SigningKeyRequest> others;
   private final Map<KeyId, CompletableFuture<Result<byte[]>>> fetched = new ConcurrentHashMap<>();
 
   private CapabilitySigner(ActorSystem<?> system, NodeId self) {
@@ -53,7 +53,7 @@ public final class CapabilitySigner {
     CapabilitySigner signer = new CapabilitySigner(system, self);
     var unused =
         system.systemActorOf(
-            Behaviors.<SecretWanted>receiveMessage(
+            Behaviors.<SigningKeyRequest>receiveMessage(
                 wanted -> {
                   wanted.replyTo().tell(signer.answer(wanted));
                   return Behaviors.same();
@@ -64,7 +64,7 @@ public final class CapabilitySigner {
   }
 
   /** Only OSDs verify capabilities. The refusal is temporary: gossip may not have a new OSD yet. */
-  private Result<byte[]> answer(SecretWanted wanted) {
+  private Result<byte[]> answer(SigningKeyRequest wanted) {
     Address requester = wanted.replyTo().path().address();
     for (Member member : Cluster.get(system.classicSystem()).state().getMembers()) {
       if (member.address().equals(requester) && member.hasRole(Role.OSD.label())) {
@@ -85,7 +85,10 @@ public final class CapabilitySigner {
    *     view
    */
   public byte[] sign(
-      CertificateSubject certificateSubject, FileId file, int rights, List<XLocSet> locations) {
+      CertificateSubject certificateSubject,
+      FileId file,
+      int rights,
+      List<ReplicaLocationList> locations) {
     CapabilitySigningKeys.Secret secret = keys.current();
     List<OsdId> osds =
         locations.stream()
@@ -93,14 +96,14 @@ public final class CapabilitySigner {
             .flatMap(r -> r.osds().stream())
             .distinct()
             .toList();
-    return new Capability(
+    return new FileCapabilityToken(
             self,
             secret.number(),
             certificateSubject.uuid(),
             file,
             rights,
             locations.getFirst().version(),
-            Instant.now().plus(Capability.VALIDITY),
+            Instant.now().plus(FileCapabilityToken.VALIDITY),
             osds,
             locations.size())
         .signed(secret.bytes());
@@ -146,8 +149,8 @@ public final class CapabilitySigner {
         .to(id.signer())
         .map(
             to ->
-                InlineAskPattern.<SecretWanted, Result<byte[]>>ask(
-                        to, r -> new SecretWanted(id.number(), r), LIMIT, system)
+                InlineAskPattern.<SigningKeyRequest, Result<byte[]>>ask(
+                        to, r -> new SigningKeyRequest(id.number(), r), LIMIT, system)
                     .exceptionally(e -> timeout))
         .orElse(CompletableFuture.completedFuture(timeout));
   }

@@ -1,6 +1,6 @@
 package io.troupe.sharding.security;
 
-import io.troupe.actors.access.Capability;
+import io.troupe.actors.access.FileCapabilityToken;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;
@@ -51,7 +51,7 @@ final class CapabilitySigningKeys {
             s ->
                 s.number() == number
                     && now - s.createdNanos()
-                        < ROTATION_INTERVAL.plus(Capability.VALIDITY).toNanos())
+                        < ROTATION_INTERVAL.plus(FileCapabilityToken.VALIDITY).toNanos())
         .map(Secret::bytes)
         .findAny();
   }

@@ -1,9 +1,9 @@
 package io.troupe.sharding.security;
 
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsCredentials;
+import io.troupe.actors.security.TlsKeyFile;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -34,7 +34,7 @@ public final class CertificateRenewer implements AutoCloseable {
   }
 
   private final TlsContext tlsContext;
-  private final KeyFile file;
+  private final TlsKeyFile file;
   private final Issuer issuer;
   private final PeriodicTaskThread periodicTaskThread =
       new PeriodicTaskThread("key", this::check, CLOSE_TIMEOUT);
@@ -44,13 +44,13 @@ public final class CertificateRenewer implements AutoCloseable {
   /** Whether the key that is used is the one in the file. */
   private boolean isStored = true;
 
-  private CertificateRenewer(TlsContext tlsContext, KeyFile file, Issuer issuer) {
+  private CertificateRenewer(TlsContext tlsContext, TlsKeyFile file, Issuer issuer) {
     this.tlsContext = tlsContext;
     this.file = file;
     this.issuer = issuer;
   }
 
-  public static CertificateRenewer start(TlsContext tlsContext, KeyFile file, Issuer issuer) {
+  public static CertificateRenewer start(TlsContext tlsContext, TlsKeyFile file, Issuer issuer) {
     CertificateRenewer certificateRenewer = new CertificateRenewer(tlsContext, file, issuer);
     certificateRenewer.periodicTaskThread.start();
     return certificateRenewer;

@@ -4,11 +4,11 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsCredentials;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.actors.security.TlsKeyFile;
+import io.troupe.sharding.NodeAddresses;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -42,18 +42,23 @@ public final class LocalNodeKeyLocator {
    * service user.
    */
   private static final List<String> KEYS =
-      List.of(SecurityMode.KEY, KeyFile.KEY, KeyFile.AUTHORITIES, KeyFile.PASSWORD, CA_ADDRESS_KEY);
+      List.of(
+          SecurityMode.KEY,
+          TlsKeyFile.KEY,
+          TlsKeyFile.AUTHORITIES,
+          TlsKeyFile.PASSWORD,
+          CA_ADDRESS_KEY);
 
   private LocalNodeKeyLocator() {}
 
   /** The path of the pointer file for a node of this process. */
   public static Path file(Config config, String hostPort) {
-    return KeyPointerDirectories.writeDirectory(config).resolve(name(hostPort));
+    return NodeKeySearchPath.writeDirectory(config).resolve(name(hostPort));
   }
 
   /** The directories in which a client looks for such files. */
   public static List<Path> searchDirectories(Config config) {
-    return KeyPointerDirectories.searchPath(config, true);
+    return NodeKeySearchPath.searchPath(config, true);
   }
 
   private static String name(String hostPort) {
@@ -61,16 +66,16 @@ public final class LocalNodeKeyLocator {
   }
 
   /** Renders the content of a pointer file. */
-  public static String text(SecurityMode mode, KeyFile key, String caAddress) {
+  public static String text(SecurityMode mode, TlsKeyFile key, String caAddress) {
     return ConfigFactory.parseMap(
             Map.of(
                 SecurityMode.KEY,
                 mode.label(),
-                KeyFile.KEY,
+                TlsKeyFile.KEY,
                 key.path().toString(),
-                KeyFile.AUTHORITIES,
+                TlsKeyFile.AUTHORITIES,
                 key.authorities().map(Path::toString).orElse(""),
-                KeyFile.PASSWORD,
+                TlsKeyFile.PASSWORD,
                 key.password().map(Path::toString).orElse(""),
                 CA_ADDRESS_KEY,
                 caAddress))
@@ -81,7 +86,7 @@ public final class LocalNodeKeyLocator {
   /** Adds a local node's key to the settings of a client of these nodes, unless it has a key. */
   public static Config withLocalKey(Config config, List<String> nodes) {
     Optional<SecurityMode> mode = SecurityMode.of(config);
-    if (KeyFile.of(config).isPresent() || mode.equals(Optional.of(SecurityMode.NONE))) {
+    if (TlsKeyFile.of(config).isPresent() || mode.equals(Optional.of(SecurityMode.NONE))) {
       return config;
     }
     return nodes.stream()
@@ -121,7 +126,7 @@ public final class LocalNodeKeyLocator {
 
   /** Whether that is an address of this machine. */
   public static boolean isLocal(String hostPort) {
-    InetAddress host = ClusterNode.socket(hostPort).getAddress();
+    InetAddress host = NodeAddresses.socket(hostPort).getAddress();
     try {
       return host != null
           && (host.isLoopbackAddress() || NetworkInterface.getByInetAddress(host) != null);
@@ -132,7 +137,7 @@ public final class LocalNodeKeyLocator {
 
   private static boolean keyMatches(Config found, Predicate<TlsCredentials> key) {
     try {
-      return key.test(KeyFile.of(found).orElseThrow().read());
+      return key.test(TlsKeyFile.of(found).orElseThrow().read());
     } catch (IOException e) {
       return false;
     }
@@ -147,7 +152,7 @@ public final class LocalNodeKeyLocator {
   private static List<Config> readPointerFiles(
       Config config, boolean isLocal, Predicate<String> name) {
     record PointerFile(File file, long at) {}
-    return KeyPointerDirectories.searchPath(config, isLocal).stream()
+    return NodeKeySearchPath.searchPath(config, isLocal).stream()
         .flatMap(place -> Stream.ofNullable(place.toFile().listFiles()).flatMap(Arrays::stream))
         .filter(file -> name.test(file.getName()))
         .map(file -> new PointerFile(file, file.lastModified()))
@@ -162,7 +167,7 @@ public final class LocalNodeKeyLocator {
       Config found =
           ConfigFactory.parseMap(
               KEYS.stream().collect(Collectors.toMap(key -> key, all::getString)), file.getPath());
-      Optional<KeyFile> key = KeyFile.of(found);
+      Optional<TlsKeyFile> key = TlsKeyFile.of(found);
       // A killed node leaves its file behind, and another user may have put a key at that path.
       return key.isPresent() && key.get().isOwnedByUserOrRoot(Files.getOwner(file.toPath()))
           ? Optional.of(found)
@@ -178,7 +183,7 @@ public final class LocalNodeKeyLocator {
    * @throws IOException with a one-line reason if the key is unusable
    */
   public static TlsContext security(Config complete) throws IOException {
-    Optional<KeyFile> file = KeyFile.of(complete);
+    Optional<TlsKeyFile> file = TlsKeyFile.of(complete);
     SecurityMode mode =
         SecurityMode.of(complete).orElse(file.isPresent() ? SecurityMode.TLS : SecurityMode.NONE);
     if (mode == SecurityMode.NONE) {
@@ -187,7 +192,7 @@ public final class LocalNodeKeyLocator {
     if (file.isEmpty()) {
       throw new IOException(
           "%s is %s, and there is no key: create one with troupe client create, and pass it with --key or %s"
-              .formatted(SecurityMode.KEY, mode.label(), KeyFile.KEY));
+              .formatted(SecurityMode.KEY, mode.label(), TlsKeyFile.KEY));
     }
     TlsCredentials tlsCredentials = file.get().read();
     Optional<String> invalid =

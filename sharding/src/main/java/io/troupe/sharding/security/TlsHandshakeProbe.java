@@ -4,7 +4,7 @@ import io.troupe.actors.security.PeerTrustManager;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.security.TlsErrorMessages;
-import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NodeAddresses;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -73,7 +73,7 @@ public final class TlsHandshakeProbe {
             },
             certificateSubject -> false);
     try (plain) {
-      plain.connect(ClusterNode.socket(hostPort), (int) LIMIT.toMillis());
+      plain.connect(NodeAddresses.socket(hostPort), (int) LIMIT.toMillis());
       plain.setSoTimeout((int) LIMIT.toMillis());
       SSLSocketFactory sockets = trust.context(Optional.empty()).getSocketFactory();
       try (SSLSocket tls = (SSLSocket) sockets.createSocket(plain, null, plain.getPort(), true)) {

@@ -16,7 +16,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.sharding.group.GroupStatus;
+import io.troupe.sharding.group.ReplicationGroupStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +30,7 @@ final class CatalogMembershipUpdatesTest {
   private static final VolumeId ID = new VolumeId(new UUID(9, 9));
 
   private final List<NodeId> online = new ArrayList<>(List.of(A, B, C));
-  private DirectoryState state = DirectoryState.EMPTY;
+  private ClusterCatalogState state = ClusterCatalogState.EMPTY;
 
   private static NodeId node(int number) {
     return new NodeId(new UUID(0, number));
@@ -39,7 +39,7 @@ final class CatalogMembershipUpdatesTest {
   private void createPartitionOn(NodeId... nodes) {
     VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
     state =
-        DirectoryState.EMPTY.with(
+        ClusterCatalogState.EMPTY.with(
             new VolumeRecord(
                 ID,
                 "home",
@@ -56,17 +56,18 @@ final class CatalogMembershipUpdatesTest {
     return state.volume(ID).orElseThrow().partitions().getFirst();
   }
 
-  private Result<Optional<DirectoryState>> change(PartitionChange change) {
-    Result<Optional<DirectoryState>> changed =
+  private Result<Optional<ClusterCatalogState>> change(PartitionChange change) {
+    Result<Optional<ClusterCatalogState>> changed =
         CatalogMembershipUpdates.change(state, "home", 0, change, online::contains);
-    if (changed instanceof Result.Ok<Optional<DirectoryState>>(Optional<DirectoryState> next)) {
+    if (changed
+        instanceof Result.Ok<Optional<ClusterCatalogState>>(Optional<ClusterCatalogState> next)) {
       next.ifPresent(s -> state = s);
     }
     return changed;
   }
 
   private void refused(PartitionChange change, Errno errno) {
-    DirectoryState before = state;
+    ClusterCatalogState before = state;
     assertThat(change(change))
         .isInstanceOfSatisfying(Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(errno));
     assertThat(state).isEqualTo(before);
@@ -128,12 +129,12 @@ final class CatalogMembershipUpdatesTest {
     refused(new PartitionChange.Remove(A), Errno.EINVAL);
   }
 
-  private Result<Optional<DirectoryState>> changeDirMembers(PartitionChange change) {
+  private Result<Optional<ClusterCatalogState>> changeDirMembers(PartitionChange change) {
     return CatalogMembershipUpdates.changeDirMembers(state, change, online::contains);
   }
 
-  private static GroupStatus group(int view, NodeId... members) {
-    return new GroupStatus(
+  private static ReplicationGroupStatus group(int view, NodeId... members) {
+    return new ReplicationGroupStatus(
         view, List.of(members).stream().map(n -> new MemberStatus(n, true, 100)).toList());
   }
 
@@ -144,7 +145,7 @@ final class CatalogMembershipUpdatesTest {
           state.with(new ServiceRecord(node, List.of(Role.DIR), "h:1", Optional.empty(), 10, 10));
     }
     assertThat(changeDirMembers(new PartitionChange.Add(B))).isInstanceOf(Result.Failed.class);
-    assertThat(CatalogMembershipUpdates.reported(state, GroupStatus.NONE)).isEmpty();
+    assertThat(CatalogMembershipUpdates.reported(state, ReplicationGroupStatus.NONE)).isEmpty();
 
     state = CatalogMembershipUpdates.reported(state, group(1, A, B)).orElseThrow();
     assertThat(state.dirGroup()).contains(PartitionRecord.first(List.of(A, B)));

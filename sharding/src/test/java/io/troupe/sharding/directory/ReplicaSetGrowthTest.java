@@ -7,7 +7,7 @@ import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.errors.Errno;
@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the number of replica sets as OSDs join and leave. */
 final class ReplicaSetGrowthTest {
-  private static final DirSettings LIMITS =
-      new DirSettings(
+  private static final DirServiceSettings LIMITS =
+      new DirServiceSettings(
           Duration.ofSeconds(5), Duration.ofDays(30), 99, Duration.ZERO, Duration.ofMinutes(10));
-  private static final long STEADY = DirStateMachine.MIN_STABLE_UPTIME.toSeconds();
+  private static final long STEADY = DirServiceStateMachine.MIN_STABLE_UPTIME.toSeconds();
 
   private Instant now = Instant.EPOCH;
-  private DirStateMachine core = new DirStateMachine(LIMITS, now);
-  private DirectoryState state = DirectoryState.EMPTY;
+  private DirServiceStateMachine core = new DirServiceStateMachine(LIMITS, now);
+  private ClusterCatalogState state = ClusterCatalogState.EMPTY;
 
   private static NodeId node(int n) {
     return new NodeId(new UUID(0, n));
@@ -40,7 +40,7 @@ final class ReplicaSetGrowthTest {
     for (long s = 0; s < seconds; s++) {
       now = now.plusSeconds(1);
       for (int n = 1; n <= osds; n++) {
-        Optional<Build> build = Optional.of(new Build("v", Protocol.NEWEST, Instant.EPOCH));
+        Optional<Build> build = Optional.of(new Build("v", ProtocolVersions.NEWEST, Instant.EPOCH));
         ServiceRecord osd =
             new ServiceRecord(
                 node(n), List.of(Role.OSD), "h" + n + ":1", Optional.empty(), 1_000, 900, build);
@@ -95,7 +95,7 @@ final class ReplicaSetGrowthTest {
             Optional.empty(),
             1_000,
             900,
-            Optional.of(new Build("v", Protocol.NEWEST, Instant.EPOCH)),
+            Optional.of(new Build("v", ProtocolVersions.NEWEST, Instant.EPOCH)),
             "",
             Optional.empty(),
             Optional.empty(),
@@ -161,7 +161,7 @@ final class ReplicaSetGrowthTest {
   void flappingOsdDoesNotBlockGrowth() {
     createSetsOnThreeOsds(3);
 
-    for (long s = 0; s <= DirStateMachine.MAX_GROWTH_DELAY.toSeconds(); s += 6) {
+    for (long s = 0; s <= DirServiceStateMachine.MAX_GROWTH_DELAY.toSeconds(); s += 6) {
       run(5, 1);
       // too short for the fifth OSD to be seen offline, but long enough to reset its uptime
       run(4, 5);
@@ -176,7 +176,7 @@ final class ReplicaSetGrowthTest {
     createSetsOnThreeOsds(3);
     run(4, STEADY - 1);
 
-    core = new DirStateMachine(LIMITS, now, core.view(state, now));
+    core = new DirServiceStateMachine(LIMITS, now, core.view(state, now));
     run(4, STEADY);
     assertThat(state.sets()).hasSize(3);
 

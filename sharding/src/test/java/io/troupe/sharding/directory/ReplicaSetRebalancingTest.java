@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
@@ -24,14 +24,14 @@ final class ReplicaSetRebalancingTest {
   private static final int MOVE_SECONDS = 100;
 
   private Instant now = Instant.EPOCH;
-  private DirStateMachine core = core(Duration.ofMinutes(1));
-  private DirectoryState state = DirectoryState.EMPTY;
+  private DirServiceStateMachine core = core(Duration.ofMinutes(1));
+  private ClusterCatalogState state = ClusterCatalogState.EMPTY;
   private int movingSeconds;
   private int moves;
 
-  private static DirStateMachine core(Duration balanceInterval) {
-    return new DirStateMachine(
-        new DirSettings(
+  private static DirServiceStateMachine core(Duration balanceInterval) {
+    return new DirServiceStateMachine(
+        new DirServiceSettings(
             Duration.ofSeconds(5),
             Duration.ofDays(30),
             99,
@@ -64,7 +64,7 @@ final class ReplicaSetRebalancingTest {
             Optional.empty(),
             CAPACITY_BYTES,
             CAPACITY_BYTES - usedBytes(n),
-            Optional.of(new Build("v", Protocol.NEWEST, Instant.EPOCH)));
+            Optional.of(new Build("v", ProtocolVersions.NEWEST, Instant.EPOCH)));
     core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
   }
 
@@ -136,7 +136,7 @@ final class ReplicaSetRebalancingTest {
     core = core(Duration.ZERO);
     fillThreeOsds();
 
-    run(1, 6, (int) DirStateMachine.MIN_STABLE_UPTIME.toSeconds() + 1);
+    run(1, 6, (int) DirServiceStateMachine.MIN_STABLE_UPTIME.toSeconds() + 1);
 
     assertThat(state.sets()).hasSize(6).allMatch(s -> s.keepers().isSettled());
     assertThat(usedBytes(1)).isEqualTo(3 * SET_BYTES);

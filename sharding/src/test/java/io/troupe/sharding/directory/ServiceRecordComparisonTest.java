@@ -74,7 +74,7 @@ final class ServiceRecordComparisonTest {
       ServiceRecord now = constructor.newInstance(values);
 
       assertThat(now).isNotEqualTo(ONE);
-      assertThat(DirStateMachine.sameService(ONE, now))
+      assertThat(DirServiceStateMachine.sameService(ONE, now))
           .as(changed.getName())
           .isEqualTo(LOAD.contains(changed.getName()));
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
@@ -25,17 +25,17 @@ final class WitnessPlacementTest {
   private static final Duration REPLACE_AFTER = Duration.ofSeconds(20);
 
   private Instant now = Instant.EPOCH;
-  private final DirStateMachine core =
-      new DirStateMachine(
-          new DirSettings(
+  private final DirServiceStateMachine core =
+      new DirServiceStateMachine(
+          new DirServiceSettings(
               Duration.ofSeconds(5),
               Duration.ofDays(30),
               99,
               Duration.ofSeconds(30),
               REPLACE_AFTER),
           now);
-  private DirectoryState state = DirectoryState.EMPTY;
-  private int protocol = Protocol.NEWEST;
+  private ClusterCatalogState state = ClusterCatalogState.EMPTY;
+  private int protocol = ProtocolVersions.NEWEST;
   private int faulty;
 
   private static NodeId node(int n) {
@@ -116,12 +116,12 @@ final class WitnessPlacementTest {
 
   @Test
   void existingSetsGainAWitnessAfterTheUpgrade() {
-    protocol = Protocol.RESILIENCE - 1;
+    protocol = ProtocolVersions.RESILIENCE - 1;
     createOn(10, 20, 30);
     run(10, 20, 30);
     assertThat(state.sets()).allMatch(s -> s.keepers().members().size() == 2);
 
-    protocol = Protocol.NEWEST;
+    protocol = ProtocolVersions.NEWEST;
     run(10, 20, 30);
 
     assertVoters(10, 20, 30);
@@ -179,7 +179,7 @@ final class WitnessPlacementTest {
   @Test
   void aSilentDirMemberStaysListedSoThatItCanBeReplaced() {
     var dir = new ServiceRecord(node(10), List.of(Role.DIR), "h1:10", Optional.empty(), 0, 0);
-    DirectoryState listed = state.with(dir);
+    ClusterCatalogState listed = state.with(dir);
     PartitionRecord group = PartitionRecord.first(List.of(node(10), node(20), node(30)));
     Instant later = now.plus(Duration.ofDays(31));
 

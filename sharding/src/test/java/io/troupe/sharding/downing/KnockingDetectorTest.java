@@ -2,7 +2,8 @@ package io.troupe.sharding.downing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.sharding.downing.TcpLivenessProbe.Outcome;
+import io.troupe.sharding.link.TcpLivenessProbe;
+import io.troupe.sharding.link.TcpLivenessProbe.Outcome;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -3,6 +3,7 @@ package io.troupe.sharding.downing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.sharding.downing.NodeEvictionPolicy.Peer;
+import io.troupe.sharding.link.TcpLivenessProbe;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -13,17 +13,18 @@ import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.GroupMemberStorage;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.group.ReplicationGroupId;
+import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.tool.Repair;
-import io.troupe.sharding.directory.LocalDirStateReader;
+import io.troupe.sharding.ReplicationGroupIdFactory;
+import io.troupe.sharding.directory.LocalCatalogReader;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -103,13 +104,14 @@ final class DamagedMemberTrackerTest {
   void aMemberRejoinsTheSetWhoseIndexHasLostRecords() throws Exception {
     start(List.of("gateway"), (system, damagedMemberTracker) -> awaitResolved(system));
     lose(OsdSet.indices(10) + "osd.object", new byte[1], List.of(OsdSet.log(1), OsdSet.log(10)));
-    GroupId damaged = GroupIds.of(OsdSet.log(10));
+    ReplicationGroupId damaged = ReplicationGroupIdFactory.of(OsdSet.log(10));
 
     start(
         List.of("osd"),
         (system, damagedMemberTracker) -> {
           assertThat(damagedMemberTracker.contains(damaged)).isTrue();
-          assertThat(damagedMemberTracker.contains(GroupIds.of(OsdSet.log(1)))).isFalse();
+          assertThat(damagedMemberTracker.contains(ReplicationGroupIdFactory.of(OsdSet.log(1))))
+              .isFalse();
 
           damagedMemberTracker.clear(damaged);
           damagedMemberTracker.markAllJoined(DamagedMemberTracker.Kind.SETS);
@@ -138,14 +140,16 @@ final class DamagedMemberTrackerTest {
           for (PartitionId partition : all) {
             KeyRange keys = KeyRange.prefix(new byte[] {(byte) partition.number()});
             var ranges = new GroupRanges(List.of(new GroupRanges.Owned("mrc.inode", keys)));
-            damagedMemberTracker.clearIfIntact(GroupIds.of(partition), ranges);
+            damagedMemberTracker.clearIfIntact(ReplicationGroupIdFactory.of(partition), ranges);
           }
           assertThat(
-                  all.stream().filter(p -> damagedMemberTracker.contains(GroupIds.of(p))).toList())
+                  all.stream()
+                      .filter(p -> damagedMemberTracker.contains(ReplicationGroupIdFactory.of(p)))
+                      .toList())
               .containsExactly(all.get(1));
-          assertThat(damagedMemberTracker.contains(GroupIds.DIR)).isFalse();
+          assertThat(damagedMemberTracker.contains(ReplicationGroupIdFactory.DIR)).isFalse();
 
-          damagedMemberTracker.clear(GroupIds.of(all.get(1)));
+          damagedMemberTracker.clear(ReplicationGroupIdFactory.of(all.get(1)));
           damagedMemberTracker.markAllJoined(DamagedMemberTracker.Kind.PARTITIONS);
           Store store = LsmStores.get(system).store();
           Eventually.holds(
@@ -156,12 +160,12 @@ final class DamagedMemberTrackerTest {
   @Test
   void aMemberRejoinsTheDirWhoseCatalogIsLost() throws Exception {
     start(List.of("gateway"), (system, damagedMemberTracker) -> awaitResolved(system));
-    lose("state", LocalDirStateReader.KEY.getBytes(UTF_8), List.of());
+    lose("state", LocalCatalogReader.KEY.getBytes(UTF_8), List.of());
 
     start(
         List.of("dir", "dir.of.3"),
         (system, damagedMemberTracker) ->
-            assertThat(damagedMemberTracker.contains(GroupIds.DIR)).isTrue());
+            assertThat(damagedMemberTracker.contains(ReplicationGroupIdFactory.DIR)).isTrue());
   }
 
   /** Loses one key of a store that has members of the DIR and of the given groups. */
@@ -169,10 +173,15 @@ final class DamagedMemberTrackerTest {
     Path directory = dir.resolve("lsm");
     long table;
     try (Store store = Store.open(directory, StoreOptions.small())) {
-      Membership members = new Membership(1, Set.of(new MemberId("a")));
-      GroupMemberStorage.adopt(GroupStore.of(store), GroupIds.DIR, "directory", members);
+      VoterConfiguration members = new VoterConfiguration(1, Set.of(new GroupMemberId("a")));
+      GroupMemberStorage.adopt(
+          ReplicationGroupStore.of(store), ReplicationGroupIdFactory.DIR, "directory", members);
       for (PartitionId log : logs) {
-        GroupMemberStorage.adopt(GroupStore.of(store), GroupIds.of(log), log.toString(), members);
+        GroupMemberStorage.adopt(
+            ReplicationGroupStore.of(store),
+            ReplicationGroupIdFactory.of(log),
+            log.toString(),
+            members);
       }
       Index damaged = store.index(index);
       store.commitAndWait(new WriteBatch().put(damaged, key, new byte[1]), Durability.SYNC);

@@ -2,7 +2,7 @@ package io.troupe.sharding.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.pekko.CommitRoute;
 import java.time.Duration;
@@ -16,15 +16,15 @@ final class GroupLeadershipTest {
   private static final Duration NEVER = Duration.ofDays(1);
 
   private static final class Member implements ReplicationGroup {
-    Mastership mastership = Mastership.NONE;
+    GroupMasterLease mastership = GroupMasterLease.NONE;
     int stepDowns;
 
     void elect(long epoch) {
-      mastership = new Mastership(new Epoch(epoch), LEASE_END);
+      mastership = new GroupMasterLease(new MasterEpoch(epoch), LEASE_END);
     }
 
     @Override
-    public Mastership mastership() {
+    public GroupMasterLease mastership() {
       return mastership;
     }
 
@@ -62,7 +62,7 @@ final class GroupLeadershipTest {
     assertThat(sole.serves()).isTrue();
     assertThat(sole.holdsLease()).isTrue();
     assertThat(sole.tryBegin()).isTrue();
-    assertThat(sole.epoch()).isEqualTo(new Epoch(1));
+    assertThat(sole.epoch()).isEqualTo(new MasterEpoch(1));
     assertThat(sole.group().commitRoute()).isEmpty();
     assertThat(sole.group().tryHandOver()).isFalse();
     assertThat(sole.survivesFailedCommit()).isTrue();
@@ -143,29 +143,29 @@ final class GroupLeadershipTest {
   @Test
   void servesInALaterEpochOnlyAfterItResumes() {
     GroupLeadership leadership = masterIn(2);
-    CompletionStage<Epoch> retry = leadership.retryEpoch(new Epoch(2), NEVER);
+    CompletionStage<MasterEpoch> retry = leadership.retryEpoch(new MasterEpoch(2), NEVER);
 
     member.elect(3);
     assertThat(leadership.tryBegin()).isTrue();
-    assertThat(leadership.epoch()).isEqualTo(new Epoch(2));
+    assertThat(leadership.epoch()).isEqualTo(new MasterEpoch(2));
     assertThat(leadership.serves()).isFalse();
 
     leadership.resume(leadership.leasedEpoch().orElseThrow());
     assertThat(leadership.serves()).isTrue();
-    assertThat(retry).isCompletedWithValue(new Epoch(3));
+    assertThat(retry).isCompletedWithValue(new MasterEpoch(3));
   }
 
   @Test
   void endedLeadershipNeverResumes() {
     GroupLeadership leadership = masterIn(2);
-    CompletionStage<Epoch> retry = leadership.retryEpoch(new Epoch(2), NEVER);
+    CompletionStage<MasterEpoch> retry = leadership.retryEpoch(new MasterEpoch(2), NEVER);
 
     leadership.end();
     assertThat(leadership.serves()).isFalse();
     assertThat(retry).isCompletedExceptionally();
 
     member.elect(3);
-    leadership.resume(new Epoch(3));
+    leadership.resume(new MasterEpoch(3));
     assertThat(leadership.serves()).isFalse();
   }
 }

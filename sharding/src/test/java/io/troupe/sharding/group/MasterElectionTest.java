@@ -2,8 +2,8 @@ package io.troupe.sharding.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseReply;
 import java.time.Instant;
@@ -23,7 +23,7 @@ final class MasterElectionTest {
     return lease.onLeaseReply(
         1,
         new LeaseReply.Granted(
-            new CellId("group"), new Epoch(epoch), NOW.plusSeconds(untilSeconds)),
+            new LeasedResourceId("group"), new MasterEpoch(epoch), NOW.plusSeconds(untilSeconds)),
         NOW);
   }
 
@@ -54,7 +54,10 @@ final class MasterElectionTest {
     assertThat(lease.tick(withMasterContact(false), NOW.plusSeconds(6)))
         .containsExactly(new MasterElection.Effect.Confirm());
 
-    lease.onLeaseReply(1, new LeaseReply.Lost(new CellId("group"), Epoch.NONE), NOW.plusSeconds(6));
+    lease.onLeaseReply(
+        1,
+        new LeaseReply.Lost(new LeasedResourceId("group"), MasterEpoch.NONE),
+        NOW.plusSeconds(6));
     assertThat(lease.tick(withMasterContact(false), NOW.plusSeconds(7)))
         .hasOnlyElementsOfType(MasterElection.Effect.Hold.class)
         .hasSize(1);
@@ -75,11 +78,12 @@ final class MasterElectionTest {
   @Test
   void memberDoesNotSearchWhileMasterIsActive() {
     lease.onMembershipCommitted(1, List.of(SELF, OTHER), NOW);
-    lease.onLeaseReply(1, new LeaseReply.Outdated(new CellId("group"), 2), NOW);
+    lease.onLeaseReply(1, new LeaseReply.Outdated(new LeasedResourceId("group"), 2), NOW);
 
     assertThat(lease.tick(withMasterContact(true), NOW.plusSeconds(4))).isEmpty();
 
-    lease.onLeaseReply(1, new LeaseReply.Outdated(new CellId("group"), 2), NOW.plusSeconds(4));
+    lease.onLeaseReply(
+        1, new LeaseReply.Outdated(new LeasedResourceId("group"), 2), NOW.plusSeconds(4));
     assertThat(lease.tick(withMasterContact(false), NOW.plusSeconds(7)))
         .contains(new MasterElection.Effect.SearchForMaster());
   }
@@ -100,7 +104,7 @@ final class MasterElectionTest {
   @Test
   void aNewViewWaitsOnlyForTheEarliestMajority() {
     NodeId restarted = new NodeId(new UUID(0, 3));
-    CellId cell = new CellId("group");
+    LeasedResourceId cell = new LeasedResourceId("group");
     lease.onMembershipCommitted(2, List.of(SELF, OTHER, restarted), NOW);
 
     lease.onViewClosed(new LeaseReply.Closed(cell, SELF, 1, NOW.plusSeconds(1)), NOW);
@@ -115,7 +119,7 @@ final class MasterElectionTest {
 
   @Test
   void anImplausibleExpiryIsRequestedAgainOnlyAfterAPause() {
-    CellId cell = new CellId("group");
+    LeasedResourceId cell = new LeasedResourceId("group");
     lease.onMembershipCommitted(2, List.of(SELF, OTHER), NOW);
     lease.onViewClosed(new LeaseReply.Closed(cell, SELF, 1, NOW.plusSeconds(1)), NOW);
 

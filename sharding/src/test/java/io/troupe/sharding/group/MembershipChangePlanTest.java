@@ -3,8 +3,8 @@ package io.troupe.sharding.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -22,12 +22,12 @@ final class MembershipChangePlanTest {
     return new NodeId(new UUID(0, number));
   }
 
-  private static MemberId member(NodeId node) {
+  private static GroupMemberId member(NodeId node) {
     return ReplicationGroupSpec.member(node);
   }
 
-  private static Membership of(NodeId... nodes) {
-    return new Membership(
+  private static VoterConfiguration of(NodeId... nodes) {
+    return new VoterConfiguration(
         3, new HashSet<>(List.of(nodes).stream().map(ReplicationGroupSpec::member).toList()));
   }
 
@@ -37,18 +37,18 @@ final class MembershipChangePlanTest {
 
   /** Plans with A as master. */
   private static MembershipChangePlan next(
-      Membership now,
+      VoterConfiguration now,
       List<NodeId> wanted,
       List<MembershipChangePlan.Learner> waiting,
       NodeId... current) {
-    Set<MemberId> answer =
+    Set<GroupMemberId> answer =
         new HashSet<>(List.of(current).stream().map(ReplicationGroupSpec::member).toList());
     return MembershipChangePlan.next(now, member(A), wanted, waiting, answer::contains);
   }
 
   @Test
   void newMemberIsLearnerUntilCaughtUp() {
-    Membership now = of(A);
+    VoterConfiguration now = of(A);
 
     MembershipChangePlan filling = next(now, List.of(A, B), List.of(waiting(B)));
     MembershipChangePlan filled = next(now, List.of(A, B), List.of(waiting(B)), B);
@@ -61,12 +61,12 @@ final class MembershipChangePlanTest {
 
   @Test
   void oldMemberIsRemovedOnlyAfterDesiredMembersVote() {
-    Membership now = of(A, B, C);
+    VoterConfiguration now = of(A, B, C);
 
     assertThat(next(now, List.of(A, B, D), List.of(), B, C).change()).isEmpty();
     assertThat(next(now, List.of(A, B, D), List.of(waiting(D)), B, D).change())
         .contains(now.with(member(D)));
-    Membership four = of(A, B, C, D);
+    VoterConfiguration four = of(A, B, C, D);
     assertThat(next(four, List.of(A, B, D), List.of(), B, D).change())
         .contains(four.without(member(C)));
   }
@@ -74,10 +74,10 @@ final class MembershipChangePlanTest {
   /** The departing member may have the only copy of some data. */
   @Test
   void removalWaitsForBackfillOfRemainingMembers() {
-    Membership four = of(A, B, C, D);
+    VoterConfiguration four = of(A, B, C, D);
     List<NodeId> wanted = List.of(A, B, D);
-    Set<MemberId> some = Set.of(member(B), member(C));
-    Set<MemberId> all = Set.of(member(B), member(C), member(D));
+    Set<GroupMemberId> some = Set.of(member(B), member(C));
+    Set<GroupMemberId> all = Set.of(member(B), member(C), member(D));
 
     assertThat(
             MembershipChangePlan.next(
@@ -93,7 +93,7 @@ final class MembershipChangePlanTest {
 
   @Test
   void neverLosesResponsiveMajority() {
-    Membership now = of(A, B, C);
+    VoterConfiguration now = of(A, B, C);
 
     // C is lost: without B, only one of two voters would respond.
     assertThat(next(now, List.of(A, C), List.of(), B).change()).isEmpty();
@@ -110,7 +110,7 @@ final class MembershipChangePlanTest {
 
   @Test
   void unwantedLearnerIsDismissedByNewView() {
-    Membership now = of(A, B);
+    VoterConfiguration now = of(A, B);
 
     assertThat(next(now, List.of(A, B), List.of(waiting(C)), B).change())
         .contains(now.withNextView());
@@ -120,7 +120,7 @@ final class MembershipChangePlanTest {
 
   @Test
   void wipedNodeReplacesItsFormerMember() {
-    Membership now = of(A, B, C);
+    VoterConfiguration now = of(A, B, C);
     MembershipChangePlan.Learner rejoined =
         new MembershipChangePlan.Learner(ReplicationGroupSpec.newMember(C, 77), 0);
 

@@ -1,10 +1,10 @@
 package io.troupe.sharding.group;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import io.troupe.testkit.SimEventLoop;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,7 +31,6 @@ final class MembershipChangeSim {
 
   private static final long SECOND = 1_000_000;
 
-
   /** A stable group keeps its master, but messages in flight may still cause an election. */
   private static final int MAX_EXTRA_ELECTIONS = 3;
 
@@ -40,7 +39,7 @@ final class MembershipChangeSim {
   private final List<MembershipSimNode> nodes = new ArrayList<>();
   private final SimEventLoop events;
   private final Set<NodeId> cutOff = new HashSet<>();
-  private final List<LogEntry> committedLog = new ArrayList<>();
+  private final List<ReplicatedLogEntry> committedLog = new ArrayList<>();
   private boolean stable;
   private long incarnations;
   private final int crashes;
@@ -68,7 +67,7 @@ final class MembershipChangeSim {
   MembershipChangeSim(long seed, MembershipProtocolMutant mutant) {
     this.random = new Random(seed * 0x9e3779b97f4a7c15L);
     this.events = new SimEventLoop(random);
- this.mutant = mutant;
+    this.mutant = mutant;
     List<NodeId> all = new ArrayList<>();
     for (int i = 0; i < NODES; i++) {
       all.add(new NodeId(new UUID(7, i)));
@@ -216,7 +215,7 @@ final class MembershipChangeSim {
   }
 
   /** Records the membership that a master reports. */
-  void reported(Membership committed) {
+  void reported(VoterConfiguration committed) {
     if (committed.view() > view) {
       changes += committed.view() - view;
       view = committed.view();
@@ -271,7 +270,7 @@ final class MembershipChangeSim {
 
   // ---- invariants
 
-  void committed(LogEntry entry, MemberId by) {
+  void committed(ReplicatedLogEntry entry, GroupMemberId by) {
     int at = (int) entry.index() - 1;
     if (at == committedLog.size()) {
       committedLog.add(entry);
@@ -330,10 +329,10 @@ final class MembershipChangeSim {
    * begin with.
    */
   private Set<NodeId> failMinority() {
-    Set<Membership> memberships = new HashSet<>();
+    Set<VoterConfiguration> memberships = new HashSet<>();
     nodes.forEach(n -> memberships.addAll(n.memberships()));
-    Position trimPoint =
-        nodes.stream().map(MembershipSimNode::trimPoint).max(Position::compareTo).orElseThrow();
+    LogPosition trimPoint =
+        nodes.stream().map(MembershipSimNode::trimPoint).max(LogPosition::compareTo).orElseThrow();
     Set<NodeId> available = new HashSet<>(nodes.stream().map(n -> n.id).toList());
     List<MembershipSimNode> shuffled = new ArrayList<>(nodes);
     Collections.shuffle(shuffled, random);
@@ -356,7 +355,7 @@ final class MembershipChangeSim {
   }
 
   private boolean isMajority(
-      Set<NodeId> available, Position trimPoint, Set<Membership> memberships) {
+      Set<NodeId> available, LogPosition trimPoint, Set<VoterConfiguration> memberships) {
     return memberships.stream()
         .allMatch(
             m ->

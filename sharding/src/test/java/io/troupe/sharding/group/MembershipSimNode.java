@@ -1,24 +1,24 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.id.CellId;
-import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.CellView;
+import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.flease.LeaseEvent;
 import io.troupe.lease.flease.LeaseResourceLimits;
 import io.troupe.lease.flease.LeaseStateMachine;
 import io.troupe.lease.flease.LeaseTiming;
-import io.troupe.lsm.replicated.LogEffect;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogInput;
-import io.troupe.lsm.replicated.LogMessage;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogEpochIndex;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.LogReplicationMessage;
 import io.troupe.lsm.replicated.LogReplicationSettings;
-import io.troupe.lsm.replicated.LogSummary;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
-import io.troupe.lsm.replicated.Position;
 import io.troupe.lsm.replicated.ReplicatedLog;
+import io.troupe.lsm.replicated.ReplicatedLogAction;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.ReplicatedLogInput;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** A node with its lease participant, and its member of the group if it has one. */
 final class MembershipSimNode {
   static final LeaseTiming TIMING = new LeaseTiming(2_000_000, 50_000, 100_000, 3);
-  private static final CellId CELL = new CellId("group");
+  private static final LeasedResourceId CELL = new LeasedResourceId("group");
 
   /** Models the mailbox delay from the lease actor to the member on a busy machine. */
   private static final long MAX_EVENT_DELAY = 100_000;
@@ -43,9 +43,9 @@ final class MembershipSimNode {
 
   // On the disk.
   private long viewOnDisk;
-  private @Nullable MemberId self;
-  private Membership first = Membership.of(new MemberId("nobody"));
-  private final List<LogEntry> log = new ArrayList<>();
+  private @Nullable GroupMemberId self;
+  private VoterConfiguration first = VoterConfiguration.of(new GroupMemberId("nobody"));
+  private final List<ReplicatedLogEntry> log = new ArrayList<>();
   private long promised;
 
   /** The log is trimmed up to here; members that need earlier entries get a snapshot. */
@@ -74,7 +74,7 @@ final class MembershipSimNode {
   private long probe;
   private boolean probing;
   private long handingOverSince;
-  private final Set<MemberId> learners = new HashSet<>();
+  private final Set<GroupMemberId> learners = new HashSet<>();
 
   MembershipSimNode(NodeId id, MembershipChangeSim sim, long ahead) {
     this.id = id;
@@ -103,13 +103,13 @@ final class MembershipSimNode {
     return self != null;
   }
 
-  MemberId self() {
+  GroupMemberId self() {
     return java.util.Objects.requireNonNull(self);
   }
 
   boolean mayAct() {
-    Mastership mastership = lease.mastership();
-    return !mastership.equals(Mastership.NONE) && mastership.isValid(instant());
+    GroupMasterLease mastership = lease.mastership();
+    return !mastership.equals(GroupMasterLease.NONE) && mastership.isValid(instant());
   }
 
   long committed() {
@@ -121,13 +121,15 @@ final class MembershipSimNode {
   void bootstrap(List<NodeId> members) {
     self = ReplicationGroupSpec.member(id);
     first =
-        new Membership(new HashSet<>(members.stream().map(ReplicationGroupSpec::member).toList()));
+        new VoterConfiguration(
+            new HashSet<>(members.stream().map(ReplicationGroupSpec::member).toList()));
   }
 
   /** Joins as an empty member that knows which nodes to contact. */
   void join(List<NodeId> known, long incarnation) {
     first =
-        new Membership(0, new HashSet<>(known.stream().map(ReplicationGroupSpec::member).toList()));
+        new VoterConfiguration(
+            0, new HashSet<>(known.stream().map(ReplicationGroupSpec::member).toList()));
     self =
         incarnation == 0
             ? ReplicationGroupSpec.member(id)
@@ -176,7 +178,7 @@ final class MembershipSimNode {
   }
 
   private void startLog() {
-    LogSummary logSummary = new LogSummary(positionAt(base), membershipAt(base));
+    LogEpochIndex logSummary = new LogEpochIndex(positionAt(base), membershipAt(base));
     log.subList((int) base, log.size()).forEach(logSummary::append);
     core = new ReplicatedLog(self(), LOG, logSummary, promised, applied);
     reportedCommit = applied;
@@ -203,7 +205,7 @@ final class MembershipSimNode {
     l.tick(clock());
     flush();
     if (core != null) {
-      input(new LogInput.Tick());
+      input(new ReplicatedLogInput.Tick());
       receive();
       compact();
     }
@@ -233,10 +235,10 @@ final class MembershipSimNode {
     if (c == null) {
       return;
     }
-    Membership now = c.membershipAt(c.committed());
+    VoterConfiguration now = c.membershipAt(c.committed());
     sim.reported(now);
     if (sim.random.nextInt(4) == 0) {
-      input(new LogInput.Propose(new LogEntry.Batch(new byte[0])));
+      input(new ReplicatedLogInput.Propose(new ReplicatedLogEntry.Batch(new byte[0])));
     }
     if (!lease.isActiveView(now.view()) || !now.equals(c.membership())) {
       return;
@@ -246,7 +248,7 @@ final class MembershipSimNode {
     }
     if (!probing) {
       probing = true;
-      input(new LogInput.Propose(new LogEntry.Batch(new byte[1])));
+      input(new ReplicatedLogInput.Propose(new ReplicatedLogEntry.Batch(new byte[1])));
       probe = c.last().index();
       return;
     }
@@ -262,75 +264,78 @@ final class MembershipSimNode {
     for (MembershipChangePlan.Learner w : waiting) {
       boolean wanted = plan.learners().contains(w.member());
       if (wanted ? learners.add(w.member()) : learners.remove(w.member())) {
-        input(new LogInput.Learner(w.member(), wanted));
+        input(new ReplicatedLogInput.Learner(w.member(), wanted));
       }
     }
     if (!hanging
         || !sim.isStable()) { // otherwise the quorum might come to depend on this hung node
-      plan.change().ifPresent(m -> input(new LogInput.Propose(new LogEntry.Members(m))));
+      plan.change()
+          .ifPresent(m -> input(new ReplicatedLogInput.Propose(new ReplicatedLogEntry.Members(m))));
     }
-    plan.successor().ifPresent(m -> input(new LogInput.Transfer(m)));
+    plan.successor().ifPresent(m -> input(new ReplicatedLogInput.Transfer(m)));
   }
 
   /**
    * Whether the master waits for a successor. The wait is limited, since the successor may have
    * failed.
    */
-  private boolean isHandingOver(Membership now) {
+  private boolean isHandingOver(VoterConfiguration now) {
     if (handingOverSince == 0 && sim.isMasterToMove()) {
-      List<MemberId> others = now.voters().stream().filter(v -> !v.equals(self)).toList();
+      List<GroupMemberId> others = now.voters().stream().filter(v -> !v.equals(self)).toList();
       if (!others.isEmpty()) {
         handingOverSince = sim.now();
-        input(new LogInput.Transfer(others.get(sim.random.nextInt(others.size()))));
+        input(new ReplicatedLogInput.Transfer(others.get(sim.random.nextInt(others.size()))));
       }
     } else if (handingOverSince > 0 && sim.now() - handingOverSince > TIMING.maxLease()) {
       handingOverSince = 0;
-      input(new LogInput.Transfer(self()));
+      input(new ReplicatedLogInput.Transfer(self()));
     }
     return handingOverSince > 0;
   }
 
   // ---- the log
 
-  private void input(LogInput input) {
-    ArrayDeque<LogInput> inputs = new ArrayDeque<>(List.of(input));
+  private void input(ReplicatedLogInput input) {
+    ArrayDeque<ReplicatedLogInput> inputs = new ArrayDeque<>(List.of(input));
     while (!inputs.isEmpty() && core != null) {
-      for (LogEffect effect : core.on(inputs.remove(), sim.now())) {
+      for (ReplicatedLogAction effect : core.on(inputs.remove(), sim.now())) {
         execute(effect, inputs);
       }
     }
     syncMembership();
   }
 
-  private void execute(LogEffect effect, ArrayDeque<LogInput> inputs) {
+  private void execute(ReplicatedLogAction effect, ArrayDeque<ReplicatedLogInput> inputs) {
     switch (effect) {
-      case LogEffect.PersistPromise p -> {
+      case ReplicatedLogAction.PersistPromise p -> {
         promised = p.epoch();
         persisted(p.ticket(), inputs);
       }
-      case LogEffect.PersistEntries p -> {
+      case ReplicatedLogAction.PersistEntries p -> {
         log.subList((int) Math.min(log.size(), p.truncateFrom() - 1), log.size()).clear();
         log.addAll(p.entries());
         persisted(p.ticket(), inputs);
       }
-      case LogEffect.Send(MemberId to, LogMessage message) -> send(to, message);
-      case LogEffect.Ship ship -> {
-        List<LogEntry> entries =
+      case ReplicatedLogAction.Send(GroupMemberId to, LogReplicationMessage message) ->
+          send(to, message);
+      case ReplicatedLogAction.Ship ship -> {
+        List<ReplicatedLogEntry> entries =
             List.copyOf(log.subList((int) ship.after().index(), (int) ship.upTo()));
         send(
             ship.to(),
             ship.fetched()
-                ? new LogMessage.Fetched(ship.epoch(), ship.after(), entries)
-                : new LogMessage.Append(ship.epoch(), ship.after(), entries, ship.committed()));
+                ? new LogReplicationMessage.Fetched(ship.epoch(), ship.after(), entries)
+                : new LogReplicationMessage.Append(
+                    ship.epoch(), ship.after(), entries, ship.committed()));
       }
-      case LogEffect.ShipSnapshot(MemberId to, long epoch) -> {
+      case ReplicatedLogAction.ShipSnapshot(GroupMemberId to, long epoch) -> {
         MembershipSimNode other = sim.node(ReplicationGroupSpec.node(to));
         Transfer offer =
             new Transfer(
                 this, to, List.copyOf(log.subList(0, (int) applied)), membershipAt(applied));
         sim.send(id, other.id, () -> other.offered(offer));
       }
-      case LogEffect.Commit(long index) -> {
+      case ReplicatedLogAction.Commit(long index) -> {
         for (long i = reportedCommit + 1; i <= index; i++) {
           sim.committed(log.get((int) i - 1), self());
         }
@@ -340,25 +345,25 @@ final class MembershipSimNode {
           sim.acknowledged(index);
         }
       }
-      case LogEffect.Serve(long epoch) -> {
+      case ReplicatedLogAction.Serve(long epoch) -> {
         sim.masters++;
         learners.clear();
         probing = false;
         handingOverSince = 0;
         execute(lease.onLogServing(epoch, instant()));
       }
-      case LogEffect.StopServing s -> lease.onLogStoppedServing();
-      case LogEffect.Rejected r -> {}
-      case LogEffect.ReleaseLease(var to) ->
+      case ReplicatedLogAction.StopServing s -> lease.onLogStoppedServing();
+      case ReplicatedLogAction.Rejected r -> {}
+      case ReplicatedLogAction.ReleaseLease(var to) ->
           execute(lease.stepDown(to.map(ReplicationGroupSpec::node), instant()));
     }
   }
 
-  private void persisted(long ticket, ArrayDeque<LogInput> inputs) {
+  private void persisted(long ticket, ArrayDeque<ReplicatedLogInput> inputs) {
     if (hanging) {
       pendingTickets.add(ticket);
     } else {
-      inputs.add(new LogInput.Persisted(ticket));
+      inputs.add(new ReplicatedLogInput.Persisted(ticket));
     }
   }
 
@@ -369,17 +374,18 @@ final class MembershipSimNode {
   void hang(boolean now) {
     hanging = now;
     while (!now && core != null && !pendingTickets.isEmpty()) {
-      input(new LogInput.Persisted(pendingTickets.remove()));
+      input(new ReplicatedLogInput.Persisted(pendingTickets.remove()));
     }
   }
 
-  private Position positionAt(long index) {
-    return index == 0 ? Position.START : log.get((int) index - 1).position();
+  private LogPosition positionAt(long index) {
+    return index == 0 ? LogPosition.START : log.get((int) index - 1).position();
   }
 
-  private Membership membershipAt(long index) {
+  private VoterConfiguration membershipAt(long index) {
     for (int i = (int) index - 1; i >= 0; i--) {
-      if (log.get(i).content() instanceof LogEntry.Members(Membership membership)) {
+      if (log.get(i).content()
+          instanceof ReplicatedLogEntry.Members(VoterConfiguration membership)) {
         return membership;
       }
     }
@@ -390,13 +396,17 @@ final class MembershipSimNode {
 
   private static final class Transfer {
     final MembershipSimNode from;
-    final MemberId to;
-    final List<LogEntry> state;
-    final Membership membership;
+    final GroupMemberId to;
+    final List<ReplicatedLogEntry> state;
+    final VoterConfiguration membership;
     long left;
     int silent;
 
-    Transfer(MembershipSimNode from, MemberId to, List<LogEntry> state, Membership membership) {
+    Transfer(
+        MembershipSimNode from,
+        GroupMemberId to,
+        List<ReplicatedLogEntry> state,
+        VoterConfiguration membership) {
       this.from = from;
       this.to = to;
       this.state = state;
@@ -424,7 +434,7 @@ final class MembershipSimNode {
     long upTo = Math.min(applied - 10, sim.retainAfter(this));
     if (upTo - base > 20) {
       base = upTo;
-      input(new LogInput.Compacted(base));
+      input(new ReplicatedLogInput.Compacted(base));
     }
   }
 
@@ -442,13 +452,13 @@ final class MembershipSimNode {
     if (t == null || c == null || hanging) {
       return;
     }
-    Position end = t.state.getLast().position();
+    LogPosition end = t.state.getLast().position();
     if (!c.wantsSnapshot(end) || (!sim.reaches(t.from, this) && ++t.silent > 20)) {
       transfer = null;
     } else if (sim.reaches(t.from, this)) {
       t.silent = 0;
       t.left--;
-      input(new LogInput.SnapshotActivity(t.from.self()));
+      input(new ReplicatedLogInput.SnapshotActivity(t.from.self()));
       if (t.left <= 0 && !c.masterHint().equals(java.util.Optional.of(self()))) {
         transfer = null;
         installed = t;
@@ -458,7 +468,7 @@ final class MembershipSimNode {
     }
   }
 
-  private void install(Transfer t, Position end) {
+  private void install(Transfer t, LogPosition end) {
     for (long i = reportedCommit + 1; i <= end.index(); i++) {
       sim.committed(t.state.get((int) i - 1), self());
     }
@@ -470,21 +480,21 @@ final class MembershipSimNode {
     base = end.index();
     reportedCommit = end.index();
     applied = end.index();
-    input(new LogInput.SnapshotInstalled(end, t.membership));
+    input(new ReplicatedLogInput.SnapshotInstalled(end, t.membership));
   }
 
   /** Whether this log contains the position up to which others have trimmed. */
-  boolean isComplete(Position trimPoint) {
+  boolean isComplete(LogPosition trimPoint) {
     return log.size() >= trimPoint.index() && positionAt(trimPoint.index()).equals(trimPoint);
   }
 
-  Position trimPoint() {
+  LogPosition trimPoint() {
     return positionAt(base);
   }
 
   /** The memberships that may be in effect: the last committed one and all later ones. */
-  Set<Membership> memberships() {
-    Set<Membership> found = new HashSet<>();
+  Set<VoterConfiguration> memberships() {
+    Set<VoterConfiguration> found = new HashSet<>();
     ReplicatedLog c = core;
     if (c != null) {
       for (long i = c.committed(); i <= c.last().index(); i++) {
@@ -494,22 +504,22 @@ final class MembershipSimNode {
     return found;
   }
 
-  private void send(MemberId to, LogMessage message) {
-    MemberId from = self();
+  private void send(GroupMemberId to, LogReplicationMessage message) {
+    GroupMemberId from = self();
     MembershipSimNode other = sim.node(ReplicationGroupSpec.node(to));
     sim.send(id, other.id, () -> other.received(from, to, message));
   }
 
-  private void received(MemberId from, MemberId to, LogMessage message) {
+  private void received(GroupMemberId from, GroupMemberId to, LogReplicationMessage message) {
     if (core != null && to.equals(self)) {
-      input(new LogInput.Received(from, message));
+      input(new ReplicatedLogInput.Received(from, message));
     }
   }
 
   private void syncMembership() {
     ReplicatedLog c = core;
     if (c != null) {
-      Membership now =
+      VoterConfiguration now =
           sim.mutant == MembershipProtocolMutant.UNCOMMITTED_VIEWS
               ? c.membership()
               : c.membershipAt(c.committed());
@@ -563,7 +573,7 @@ final class MembershipSimNode {
       case LeaseEvent.Lost e -> onLeaseReply(asked, new LeaseReply.Lost(CELL, e.epoch()));
       case LeaseEvent.Outdated e -> onLeaseReply(asked, new LeaseReply.Outdated(CELL, e.newest()));
       case LeaseEvent.Unopened e -> {
-        l.open(CELL, viewOnDisk, Epoch.NONE, clock());
+        l.open(CELL, viewOnDisk, MasterEpoch.NONE, clock());
         flush();
       }
       case LeaseEvent.ClockSkew e -> sim.onClockSkew();
@@ -601,17 +611,17 @@ final class MembershipSimNode {
     }
     for (MasterElection.Effect effect : effects) {
       switch (effect) {
-        case MasterElection.Effect.Hold(CellView view) -> {
+        case MasterElection.Effect.Hold(LeaseParticipantView view) -> {
           heldView = view.version();
-          l.open(CELL, viewOnDisk, Epoch.NONE, clock());
+          l.open(CELL, viewOnDisk, MasterEpoch.NONE, clock());
           l.acquire(CELL, view, TIMING.maxLease(), true, clock());
         }
         case MasterElection.Effect.Confirm() -> {
           if (!l.confirm(CELL, clock())) {
-            later(() -> onLeaseEvent(heldView, new LeaseEvent.Lost(CELL, Epoch.NONE)));
+            later(() -> onLeaseEvent(heldView, new LeaseEvent.Lost(CELL, MasterEpoch.NONE)));
           }
         }
-        case MasterElection.Effect.Release(Epoch epoch, var successor) ->
+        case MasterElection.Effect.Release(MasterEpoch epoch, var successor) ->
             l.release(CELL, epoch, successor, clock());
         case MasterElection.Effect.Withdraw() -> {
           heldView = -1;
@@ -619,10 +629,13 @@ final class MembershipSimNode {
         }
         case MasterElection.Effect.Close(NodeId node, long view) ->
             sim.send(id, node, () -> sim.node(node).close(view, this));
-        case MasterElection.Effect.Lead() -> input(new LogInput.LeaseGained());
+        case MasterElection.Effect.Lead() -> input(new ReplicatedLogInput.LeaseGained());
         case MasterElection.Effect.SearchForMaster() ->
-            input(deposes() ? new LogInput.LeaseGained() : new LogInput.SearchForMaster());
-        case MasterElection.Effect.Follow() -> input(new LogInput.LeaseLost());
+            input(
+                deposes()
+                    ? new ReplicatedLogInput.LeaseGained()
+                    : new ReplicatedLogInput.SearchForMaster());
+        case MasterElection.Effect.Follow() -> input(new ReplicatedLogInput.LeaseLost());
       }
     }
     flush();
@@ -631,7 +644,7 @@ final class MembershipSimNode {
   private void close(long view, MembershipSimNode asker) {
     LeaseStateMachine l = java.util.Objects.requireNonNull(leases);
     viewOnDisk = Math.max(viewOnDisk, view + 1);
-    l.open(CELL, viewOnDisk, Epoch.NONE, clock());
+    l.open(CELL, viewOnDisk, MasterEpoch.NONE, clock());
     Instant free = MembershipChangeSim.instant(l.close(CELL, view, clock()));
     flush();
     LeaseReply.Closed answer = new LeaseReply.Closed(CELL, id, view, free);

@@ -15,9 +15,9 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.sharding.DirViewCache;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.EntityTypes;
+import io.troupe.sharding.ShardedEntityTypes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +42,7 @@ final class UnknownMasterTest {
   private final ActorTestKit kit = ActorTestKit.create();
   private final TestProbe<ShardingEnvelope<VolumeCommand>> volumes = kit.createTestProbe();
   private final Entities entities =
-      Entities.over(kit.system(), SELF, Map.of(EntityTypes.VOLUME, volumes.ref()));
+      Entities.over(kit.system(), SELF, Map.of(ShardedEntityTypes.VOLUME, volumes.ref()));
 
   @BeforeEach
   void makeVolume() {
@@ -51,7 +51,7 @@ final class UnknownMasterTest {
     VolumeRecord volume =
         new VolumeRecord(
             PARTITION.volume(), "home", policy, List.of(both), VolumeRecord.State.ACTIVE);
-    DirViewCache.get(kit.system())
+    ClusterViewCache.get(kit.system())
         .publish(new DirectoryView(new ViewVersion(1, 1), List.of(), List.of(volume)));
   }
 

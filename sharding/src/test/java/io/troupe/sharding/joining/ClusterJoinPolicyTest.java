@@ -2,10 +2,10 @@ package io.troupe.sharding.joining;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.joining.ClusterJoinPolicy.Action;
-import io.troupe.sharding.joining.Found.Resident;
+import io.troupe.sharding.joining.PeerProbeResult.Resident;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.time.Duration;
 import java.util.List;
@@ -38,11 +38,11 @@ final class ClusterJoinPolicyTest {
 
   /** Returns the next action. After an announcement it repeats the same probe results first. */
   private static Action after(
-      ClusterJoinPolicy clusterJoinPolicy, long now, Map<String, Found> others) {
+      ClusterJoinPolicy clusterJoinPolicy, long now, Map<String, PeerProbeResult> others) {
     others.forEach(clusterJoinPolicy::onProbeResult);
     Action action = clusterJoinPolicy.next(now);
     if (action instanceof Action.Announce) {
-      assertThat(clusterJoinPolicy.stage()).isEqualTo(Stage.BEGINS);
+      assertThat(clusterJoinPolicy.stage()).isEqualTo(ClusterJoinPhase.BEGINS);
       assertThat(clusterJoinPolicy.next(now)).isInstanceOf(Action.KeepProbing.class);
       others.forEach(clusterJoinPolicy::onProbeResult);
       action = clusterJoinPolicy.next(now);
@@ -50,13 +50,14 @@ final class ClusterJoinPolicyTest {
     return action;
   }
 
-  private static Found member(int number, UUID cluster, Resident... others) {
-    return new Found.Node(
-        node(number), number, Stage.JOINS, Optional.of(cluster), List.of(others), 1, "");
+  private static PeerProbeResult member(int number, UUID cluster, Resident... others) {
+    return new PeerProbeResult.Node(
+        node(number), number, ClusterJoinPhase.JOINS, Optional.of(cluster), List.of(others), 1, "");
   }
 
-  private static Found waiting(int number, Stage stage) {
-    return new Found.Node(node(number), number, stage, Optional.empty(), List.of(), 1, "");
+  private static PeerProbeResult waiting(int number, ClusterJoinPhase stage) {
+    return new PeerProbeResult.Node(
+        node(number), number, stage, Optional.empty(), List.of(), 1, "");
   }
 
   private static Resident resident(int number, String address) {
@@ -73,7 +74,7 @@ final class ClusterJoinPolicyTest {
   @Test
   void ignoresForeignProcessAtFormerAddress() {
     ClusterJoinPolicy a = policy(List.of(), List.of("a:2"), "a:2");
-    Map<String, Found> others = Map.of("a:2", new Found.NoReply());
+    Map<String, PeerProbeResult> others = Map.of("a:2", new PeerProbeResult.NoReply());
 
     assertThat(after(a, 0, others)).isInstanceOf(Action.KeepProbing.class); // it may be busy
     assertThat(after(a, 2 * SECOND, others)).isInstanceOf(Action.KeepProbing.class);
@@ -83,8 +84,8 @@ final class ClusterJoinPolicyTest {
   /** The launcher allows half a minute, which is less than the rejoin timeout. */
   @Test
   void nodeThatRanAloneUsesShortTimeout() {
-    Map<String, Found> others =
-        Map.of("b:1", new Found.Unreachable(), "a:2", new Found.NotListening());
+    Map<String, PeerProbeResult> others =
+        Map.of("b:1", new PeerProbeResult.Unreachable(), "a:2", new PeerProbeResult.NotListening());
     for (String own : List.of("a:1", "a:2")) { // where it ran last
       ClusterJoinPolicy a = policy(List.of("a:1", "b:1"), List.of(own), own);
 
@@ -121,13 +122,13 @@ final class ClusterJoinPolicyTest {
     ClusterJoinPolicy a = policy(List.of("b:1"), List.of());
     a.onProbeResult(
         "b:1",
-        new Found.Node(
+        new PeerProbeResult.Node(
             node(2),
             2,
-            Stage.JOINS,
+            ClusterJoinPhase.JOINS,
             Optional.of(OURS),
             List.of(resident(2, "b:1")),
-            Protocol.NEWEST + 1,
+            ProtocolVersions.NEWEST + 1,
             ""));
 
     assertThat(a.next(0))
@@ -145,7 +146,7 @@ final class ClusterJoinPolicyTest {
     seeded.onProbeResult("b:1", member(2, OURS, resident(2, "b:1"), resident(1, "x:9")));
     assertThat(seeded.addresses()).contains("x:9");
     assertThat(seeded.next(0)).isInstanceOf(Action.KeepProbing.class);
-    seeded.onProbeResult("x:9", new Found.NoReply());
+    seeded.onProbeResult("x:9", new PeerProbeResult.NoReply());
     assertThat(seeded.next(0)).isInstanceOf(Action.KeepProbing.class);
     seeded.onProbeResult("x:9", member(1, OURS, resident(1, "x:9")));
     assertThat(seeded.next(0))
@@ -154,8 +155,11 @@ final class ClusterJoinPolicyTest {
 
   @Test
   void rejoinsImmediatelyAtNewAddress() {
-    for (Found gone :
-        List.of(new Found.NotListening(), new Found.Unreachable(), waiting(9, Stage.LOOKS))) {
+    for (PeerProbeResult gone :
+        List.of(
+            new PeerProbeResult.NotListening(),
+            new PeerProbeResult.Unreachable(),
+            waiting(9, ClusterJoinPhase.LOOKS))) {
       ClusterJoinPolicy a = policy(List.of("b:1"), List.of());
       a.onProbeResult("b:1", member(2, OURS, resident(2, "b:1"), resident(1, "x:9")));
       a.onProbeResult("x:9", gone);
@@ -169,7 +173,9 @@ final class ClusterJoinPolicyTest {
     ClusterJoinPolicy a = policy(List.of("localhost:1", "b:1"), List.of());
 
     a.onProbeResult(
-        "localhost:1", new Found.Node(SELF, 100, Stage.LOOKS, Optional.empty(), List.of(), 1, ""));
+        "localhost:1",
+        new PeerProbeResult.Node(
+            SELF, 100, ClusterJoinPhase.LOOKS, Optional.empty(), List.of(), 1, ""));
 
     assertThat(a.addresses()).containsExactly("b:1");
   }
@@ -177,13 +183,15 @@ final class ClusterJoinPolicyTest {
   @Test
   void usesLongTimeoutIfPeerIsUnreachable() {
     ClusterJoinPolicy a = policy(List.of("a:1", "b:1"), List.of("b:1", "c:1"));
-    Map<String, Found> found =
-        Map.of("b:1", new Found.NotListening(), "c:1", new Found.Unreachable());
+    Map<String, PeerProbeResult> found =
+        Map.of("b:1", new PeerProbeResult.NotListening(), "c:1", new PeerProbeResult.Unreachable());
     assertThat(after(a, 59 * SECOND, found)).isInstanceOf(Action.KeepProbing.class);
     assertThat(after(a, 60 * SECOND, found)).isEqualTo(new Action.Bootstrap());
 
     ClusterJoinPolicy sure = policy(List.of("a:1", "b:1"), List.of("b:1", "c:1"));
-    found = Map.of("b:1", new Found.NotListening(), "c:1", new Found.NotListening());
+    found =
+        Map.of(
+            "b:1", new PeerProbeResult.NotListening(), "c:1", new PeerProbeResult.NotListening());
     assertThat(after(sure, SECOND, found)).isEqualTo(new Action.Bootstrap());
   }
 
@@ -192,7 +200,7 @@ final class ClusterJoinPolicyTest {
     ClusterJoinPolicy a = policy(List.of(), List.of("b:1"), "b:1");
     assertThat(a.next(0)).isInstanceOf(Action.KeepProbing.class);
 
-    assertThat(after(a, 0, Map.of("b:1", new Found.Unreachable())))
+    assertThat(after(a, 0, Map.of("b:1", new PeerProbeResult.Unreachable())))
         .isEqualTo(new Action.Bootstrap());
   }
 
@@ -203,8 +211,8 @@ final class ClusterJoinPolicyTest {
     assertThat(a.next(100 * SECOND)).isInstanceOf(Action.Join.class);
 
     // Another member exists but has not replied yet.
-    a.onProbeResult("b:1", new Found.NotListening());
-    a.onProbeResult("c:1", new Found.NoReply());
+    a.onProbeResult("b:1", new PeerProbeResult.NotListening());
+    a.onProbeResult("c:1", new PeerProbeResult.NoReply());
     assertThat(a.next(101 * SECOND)).isInstanceOf(Action.KeepProbing.class);
     a.onProbeResult("c:1", member(3, OURS, resident(3, "c:1")));
     assertThat(a.next(102 * SECOND)).isEqualTo(new Action.Join(List.of("c:1")));
@@ -213,7 +221,7 @@ final class ClusterJoinPolicyTest {
   @Test
   void onlyFirstSeedBootstraps() {
     ClusterJoinPolicy a = policy(List.of("b:1", "a:1"), List.of());
-    a.onProbeResult("b:1", new Found.NotListening());
+    a.onProbeResult("b:1", new PeerProbeResult.NotListening());
 
     assertThat(a.next(1000 * SECOND))
         .isEqualTo(new Action.KeepProbing("b:1 (no process listens there)"));
@@ -222,13 +230,13 @@ final class ClusterJoinPolicyTest {
   @Test
   void lowestAddressBootstraps() {
     ClusterJoinPolicy low = policy(List.of(), List.of("b:1"));
-    assertThat(after(low, 0, Map.of("b:1", waiting(2, Stage.MAY_BEGIN))))
+    assertThat(after(low, 0, Map.of("b:1", waiting(2, ClusterJoinPhase.MAY_BEGIN))))
         .isEqualTo(new Action.Bootstrap());
 
     ClusterJoinPolicy high = policy(List.of(), List.of("Z:1"));
-    high.onProbeResult("Z:1", waiting(2, Stage.MAY_BEGIN));
+    high.onProbeResult("Z:1", waiting(2, ClusterJoinPhase.MAY_BEGIN));
     assertThat(high.next(100 * SECOND)).isInstanceOf(Action.KeepProbing.class);
-    low.onProbeResult("b:1", waiting(2, Stage.BEGINS));
+    low.onProbeResult("b:1", waiting(2, ClusterJoinPhase.BEGINS));
     assertThat(low.next(0)).isInstanceOf(Action.KeepProbing.class);
   }
 
@@ -288,12 +296,12 @@ final class ClusterJoinPolicyTest {
         });
   }
 
-  private static Found answer(
+  private static PeerProbeResult answer(
       String name, int number, Map<String, ClusterJoinPolicy> nodes, Set<String> members) {
     if (members.contains(name)) {
       return member(number, OURS, resident(number, name));
     }
     ClusterJoinPolicy a = nodes.get(name);
-    return a == null ? new Found.NotListening() : waiting(number, a.stage());
+    return a == null ? new PeerProbeResult.NotListening() : waiting(number, a.stage());
   }
 }

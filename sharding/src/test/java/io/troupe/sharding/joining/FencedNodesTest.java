@@ -17,9 +17,9 @@ final class FencedNodesTest {
   void mergesListsExceptThoseOfFencedNodes() {
     FencedNodes fenced = new FencedNodes();
 
-    fenced.merge(A, List.of(new Found.Resident(B, "b:1")));
-    fenced.merge(D, List.of(new Found.Resident(C, "c:1")));
-    fenced.merge(B, List.of(new Found.Resident(A, "a:1")));
+    fenced.merge(A, List.of(new PeerProbeResult.Resident(B, "b:1")));
+    fenced.merge(D, List.of(new PeerProbeResult.Resident(C, "c:1")));
+    fenced.merge(B, List.of(new PeerProbeResult.Resident(A, "a:1")));
 
     assertThat(fenced.nodes()).containsExactlyInAnyOrder(B, C);
   }

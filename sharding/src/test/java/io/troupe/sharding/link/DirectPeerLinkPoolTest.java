@@ -156,7 +156,7 @@ class DirectPeerLinkPoolTest {
     try (DirectPeerLinkPool pool = open(message -> {});
         ServerSocket older = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThat(pool.send(to, false, () -> new byte[0])).isFalse();
-      pool.onInvitation(to, HOST, new Invitation(older.getLocalPort(), 7));
+      pool.onInvitation(to, HOST, new PeerLinkCredentials(older.getLocalPort(), 7));
       try (Socket peer = older.accept()) {
         assertThat(peer.getInputStream().readNBytes(12)).isEqualTo(greeting(7));
         peer.getOutputStream().write(1);

@@ -2,7 +2,7 @@ package io.troupe.sharding.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.access.Capability;
+import io.troupe.actors.access.FileCapabilityToken;
 import org.junit.jupiter.api.Test;
 
 final class CapabilitySigningKeysTest {
@@ -17,7 +17,7 @@ final class CapabilitySigningKeysTest {
     assertThat(keys.current().bytes()).isNotEqualTo(first.bytes());
     assertThat(keys.find(first.number())).containsSame(first.bytes());
 
-    nanos += Capability.VALIDITY.toNanos();
+    nanos += FileCapabilityToken.VALIDITY.toNanos();
     assertThat(keys.find(first.number())).isEmpty();
   }
 }

@@ -34,7 +34,9 @@ final class AppendSimTest {
 
   /** An append that succeeded. */
   private record Line(int client, long offset, int length, byte value) {
-    long end() { return offset + length; }
+    long end() {
+      return offset + length;
+    }
   }
 
   private static final class Run {
@@ -48,76 +50,123 @@ final class AppendSimTest {
     final boolean hasCrashes;
 
     List<Consumer<SimOsd>> faults = List.of();
-    
-/** For each OSD with a fault that no fsync has followed, {@link #truncatesEnded} at that fault. */
-final Map<SimOsd, Integer> unrepaired = new HashMap<>();
 
-int truncatesBegun;
-int truncatesEnded;
-int faultCount;
-int appends;
+    /**
+     * For each OSD with a fault that no fsync has followed, {@link #truncatesEnded} at that fault.
+     */
+    final Map<SimOsd, Integer> unrepaired = new HashMap<>();
+
+    int truncatesBegun;
+    int truncatesEnded;
+    int faultCount;
+    int appends;
     int failed;
 
     /** A failed truncate may still take effect, even after later writes. */
     boolean mayBeTruncated;
 
-    Run(long seed, int clients, boolean hasCrashes, ClusterSimSafetyRules rules) throws IOException {
+    Run(long seed, int clients, boolean hasCrashes, ClusterSimSafetyRules rules)
+        throws IOException {
       this.hasCrashes = hasCrashes;
-      sim = new ClusterSimDriver(seed, rules, ClusterSimSettings.withTimeouts(hasCrashes ? 30 : 12), ClusterSimDriver.javaClients(clients, MetadataDurability.ALWAYS, 0, hasCrashes ? 1 << 20 : 0));
+      sim =
+          new ClusterSimDriver(
+              seed,
+              rules,
+              ClusterSimSettings.withTimeouts(hasCrashes ? 30 : 12),
+              ClusterSimDriver.javaClients(
+                  clients, MetadataDurability.ALWAYS, 0, hasCrashes ? 1 << 20 : 0));
       events = sim.events;
       sim.cluster.mounts.forEach(mount -> handles.add(sim.open(mount.fs())));
     }
 
     void appendAll(int threads) {
-      for (int i = 0; i < threads * handles.size(); i++) { append(i % handles.size()); }
+      for (int i = 0; i < threads * handles.size(); i++) {
+        append(i % handles.size());
+      }
       sim.settle();
       assertThat(appends).isEqualTo(APPENDS);
     }
 
     private void append(int client) {
-      if (appends == APPENDS) { return; }
+      if (appends == APPENDS) {
+        return;
+      }
       byte value = (byte) ++appends;
       int length = 1 + events.random.nextInt(events.oneIn(4) ? 9000 : 300);
       MemorySegment line = MemorySegment.ofArray(new byte[length]).fill(value);
-      sim.then(sim.client(client).append(handles.get(client), line, false), result -> {
-        if (succeeded(client, result) && !mayBeTruncated) { lines.add(new Line(client, result.orThrow(), length, value)); }
-        sim.within(1, () -> afterAppend(client));
-      });
+      sim.then(
+          sim.client(client).append(handles.get(client), line, false),
+          result -> {
+            if (succeeded(client, result) && !mayBeTruncated) {
+              lines.add(new Line(client, result.orThrow(), length, value));
+            }
+            sim.within(1, () -> afterAppend(client));
+          });
     }
 
     private void afterAppend(int client) {
       if (!faults.isEmpty() && events.oneIn(8)) {
         sim.within(events.oneIn(4) ? 2_000 : 10, this::injectFault);
       }
-      if (events.oneIn(10)) { events.oneOf(sim.cluster.mounts).fs().report(); }
-      if (hasCrashes && events.oneIn(8)) { int faultsBefore = faultCount; sim.then(fsync(client), result -> { if (succeeded(client, result) && faultCount == faultsBefore) { unrepaired.clear(); } }); }
-      if (handles.size() == 1 && events.oneIn(8)) { truncate(client); } else { append(client); }
+      if (events.oneIn(10)) {
+        events.oneOf(sim.cluster.mounts).fs().report();
+      }
+      if (hasCrashes && events.oneIn(8)) {
+        int faultsBefore = faultCount;
+        sim.then(
+            fsync(client),
+            result -> {
+              if (succeeded(client, result) && faultCount == faultsBefore) {
+                unrepaired.clear();
+              }
+            });
+      }
+      if (handles.size() == 1 && events.oneIn(8)) {
+        truncate(client);
+      } else {
+        append(client);
+      }
     }
 
     /**
- * Avoids a known limit: an OSD that restarts forgets a truncate whose range was appended to. It
- * then refuses the replay of a write that an earlier crash lost and that the truncate shortened.
- */
-private void injectFault() { SimOsd osd = events.oneOf(sim.cluster.osds);
-if (unrepaired.getOrDefault(osd, truncatesBegun) == truncatesBegun) { unrepaired.put(osd, truncatesEnded); faultCount++; events.oneOf(faults).accept(osd); } }
-
-private void truncate(int client) { truncatesBegun++;
-      long size = events.random.nextInt(20_000);
-      sim.then(sim.client(client).truncate(sim.inode, size), result -> {
-        truncatesEnded++; mayBeTruncated = result instanceof Result.Failed<?>;
-        lines.removeIf(line -> mayBeTruncated || line.end() > size);
-        sim.within(1, () -> append(client));
-      });
+     * Avoids a known limit: an OSD that restarts forgets a truncate whose range was appended to. It
+     * then refuses the replay of a write that an earlier crash lost and that the truncate
+     * shortened.
+     */
+    private void injectFault() {
+      SimOsd osd = events.oneOf(sim.cluster.osds);
+      if (unrepaired.getOrDefault(osd, truncatesBegun) == truncatesBegun) {
+        unrepaired.put(osd, truncatesEnded);
+        faultCount++;
+        events.oneOf(faults).accept(osd);
+      }
     }
 
-    private CompletionStage<Result<Done>> fsync(int client) { return sim.client(client).fsync(handles.get(client)); }
+    private void truncate(int client) {
+      truncatesBegun++;
+      long size = events.random.nextInt(20_000);
+      sim.then(
+          sim.client(client).truncate(sim.inode, size),
+          result -> {
+            truncatesEnded++;
+            mayBeTruncated = result instanceof Result.Failed<?>;
+            lines.removeIf(line -> mayBeTruncated || line.end() > size);
+            sim.within(1, () -> append(client));
+          });
+    }
+
+    private CompletionStage<Result<Done>> fsync(int client) {
+      return sim.client(client).fsync(handles.get(client));
+    }
 
     /** Records reported losses. Other failures are timeouts, which spare earlier appends. */
     private boolean succeeded(int client, Result<?> result) {
       if (result instanceof Result.Failed<?> f) {
         failed++;
         assertThat(f.errno()).as(f.detail()).isEqualTo(Errno.EIO);
-        if (hasCrashes && f.detail().contains("lost writes")) { notifiedOfLoss.add(client); }
+        if (hasCrashes && f.detail().contains("lost writes")) {
+          notifiedOfLoss.add(client);
+        }
       }
       return result instanceof Result.Ok<?>;
     }
@@ -128,11 +177,15 @@ private void truncate(int client) { truncatesBegun++;
       for (Line line : lines) {
         for (long at = line.offset(); at < line.end(); at++) {
           byte[] object = objects.computeIfAbsent(at / OBJECT, o -> sim.content(o).orElseThrow());
-          if (object[(int) (at % OBJECT)] != line.value()) { throw new AssertionError(line + " is damaged at offset " + at); }
+          if (object[(int) (at % OBJECT)] != line.value()) {
+            throw new AssertionError(line + " is damaged at offset " + at);
+          }
         }
       }
       if (failed == 0 && faults.isEmpty()) {
-        assertThat(lines.stream().mapToLong(Line::end).max()).as("the size without holes").hasValue(lines.stream().mapToLong(Line::length).sum());
+        assertThat(lines.stream().mapToLong(Line::end).max())
+            .as("the size without holes")
+            .hasValue(lines.stream().mapToLong(Line::length).sum());
       }
     }
   }
@@ -147,7 +200,8 @@ private void truncate(int client) { truncatesBegun++;
   }
 
   /** Returns the clients that got an error for lost writes. */
-  private static Set<Integer> withCrashes(long seed, int clients, ClusterSimSafetyRules rules) throws IOException {
+  private static Set<Integer> withCrashes(long seed, int clients, ClusterSimSafetyRules rules)
+      throws IOException {
     Run run = new Run(seed, clients, true, rules);
     run.faults = List.of(SimOsd::losePower, SimOsd::kill, SimOsd::passivateAll, SimOsd::restart);
     run.sim.cluster.setNetwork(SimNetworkLink.Profile.LOSSY.losing(seed % 2 == 0 ? 0 : 3));
@@ -164,35 +218,48 @@ private void truncate(int client) { truncatesBegun++;
 
   @Test
   void appendsNeverOverlap() {
-    SeededSimulationRunner.each(500, seed -> assertThat(withoutCrashes(seed, run -> run.sim.cluster.busyPercent = 5).failed).isZero());
+    SeededSimulationRunner.each(
+        500,
+        seed ->
+            assertThat(withoutCrashes(seed, run -> run.sim.cluster.busyPercent = 5).failed)
+                .isZero());
   }
 
   @Test
   void restartedReplicaAssignsNoRangeTwice() {
-    Consumer<Run> passivation = run -> { run.faults = List.of(SimOsd::passivateAll); run.sim.cluster.setNetwork(SimNetworkLink.Profile.LOSSY); };
+    Consumer<Run> passivation =
+        run -> {
+          run.faults = List.of(SimOsd::passivateAll);
+          run.sim.cluster.setNetwork(SimNetworkLink.Profile.LOSSY);
+        };
     SeededSimulationRunner.each(500, seed -> withoutCrashes(seed, passivation));
   }
 
   @Test
   void retriedAppendIsWrittenOnce() {
-    Consumer<Run> losses = run -> run.sim.cluster.setNetwork(SimNetworkLink.Profile.LOSSY.losing(2));
+    Consumer<Run> losses =
+        run -> run.sim.cluster.setNetwork(SimNetworkLink.Profile.LOSSY.losing(2));
     SeededSimulationRunner.each(500, seed -> withoutCrashes(seed, losses));
   }
 
   @Test
   void singleAppenderLosesNothing() {
-    SeededSimulationRunner.each(300, seed -> assertThat(withCrashes(seed, 1, ClusterSimSafetyRules.ALL)).isEmpty());
+    SeededSimulationRunner.each(
+        300, seed -> assertThat(withCrashes(seed, 1, ClusterSimSafetyRules.ALL)).isEmpty());
   }
 
   @Test
   void eachAppenderKeepsItsLinesOrGetsAnError() {
     AtomicInteger withoutLoss = new AtomicInteger();
-    SeededSimulationRunner.each(300, seed -> withoutLoss.addAndGet(3 - withCrashes(seed, 3, ClusterSimSafetyRules.ALL).size()));
+    SeededSimulationRunner.each(
+        300,
+        seed -> withoutLoss.addAndGet(3 - withCrashes(seed, 3, ClusterSimSafetyRules.ALL).size()));
     assertThat(withoutLoss).hasPositiveValue();
   }
 
   @Test
   void detectsAnOsdThatAssignsARangeTwice() throws IOException {
-    ClusterSimSafetyRules.assertDetected("ONE_HAS_A_PLACE", 1, (seed, rules) -> withCrashes(seed, 3, rules));
+    ClusterSimSafetyRules.assertDetected(
+        "ONE_HAS_A_PLACE", 1, (seed, rules) -> withCrashes(seed, 3, rules));
   }
 }

@@ -9,8 +9,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
@@ -68,7 +68,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
   final SimEventLoop events;
   final ClusterSimSafetyRules rules;
   final ClusterSimSettings settings;
-final ClusterSimScenario scenario;
+  final ClusterSimScenario scenario;
   final ConsistencyModel consistencyModel;
   final DirectoryView view;
   final SimMrc mrc;
@@ -81,17 +81,17 @@ final ClusterSimScenario scenario;
 
   final ClusterSimWorkload workload;
   final ClusterFaultInjector clusterFaultInjector;
-  
-/** The share of the clients' requests that OSDs refuse with EBUSY. */
-int busyPercent;
 
-/** The share of the clients' requests to OSDs that fail with EIO, before or after they ran. */
-int errorPercent;
+  /** The share of the clients' requests that OSDs refuse with EBUSY. */
+  int busyPercent;
 
-/** Until then the servers count as alive, but take no request from a client. */
-long stalledUntilNanos;
+  /** The share of the clients' requests to OSDs that fail with EIO, before or after they ran. */
+  int errorPercent;
 
-private final List<OsdId> osdIds = new ArrayList<>();
+  /** Until then the servers count as alive, but take no request from a client. */
+  long stalledUntilNanos;
+
+  private final List<OsdId> osdIds = new ArrayList<>();
   private final long[] osdDownUntilNanos = new long[ClusterSimScenario.OSDS];
   private final SimNetworkLink mrcLink;
   private int calls;
@@ -105,11 +105,17 @@ private final List<OsdId> osdIds = new ArrayList<>();
   ClusterSim(
       long seed, ClusterSimSafetyRules rules, Function<SimEventLoop, ClusterSimScenario> draw)
       throws IOException {
-    this(seed, rules, ClusterSimSettings.DEFAULT, draw); }
+    this(seed, rules, ClusterSimSettings.DEFAULT, draw);
+  }
 
-ClusterSim(long seed, ClusterSimSafetyRules rules, ClusterSimSettings settings, Function<SimEventLoop, ClusterSimScenario> draw) throws IOException {
-this.events = new SimEventLoop(seed);
-this.settings = settings;
+  ClusterSim(
+      long seed,
+      ClusterSimSafetyRules rules,
+      ClusterSimSettings settings,
+      Function<SimEventLoop, ClusterSimScenario> draw)
+      throws IOException {
+    this.events = new SimEventLoop(seed);
+    this.settings = settings;
     this.rules = rules;
     this.scenario = draw.apply(events);
     this.consistencyModel = new ConsistencyModel(events);
@@ -126,8 +132,8 @@ this.settings = settings;
     this.view = viewOf(policy);
     this.mrc = new SimMrc(events, policy, (i, copies) -> place(i, striping), rules.ofMrc(), this);
     mrc.setProtocol(settings.protocol());
-mrc.disableLockRule(rules.disabled());
-this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-1"));
+    mrc.disableLockRule(rules.disabled());
+    this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-1"));
     this.directory =
         mrc.prepare(n -> n.makeDirectory(FileId.ROOT_INODE, Name.of("small"), 0755, Caller.ROOT))
             .inode();
@@ -151,12 +157,12 @@ this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-
         ViewVersion.NONE, List.of(), List.of(volume), Optional.empty(), settings.protocol());
   }
 
-  private Result<XLocSet> place(long inode, StripingPolicy striping) {
+  private Result<ReplicaLocationList> place(long inode, StripingPolicy striping) {
     List<OsdId> columns =
         IntStream.range(0, striping.width())
             .mapToObj(column -> osdIds.get(Math.floorMod(inode + column, ClusterSimScenario.OSDS)))
             .toList();
-    return Result.ok(new XLocSet(1, List.of(new ReplicaLocation(striping, columns))));
+    return Result.ok(new ReplicaLocationList(1, List.of(new ReplicaLocation(striping, columns))));
   }
 
   void startServers() {
@@ -189,9 +195,13 @@ this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-
         calls, errors, fsyncs, clusterFaultInjector.count(), events.moment(), events.nanos());
   }
 
-  void setNetwork(SimNetworkLink.Profile profile) { mrcLink.setProfile(profile); mounts.forEach(mount -> mount.link.setProfile(profile)); }
+  void setNetwork(SimNetworkLink.Profile profile) {
+    mrcLink.setProfile(profile);
+    mounts.forEach(mount -> mount.link.setProfile(profile));
+  }
 
-void repairNetwork() { setNetwork(SimNetworkLink.Profile.RELIABLE);
+  void repairNetwork() {
+    setNetwork(SimNetworkLink.Profile.RELIABLE);
     osds.forEach(osd -> osd.set().ifPresent(SimReplicaSet::healNetwork));
   }
 

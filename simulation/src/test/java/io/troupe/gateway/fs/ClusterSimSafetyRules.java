@@ -2,8 +2,8 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.gateway.content.FlushSafetyRules;
-import io.troupe.gateway.content.WriteBackSafetyRule;
+import io.troupe.gateway.data.FlushSafetyRules;
+import io.troupe.gateway.data.WriteBackSafetyRule;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.util.EnumSet;
@@ -19,16 +19,28 @@ record ClusterSimSafetyRules(String disabled) {
   static final ClusterSimSafetyRules ALL = new ClusterSimSafetyRules("");
 
   /** One run of a workload. */
-interface Run { void run(long seed, ClusterSimSafetyRules rules) throws IOException; }
+  interface Run {
+    void run(long seed, ClusterSimSafetyRules rules) throws IOException;
+  }
 
-/** Asserts that some seed fails without a rule, and passes with it. */
-static void assertDetected(String rule, long firstSeed, Run workload) throws IOException {
-Set<Long> failed = ConcurrentHashMap.newKeySet();
-SeededSimulationRunner.Run withoutRule = seed -> { failed.add(seed); workload.run(seed, new ClusterSimSafetyRules(rule)); failed.remove(seed); };
-assertThat(SeededSimulationRunner.anyFails(firstSeed, 5_000, withoutRule)).as("without %s", rule).isTrue();
-for (long seed : failed) { workload.run(seed, ALL); } }
+  /** Asserts that some seed fails without a rule, and passes with it. */
+  static void assertDetected(String rule, long firstSeed, Run workload) throws IOException {
+    Set<Long> failed = ConcurrentHashMap.newKeySet();
+    SeededSimulationRunner.Run withoutRule =
+        seed -> {
+          failed.add(seed);
+          workload.run(seed, new ClusterSimSafetyRules(rule));
+          failed.remove(seed);
+        };
+    assertThat(SeededSimulationRunner.anyFails(firstSeed, 5_000, withoutRule))
+        .as("without %s", rule)
+        .isTrue();
+    for (long seed : failed) {
+      workload.run(seed, ALL);
+    }
+  }
 
-FlushSafetyRules ofContent() {
+  FlushSafetyRules ofContent() {
     return new FlushSafetyRules(enabled(FlushSafetyRules.Rule.class));
   }
 

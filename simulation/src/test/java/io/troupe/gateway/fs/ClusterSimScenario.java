@@ -38,7 +38,6 @@ record ClusterSimScenario(
     int callsPerFault) {
   static final int OSDS = 3;
 
-
   static ClusterSimScenario draw(SimEventLoop events) {
     List<SimMount.Kind> mounts = new ArrayList<>(List.of(SimMount.Kind.DEFERRING));
     for (int others = 1 + events.random.nextInt(2); others > 0; others--) {
@@ -63,10 +62,31 @@ record ClusterSimScenario(
   }
 
   /** A cluster without random tasks and faults, for a test that makes its own. */
-static ClusterSimScenario quiet(MetadataDurability durability, int stripeWidth, int sets, long unsyncedMemoryBytes, List<SimMount.Kind> mounts, boolean defersAtOnce) {
-return new ClusterSimScenario(durability, Set.of(), stripeWidth, sets, unsyncedMemoryBytes, mounts, defersAtOnce, false, true, false, false, List.of(), List.of(), 1); }
+  static ClusterSimScenario quiet(
+      MetadataDurability durability,
+      int stripeWidth,
+      int sets,
+      long unsyncedMemoryBytes,
+      List<SimMount.Kind> mounts,
+      boolean defersAtOnce) {
+    return new ClusterSimScenario(
+        durability,
+        Set.of(),
+        stripeWidth,
+        sets,
+        unsyncedMemoryBytes,
+        mounts,
+        defersAtOnce,
+        false,
+        true,
+        false,
+        false,
+        List.of(),
+        List.of(),
+        1);
+  }
 
-@SafeVarargs
+  @SafeVarargs
   private static <T> List<T> some(SimEventLoop events, int percent, T... all) {
     List<T> some = new ArrayList<>();
     for (T one : all) {

@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import java.time.Duration;
 
 /**
@@ -9,11 +9,18 @@ import java.time.Duration;
  * @param dataTimeout for an OSD that is unreachable
  * @param slowOsdTimeout for an OSD that is alive
  */
-record ClusterSimSettings(int protocol, Duration metadataTimeout, Duration dataTimeout, Duration slowOsdTimeout) {
-static final ClusterSimSettings DEFAULT = withProtocol(Protocol.NEWEST);
+record ClusterSimSettings(
+    int protocol, Duration metadataTimeout, Duration dataTimeout, Duration slowOsdTimeout) {
+  static final ClusterSimSettings DEFAULT = withProtocol(ProtocolVersions.NEWEST);
 
-static ClusterSimSettings withProtocol(int protocol) { return new ClusterSimSettings(protocol, Duration.ofSeconds(60), Duration.ofSeconds(30), Duration.ofMinutes(10)); }
+  static ClusterSimSettings withProtocol(int protocol) {
+    return new ClusterSimSettings(
+        protocol, Duration.ofSeconds(60), Duration.ofSeconds(30), Duration.ofMinutes(10));
+  }
 
-/** Short timeouts let a few lost messages fail a call. */
-static ClusterSimSettings withTimeouts(int seconds) { Duration timeout = Duration.ofSeconds(seconds); return new ClusterSimSettings(Protocol.NEWEST, timeout, timeout, timeout); }
+  /** Short timeouts let a few lost messages fail a call. */
+  static ClusterSimSettings withTimeouts(int seconds) {
+    Duration timeout = Duration.ofSeconds(seconds);
+    return new ClusterSimSettings(ProtocolVersions.NEWEST, timeout, timeout, timeout);
+  }
 }

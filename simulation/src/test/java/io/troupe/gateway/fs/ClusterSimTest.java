@@ -82,9 +82,10 @@ final class ClusterSimTest {
     "REFUSE_EVICTED, SILENT_CLAIMANTS, 202"
   })
   void detectsADisabledRule(String rule, SimScenarioFocus focus, int firstSeed) throws IOException {
-    ClusterSimSafetyRules.assertDetected(rule, firstSeed, (n, rules) -> run(focus.seed(n), rules)); }
+    ClusterSimSafetyRules.assertDetected(rule, firstSeed, (n, rules) -> run(focus.seed(n), rules));
+  }
 
-private static ClusterSim.Counts run(long seed, ClusterSimSafetyRules rules) throws IOException {
+  private static ClusterSim.Counts run(long seed, ClusterSimSafetyRules rules) throws IOException {
     return new ClusterSim(seed, rules).run();
   }
 }

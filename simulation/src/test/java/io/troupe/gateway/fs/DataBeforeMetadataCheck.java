@@ -2,8 +2,8 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.fail;
 
-import io.troupe.actors.delegation.Deferred;
-import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
@@ -29,13 +29,15 @@ final class DataBeforeMetadataCheck {
   }
 
   void sends(VolumeCommand command) {
-    if (command instanceof VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable asked)
+    if (command
+            instanceof
+            VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable asked)
         && asked instanceof VolumeCommand.HandOver batch) {
       Set<Long> created = new HashSet<>();
-      for (Deferred change : batch.changes()) {
-        if (change instanceof Deferred.Make made) {
+      for (BufferedMetadataChange change : batch.changes()) {
+        if (change instanceof BufferedMetadataChange.Make made) {
           created.add(made.inode());
-        } else if (change instanceof Deferred.ReportSize report
+        } else if (change instanceof BufferedMetadataChange.ReportSize report
             && report.sizeBytes() > 0
             && report.truncateEpoch() == 0
             && created.contains(report.inode())

@@ -14,13 +14,17 @@ final class FileLockSimTest {
   @Test
   void conflictingLocksAreNeverGranted() {
     AtomicLong granted = new AtomicLong();
-    long seeds = SeededSimulationRunner.each(300, seed -> granted.addAndGet(new FileLockWorkload(seed, ClusterSimSafetyRules.ALL).run()));
+    long seeds =
+        SeededSimulationRunner.each(
+            300,
+            seed -> granted.addAndGet(new FileLockWorkload(seed, ClusterSimSafetyRules.ALL).run()));
     assertThat(granted.get()).isGreaterThan(seeds);
   }
 
   @ParameterizedTest
   @MethodSource("io.troupe.mrc.volume.SimMrc#lockRuleNames")
   void detectsEachDisabledRule(String rule) throws IOException {
-    ClusterSimSafetyRules.assertDetected(rule, 1, (seed, rules) -> new FileLockWorkload(seed, rules).run());
+    ClusterSimSafetyRules.assertDetected(
+        rule, 1, (seed, rules) -> new FileLockWorkload(seed, rules).run());
   }
 }

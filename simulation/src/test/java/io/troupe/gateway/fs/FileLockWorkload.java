@@ -2,12 +2,12 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.locks.FileLocks;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
+import io.troupe.actors.locks.PerFileLockQueue;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.testkit.SimNetworkLink;
 import java.io.IOException;
@@ -36,39 +36,61 @@ final class FileLockWorkload {
   private static final long MAX_WAIT_NANOS = Duration.ofMinutes(30).toNanos();
 
   /** Several times as long as a run needs. */
-private static final Duration MAX_RUN_TIME = Duration.ofHours(1);
+  private static final Duration MAX_RUN_TIME = Duration.ofHours(1);
 
-private final ClusterSimDriver sim;
+  private final ClusterSimDriver sim;
   private final RandomGenerator random;
   private final boolean hasDurableSessions;
 
   /** The locks that programs have been granted, by file. */
-  private final Map<Long, FileLocks<Program>> held = new HashMap<>();
+  private final Map<Long, PerFileLockQueue<Program>> held = new HashMap<>();
 
   private int grantCount;
 
   FileLockWorkload(long seed, ClusterSimSafetyRules rules) throws IOException {
     hasDurableSessions = seed % 3 == 0;
-    sim = new ClusterSimDriver(seed, rules, ClusterSimSettings.withProtocol(hasDurableSessions ? Protocol.NEWEST : Protocol.RESILIENCE - 1), ClusterSimDriver.javaClients(CLIENTS, MetadataDurability.INTERVAL, 0, 0));
+    sim =
+        new ClusterSimDriver(
+            seed,
+            rules,
+            ClusterSimSettings.withProtocol(
+                hasDurableSessions ? ProtocolVersions.NEWEST : ProtocolVersions.RESILIENCE - 1),
+            ClusterSimDriver.javaClients(CLIENTS, MetadataDurability.INTERVAL, 0, 0));
     random = sim.events.random;
   }
 
   /** Runs until all programs have finished, and returns the number of granted locks. */
   int run() {
-    sim.cluster.setNetwork(new SimNetworkLink.Profile(random.nextInt(6), random.nextInt(3) * 5, 5, 1_000, 30));
+    sim.cluster.setNetwork(
+        new SimNetworkLink.Profile(random.nextInt(6), random.nextInt(3) * 5, 5, 1_000, 30));
     int sessionMillis = random.nextBoolean() ? 120_000 : 12_000;
     for (SimMount mount : sim.cluster.mounts) {
-      for (int i = 0; i < PROGRAMS; i++) { new Program(mount, i).next(); }
-      if (!hasDurableSessions) { repeatFault(Integer.MAX_VALUE, sessionMillis, mount::replaceSession); }
+      for (int i = 0; i < PROGRAMS; i++) {
+        new Program(mount, i).next();
+      }
+      if (!hasDurableSessions) {
+        repeatFault(Integer.MAX_VALUE, sessionMillis, mount::replaceSession);
+      }
     }
     repeatFault(MRC_RESTARTS, 60_000, () -> sim.restartMrc(random.nextBoolean()));
-    sim.events.after(MAX_RUN_TIME, () -> { throw new AssertionError("programs still wait after " + grantCount + " grants"); });
-sim.settle();
+    sim.events.after(
+        MAX_RUN_TIME,
+        () -> {
+          throw new AssertionError("programs still wait after " + grantCount + " grants");
+        });
+    sim.settle();
     return grantCount;
   }
 
   private void repeatFault(int times, int millis, Runnable fault) {
-    if (times > 0) { sim.events.within(millis, () -> { fault.run(); repeatFault(times - 1, millis, fault); }); }
+    if (times > 0) {
+      sim.events.within(
+          millis,
+          () -> {
+            fault.run();
+            repeatFault(times - 1, millis, fault);
+          });
+    }
   }
 
   /** Repeatedly acquires a lock, holds it, possibly converts it, and releases it. */
@@ -78,31 +100,52 @@ sim.settle();
     private final LockOwner known;
     private int left = LOCKS;
 
-/** The handles of its open files, by inode. */
-private final TreeMap<Long, Long> handles = new TreeMap<>();
+    /** The handles of its open files, by inode. */
+    private final TreeMap<Long, Long> handles = new TreeMap<>();
 
     private long requests;
 
-    Program(SimMount client, int number) { this.fs = client.fs();
+    Program(SimMount client, int number) {
+      this.fs = client.fs();
       this.name = new LockOwner(0, number, random.nextInt(4) == 0);
       this.known = name.of(client.number + 1);
     }
 
+    void next() {
+      if (left-- > 0) {
+        openAndLock();
+      }
+    }
 
-void next() { if (left-- > 0) { openAndLock(); } }
+    private void openAndLock() {
+      long inode = sim.events.oneOf(sim.cluster.sharedFiles);
+      if (handles.containsKey(inode)) {
+        requestLock(inode);
+        return;
+      }
+      sim.then(
+          fs.open(inode, false),
+          opened -> {
+            handles.put(inode, opened.orThrow().handle());
+            sim.within(1, () -> requestLock(inode));
+          });
+    }
 
-private void openAndLock() { long inode = sim.events.oneOf(sim.cluster.sharedFiles);
-if (handles.containsKey(inode)) { requestLock(inode); return; }
-sim.then(fs.open(inode, false), opened -> { handles.put(inode, opened.orThrow().handle()); sim.within(1, () -> requestLock(inode)); }); }
-
-    private FileLocks<Program> held(long inode) {
-      return held.computeIfAbsent(inode, i -> new FileLocks<>());
+    private PerFileLockQueue<Program> held(long inode) {
+      return held.computeIfAbsent(inode, i -> new PerFileLockQueue<>());
     }
 
     private void requestLock(long inode) {
       int start = random.nextInt(BYTES);
       int end = start + random.nextInt(BYTES - start);
-      Lock lock = new Lock(name, Objects.requireNonNull(handles.get(inode)), random.nextBoolean(), start, end, 1);
+      Lock lock =
+          new Lock(
+              name,
+              Objects.requireNonNull(handles.get(inode)),
+              random.nextBoolean(),
+              start,
+              end,
+              1);
       boolean waits = random.nextInt(3) > 0;
       long since = sim.events.nanos();
       long request = name.name() << 32 | ++requests;
@@ -114,7 +157,9 @@ sim.then(fs.open(inode, false), opened -> { handles.put(inode, opened.orThrow().
       } else if (!lock.exclusive()) {
         downgrade(inode, start, end);
       }
-sim.then(fs.locks().lock(inode, lock, waits, request), answer -> answered(inode, lock, since, answer));
+      sim.then(
+          fs.locks().lock(inode, lock, waits, request),
+          answer -> answered(inode, lock, since, answer));
     }
 
     /**
@@ -139,8 +184,15 @@ sim.then(fs.locks().lock(inode, lock, waits, request), answer -> answered(inode,
         Lock mine = lock.of(known.client());
         assertThat(held(inode).conflict(mine)).as("what excludes %s", mine).isEmpty();
         held(inode).put(mine);
-if (random.nextInt(4) == 0) { // the unlock then has to publish the write first
-sim.then(fs.write(Objects.requireNonNull(handles.get(inode)), lock.start(), MemorySegment.ofArray(new byte[1]), false), _ -> {}); }
+        if (random.nextInt(4) == 0) { // the unlock then has to publish the write first
+          sim.then(
+              fs.write(
+                  Objects.requireNonNull(handles.get(inode)),
+                  lock.start(),
+                  MemorySegment.ofArray(new byte[1]),
+                  false),
+              _ -> {});
+        }
       }
       boolean hasAny = held(inode).held().stream().anyMatch(l -> l.owner().equals(known));
       if (hasAny && random.nextBoolean()) {
@@ -157,9 +209,11 @@ sim.then(fs.write(Objects.requireNonNull(handles.get(inode)), lock.start(), Memo
         return;
       }
       long inode = handles.firstKey();
-long handle = Objects.requireNonNull(handles.remove(inode));
+      long handle = Objects.requireNonNull(handles.remove(inode));
       held(inode).remove(known, 0, Long.MAX_VALUE);
-sim.then(fs.locks().unlock(inode, name, 0, Long.MAX_VALUE).thenCompose(done -> fs.release(handle)), released -> sim.within(1, this::releaseAll));
+      sim.then(
+          fs.locks().unlock(inode, name, 0, Long.MAX_VALUE).thenCompose(done -> fs.release(handle)),
+          released -> sim.within(1, this::releaseAll));
     }
   }
 }

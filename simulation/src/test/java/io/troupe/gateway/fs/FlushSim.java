@@ -7,12 +7,12 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.gateway.content.FlushSafetyRules;
-import io.troupe.gateway.content.WriteMemoryBudget;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.data.FlushSafetyRules;
+import io.troupe.gateway.data.WriteMemoryBudget;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
-import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.osd.store.SimReplicaSet;
 import java.io.IOException;
@@ -140,12 +140,12 @@ final class FlushSim {
 
     Client(int number, FlushSafetyRules rules) {
       this.number = number;
-      Retry retry = new Retry(sim, timeout);
+      RetryExecutor retry = new RetryExecutor(sim, timeout);
       fs =
           new VolumeFileSystem(
               SimClusterWithRealOsds.FILE.volume(),
               cluster,
-              new Mrc(cluster, retry, cluster.durability),
+              new MetadataRpcClient(cluster, retry, cluster.durability),
               new StripedIo(new ThrottledObjectIo(cluster, retry)),
               retry,
               SESSION,

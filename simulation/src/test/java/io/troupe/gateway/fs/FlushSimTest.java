@@ -2,7 +2,7 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.gateway.content.FlushSafetyRules;
+import io.troupe.gateway.data.FlushSafetyRules;
 import io.troupe.osd.store.SimReplicaSet;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;

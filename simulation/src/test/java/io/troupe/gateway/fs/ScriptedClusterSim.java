@@ -29,15 +29,12 @@ final class ScriptedClusterSim {
     List<SimMount.Kind> mounts =
         List.of(SimMount.Kind.DEFERRING, SimMount.Kind.STRICT, SimMount.Kind.CLOSE_TO_OPEN);
     ClusterSimScenario quiet =
-        ClusterSimScenario.quiet(MetadataDurability.INTERVAL,
-            1,
-            0,
-            1 << 20,
-            mounts,
-            false);
+        ClusterSimScenario.quiet(MetadataDurability.INTERVAL, 1, 0, 1 << 20, mounts, false);
     cluster = new ClusterSim(seed, ClusterSimSafetyRules.ALL, events -> quiet);
     cluster.startServers();
-if (!isNetworkReliable) { cluster.setNetwork(SimNetworkLink.Profile.LOSSY); }
+    if (!isNetworkReliable) {
+      cluster.setNetwork(SimNetworkLink.Profile.LOSSY);
+    }
     first = cluster.mounts.get(0);
     second = cluster.mounts.get(1);
     inode = cluster.sharedFiles.getFirst();

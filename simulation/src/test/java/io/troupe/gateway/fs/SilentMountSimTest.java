@@ -40,12 +40,7 @@ final class SilentMountSimTest {
   SilentMountSimTest() throws IOException {
     List<SimMount.Kind> mounts = List.of(SimMount.Kind.DEFERRING, SimMount.Kind.STRICT);
     ClusterSimScenario quiet =
-        ClusterSimScenario.quiet(MetadataDurability.INTERVAL,
-            1,
-            0,
-            1 << 20,
-            mounts,
-            true);
+        ClusterSimScenario.quiet(MetadataDurability.INTERVAL, 1, 0, 1 << 20, mounts, true);
     cluster = new ClusterSim(1, ClusterSimSafetyRules.ALL, events -> quiet);
     cluster.mrc.setClaimTimeout(Duration.ofSeconds(30));
     cluster.mrc.setTickDelay(Duration.ofMillis(500)); // as with Pekko's scheduler

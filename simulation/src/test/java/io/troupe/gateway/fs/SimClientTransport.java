@@ -8,14 +8,14 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.stream.ObjectBatch;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
+import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.io.BatchingIo;
+import io.troupe.gateway.io.BatchingObjectIo;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.ports.StubClusterRpcClient;
+import io.troupe.gateway.rpc.StubClusterRpcClient;
 import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.mrc.volume.SimMrc;
 import io.troupe.testkit.SimEventLoop;
@@ -192,15 +192,22 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
       Duration limit) {
     CompletableFuture<Result<T>> answer = answerWithin(limit, Errno.ETIMEDOUT);
     ReplicaCommand asked = command.apply(replyTo(answer));
-    return askOsd(true, answer, () -> cluster.deliver(osd, file, asked)); }
+    return askOsd(true, answer, () -> cluster.deliver(osd, file, asked));
+  }
 
-/** Sends a request to an OSD, and injects the errors that the cluster is set to. */
-private <T> CompletionStage<Result<T>> askOsd(boolean mayDuplicate, CompletionStage<Result<T>> answer, Runnable arrives) {
-if (events.chance(cluster.busyPercent)) { return answerWithin(Duration.ofMillis(1), Errno.EBUSY); }
-boolean fails = events.chance(cluster.errorPercent);
-if (fails && events.oneIn(2)) { return answerWithin(Duration.ofMillis(1), Errno.EIO); }
-send(mayDuplicate, arrives);
-return fails ? answer.thenApply(result -> Result.failed(Errno.EIO, "injected")) : answer; }
+  /** Sends a request to an OSD, and injects the errors that the cluster is set to. */
+  private <T> CompletionStage<Result<T>> askOsd(
+      boolean mayDuplicate, CompletionStage<Result<T>> answer, Runnable arrives) {
+    if (events.chance(cluster.busyPercent)) {
+      return answerWithin(Duration.ofMillis(1), Errno.EBUSY);
+    }
+    boolean fails = events.chance(cluster.errorPercent);
+    if (fails && events.oneIn(2)) {
+      return answerWithin(Duration.ofMillis(1), Errno.EIO);
+    }
+    send(mayDuplicate, arrives);
+    return fails ? answer.thenApply(result -> Result.failed(Errno.EIO, "injected")) : answer;
+  }
 
   @Override
   public boolean isAlive(OsdId osd) {
@@ -209,21 +216,23 @@ return fails ? answer.thenApply(result -> Result.failed(Errno.EIO, "injected")) 
 
   /** An OSD starts no request that its client has abandoned, as in the real streams. */
   @Override
-  public CompletionStage<Result<TransferResult>> transfer(
+  public CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     Duration limit = timeout.compareTo(STREAM_TIMEOUT) < 0 ? timeout : STREAM_TIMEOUT;
-    CompletableFuture<Result<TransferResult>> answer = answerWithin(limit, Errno.ETIMEDOUT);
-    CompletableFuture<Result<TransferResult>> atOsd = new CompletableFuture<>();
+    CompletableFuture<Result<ObjectIoResult>> answer = answerWithin(limit, Errno.ETIMEDOUT);
+    CompletableFuture<Result<ObjectIoResult>> atOsd = new CompletableFuture<>();
     var unused = atOsd.thenAccept(replyTo(answer)::tell);
     events.after(limit, () -> atOsd.cancel(false));
     MemorySegment sent =
         switch (request.kind()) {
           case READ -> MemorySegment.NULL;
           case WRITE, PUNCH, SHOW -> memory;
-          case BATCH -> ObjectBatch.payloadOf(memory);
+          case BATCH -> SmallIoBatchCodec.payloadOf(memory);
         };
     MemorySegment payload = MemorySegment.ofArray(sent.toArray(ValueLayout.JAVA_BYTE));
-return askOsd(false, answer,
+    return askOsd(
+        false,
+        answer,
         () -> {
           events.trace("    OSD", osd, request);
           cluster
@@ -231,24 +240,25 @@ return askOsd(false, answer,
               .ifPresent(
                   o ->
                       o.transfer(
-                          request, payload, new SimTransferResponder(request, memory, atOsd))); });
+                          request, payload, new SimTransferResponder(request, memory, atOsd)));
+        });
   }
 
   /**
    * Returns the client's OSD transport, which forms batches and reports each acknowledged write.
    */
   ObjectIo batchingIo() {
-    ObjectIo batching = new BatchingIo(this, () -> true, this);
+    ObjectIo batching = new BatchingObjectIo(this, () -> true, this);
     return new ObjectIo() {
       @Override
-      public CompletionStage<Result<TransferResult>> transfer(
+      public CompletionStage<Result<ObjectIoResult>> transfer(
           OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
         return batching
             .transfer(osd, request, memory, timeout)
             .thenApply(
                 result -> {
                   if (request.kind() != ObjectRequest.Kind.READ
-                      && result instanceof Result.Ok<TransferResult>) {
+                      && result instanceof Result.Ok<ObjectIoResult>) {
                     nameOrder.acknowledged(request.file().inode());
                   }
                   return result;

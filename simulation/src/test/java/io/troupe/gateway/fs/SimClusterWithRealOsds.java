@@ -5,15 +5,15 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.ReplicaLocation;
-import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
-import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.osd.replica.SimOsd;
@@ -46,7 +46,6 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
   /** The percentage of messages that are slow. */
   int slowPercent;
 
-
   boolean isMrcOffline;
 
   /**
@@ -61,7 +60,7 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
       osds.set(i, new Osd(OsdId.ofSet(i + 1)));
     }
     List<OsdId> ids = osds.stream().map(osd -> osd.id).toList();
-    xlocs = new XLocSet(1, List.of(new ReplicaLocation(STRIPING, ids)));
+    xlocs = new ReplicaLocationList(1, List.of(new ReplicaLocation(STRIPING, ids)));
     SimOsd.EventScheduler eventScheduler =
         new SimOsd.EventScheduler() {
           @Override
@@ -152,7 +151,7 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
   }
 
   @Override
-  public CompletionStage<Result<TransferResult>> transfer(
+  public CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId id, ObjectRequest r, MemorySegment memory, Duration timeout) {
     Duration limit = timeout.multipliedBy(2);
     // The connection to a dead master breaks, and the client looks for the next one.
@@ -184,7 +183,7 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
   }
 
   @Override
-  CompletionStage<Result<Done>> applyTruncate(Osd osd, PendingCut cut) {
+  CompletionStage<Result<Done>> applyTruncate(Osd osd, PendingTruncate cut) {
     return this.<Done>roundTrip(
             REPLY_TIMEOUT,
             answer ->

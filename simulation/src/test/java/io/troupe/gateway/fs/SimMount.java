@@ -6,14 +6,14 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.gateway.content.WriteMemoryBudget;
-import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.data.WriteMemoryBudget;
+import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.delegation.OuterCache;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.mrc.volume.InMemoryBacklogStore;
 import io.troupe.mrc.volume.SimActorRefs;
@@ -102,8 +102,8 @@ final class SimMount implements OuterCache {
   /** One process of the client. */
   private final class Client {
     final SimClientTransport ports = new SimClientTransport(cluster, link);
-ActorRef<SessionEvent> session = newSession();
-final List<ActorRef<SessionEvent>> replacedSessions = new ArrayList<>();
+    ActorRef<SessionEvent> session = newSession();
+    final List<ActorRef<SessionEvent>> replacedSessions = new ArrayList<>();
     final DelegationClientSetup holder =
         new DelegationClientSetup(
             events.random.nextLong() | 1, cluster.rules.ofHolders(), cluster.rules.ofWriteBack());
@@ -111,8 +111,13 @@ final List<ActorRef<SessionEvent>> replacedSessions = new ArrayList<>();
 
     Client() {
       ClusterSimSettings settings = cluster.settings;
-Retry retry = new Retry(ports, settings.dataTimeout(), settings.slowOsdTimeout());
-      Mrc mrc = new Mrc(ports, new Retry(ports, settings.metadataTimeout()), MetadataDurability.INTERVAL);
+      RetryExecutor retry =
+          new RetryExecutor(ports, settings.dataTimeout(), settings.slowOsdTimeout());
+      MetadataRpcClient mrc =
+          new MetadataRpcClient(
+              ports,
+              new RetryExecutor(ports, settings.metadataTimeout()),
+              MetadataDurability.INTERVAL);
       fs =
           new VolumeFileSystem(
               VOLUME,
@@ -123,7 +128,8 @@ Retry retry = new Retry(ports, settings.dataTimeout(), settings.slowOsdTimeout()
               session,
               events,
               cluster.rules.ofContent(),
-              new WriteMemoryBudget(cluster.scenario.unsyncedMemoryBytes(), settings.dataTimeout(), ports),
+              new WriteMemoryBudget(
+                  cluster.scenario.unsyncedMemoryBytes(), settings.dataTimeout(), ports),
               holder);
       if (kind != Kind.CLOSE_TO_OPEN) {
         fs.offerDelegations();
@@ -141,16 +147,23 @@ Retry retry = new Retry(ports, settings.dataTimeout(), settings.slowOsdTimeout()
       ports.after(REPORT_INTERVAL, this::report);
     }
 
-    private ActorRef<SessionEvent> newSession() { return SimActorRefs.session("mount-" + number + "-" + ++sessions, event -> ports.receive(() -> onSessionEvent(event))); }
+    private ActorRef<SessionEvent> newSession() {
+      return SimActorRefs.session(
+          "mount-" + number + "-" + ++sessions,
+          event -> ports.receive(() -> onSessionEvent(event)));
+    }
 
-private void onSessionEvent(SessionEvent event) {
+    private void onSessionEvent(SessionEvent event) {
       events.trace(SimMount.this, "hears", event);
       fs.heard(event);
     }
 
     private void report() {
       fs.report();
-if (!replacedSessions.isEmpty() && fs.hasToldOpens()) { replacedSessions.forEach(cluster.mrc::sessionStopped); replacedSessions.clear(); }
+      if (!replacedSessions.isEmpty() && fs.hasToldOpens()) {
+        replacedSessions.forEach(cluster.mrc::sessionStopped);
+        replacedSessions.clear();
+      }
       ports.after(REPORT_INTERVAL, this::report);
     }
 
@@ -167,9 +180,11 @@ if (!replacedSessions.isEmpty() && fs.hasToldOpens()) { replacedSessions.forEach
   }
 
   /** The client, for a program that runs in its process. */
-VolumeFileSystem fs() { return server.fs; }
+  VolumeFileSystem fs() {
+    return server.fs;
+  }
 
-boolean isServing() {
+  boolean isServing() {
     return server.ports.isAlive();
   }
 
@@ -179,13 +194,13 @@ boolean isServing() {
 
   /** Whether the mount has completed changes that the MRC does not have yet. */
   boolean hasBacklog() {
-    return server.fs.delegations() instanceof Holder h && !h.behind().isEmpty();
+    return server.fs.delegations() instanceof DelegationClient h && !h.behind().isEmpty();
   }
 
   // ---- requests
 
   /** A request of the kernel, with the record that makes a change happen once if it is resent. */
-  private final class Request<T> implements Memo {
+  private final class Request<T> implements IdempotencyRecord {
     private final Function<VolumeFileSystem, CompletionStage<Result<T>>> call;
     private final Consumer<Result<T>> reply;
     private final List<Runnable> afterwards = new ArrayList<>();
@@ -346,8 +361,12 @@ boolean isServing() {
 
   // ---- faults
 
-/** Switches to a new session, as after an eviction by a node without durable sessions. */
-void replaceSession() { server.replacedSessions.add(server.session); server.session = server.newSession(); server.fs.continueAs(server.session); }
+  /** Switches to a new session, as after an eviction by a node without durable sessions. */
+  void replaceSession() {
+    server.replacedSessions.add(server.session);
+    server.session = server.newSession();
+    server.fs.continueAs(server.session);
+  }
 
   /** Sending a request to the MRC throws until then. */
   void throwUntil(long nanos) {

@@ -2,9 +2,9 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.actors.stream.TransferResult;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  * @param reply the pending reply; the client completes it when it abandons the request
  */
 record SimTransferResponder(
-    ObjectRequest request, MemorySegment memory, CompletableFuture<Result<TransferResult>> reply)
+    ObjectRequest request, MemorySegment memory, CompletableFuture<Result<ObjectIoResult>> reply)
     implements ObjectResponder {
   @Override
   public boolean begin() {
@@ -39,7 +39,7 @@ record SimTransferResponder(
     }
     int length =
         request.kind() == ObjectRequest.Kind.BATCH ? (int) bytes.byteSize() : request.lengthBytes();
-    reply.complete(Result.ok(new TransferResult(length, incarnation, truncateEpoch, rank)));
+    reply.complete(Result.ok(new ObjectIoResult(length, incarnation, truncateEpoch, rank)));
   }
 
   @Override
@@ -49,7 +49,7 @@ record SimTransferResponder(
 
   @Override
   public void appended(long end, long incarnation, long rank) {
-    reply.complete(Result.ok(new TransferResult(request.lengthBytes(), incarnation, end, rank)));
+    reply.complete(Result.ok(new ObjectIoResult(request.lengthBytes(), incarnation, end, rank)));
   }
 
   @Override

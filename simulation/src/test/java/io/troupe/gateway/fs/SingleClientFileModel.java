@@ -79,7 +79,7 @@ final class SingleClientFileModel {
 
   /** Checks that the durable state includes all changes that had succeeded when the flush began. */
   void check(ClusterSimDriver sim, long flushBegun) {
-byte[] durable = sim.durableContent(UNITS * UNIT);
+    byte[] durable = sim.durableContent(UNITS * UNIT);
     for (int unit = 0; unit < UNITS; unit++) {
       int u = unit;
       List<Byte> allowed = new ArrayList<>();
@@ -94,10 +94,14 @@ byte[] durable = sim.durableContent(UNITS * UNIT);
         }
       }
       List<Byte> found = List.of(durable[unit * UNIT], durable[unit * UNIT + UNIT - 1]);
-if (!allowed.containsAll(found)) { throw new AssertionError("unit " + unit + " has " + found + ", not one of " + allowed); } }
-checkSize(sim.cluster.mrc.describeDurable(sim.inode).attributes().sizeBytes(), flushBegun); }
+      if (!allowed.containsAll(found)) {
+        throw new AssertionError("unit " + unit + " has " + found + ", not one of " + allowed);
+      }
+    }
+    checkSize(sim.cluster.mrc.describeDurable(sim.inode).attributes().sizeBytes(), flushBegun);
+  }
 
-private void checkSize(long size, long flushBegun) {
+  private void checkSize(long size, long flushBegun) {
     List<Change> truncates =
         changes.stream().filter(c -> c.truncate && c.isSettledBefore(flushBegun)).toList();
     long min = 0;

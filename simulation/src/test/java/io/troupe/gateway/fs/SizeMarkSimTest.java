@@ -44,12 +44,7 @@ final class SizeMarkSimTest {
     Run(MetadataDurability durability) throws IOException {
       List<SimMount.Kind> mounts = List.of(SimMount.Kind.DEFERRING, SimMount.Kind.DEFERRING);
       ClusterSimScenario quiet =
-          ClusterSimScenario.quiet(durability,
-              ClusterSimScenario.OSDS,
-              0,
-              1 << 20,
-              mounts,
-              false);
+          ClusterSimScenario.quiet(durability, ClusterSimScenario.OSDS, 0, 1 << 20, mounts, false);
       cluster = new ClusterSim(1, ClusterSimSafetyRules.ALL, events -> quiet);
       cluster.startServers();
       writer = cluster.mounts.getFirst();

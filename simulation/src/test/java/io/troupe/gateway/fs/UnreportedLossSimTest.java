@@ -47,12 +47,7 @@ final class UnreportedLossSimTest {
 
     Run(Setup setup) throws IOException {
       ClusterSimScenario quiet =
-          ClusterSimScenario.quiet(setup.durability(),
-              1,
-              0,
-              0,
-              List.of(setup.kind()),
-              false);
+          ClusterSimScenario.quiet(setup.durability(), 1, 0, 0, List.of(setup.kind()), false);
       cluster = new ClusterSim(1, ClusterSimSafetyRules.ALL, events -> quiet);
       cluster.startServers();
       oldInode = create(OLD).attributes().inode();

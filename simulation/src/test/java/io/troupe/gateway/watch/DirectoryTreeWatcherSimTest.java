@@ -9,8 +9,8 @@ import io.troupe.actors.fs.FileNameEncoding;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -19,11 +19,11 @@ import io.troupe.actors.notice.Notices;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.mrc.namespace.BatchOverlay;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,11 +48,12 @@ import org.junit.jupiter.api.Test;
 final class DirectoryTreeWatcherSimTest {
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(7, 7)), 0);
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
-  private static final XLocSet XLOCS =
-      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
+  private static final ReplicaLocationList XLOCS =
+      new ReplicaLocationList(
+          1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
 
   /** The tree below "w" is watched. Entries that are moved out never return. */
-  private static final class SimulatedVolume implements Source {
+  private static final class SimulatedVolume implements ChangeFeedSource {
     private final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
     private final NamespaceReader namespace = new NamespaceReader(PARTITION, records);
     private final Random random;
@@ -71,7 +72,7 @@ final class DirectoryTreeWatcherSimTest {
     }
 
     private <T> Result<T> commit(Function<NamespaceWriter, Result<T>> change) {
-      BatchOverlay overlay = new BatchOverlay(records);
+      UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
       NamespaceWriter n =
           new NamespaceWriter(
               PARTITION, overlay, new FileTime(++seconds, 0), inode -> Result.ok(XLOCS));

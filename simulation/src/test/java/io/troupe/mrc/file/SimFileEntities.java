@@ -7,7 +7,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
@@ -41,8 +41,8 @@ public final class SimFileEntities implements TruncateProtocol.Peers {
   }
 
   private record Step(
-      Function<TruncateProtocol, CompletionStage<Result<FileDescription>>> work,
-      Consumer<Result<FileDescription>> reply,
+      Function<TruncateProtocol, CompletionStage<Result<AttributesAndLayout>>> work,
+      Consumer<Result<AttributesAndLayout>> reply,
       long requestedNanos) {}
 
   private final Host host;
@@ -72,8 +72,8 @@ public final class SimFileEntities implements TruncateProtocol.Peers {
     }
 
     void add(
-        Function<TruncateProtocol, CompletionStage<Result<FileDescription>>> work,
-        Consumer<Result<FileDescription>> reply) {
+        Function<TruncateProtocol, CompletionStage<Result<AttributesAndLayout>>> work,
+        Consumer<Result<AttributesAndLayout>> reply) {
       waiting.add(new Step(work, reply, host.nanos()));
       next();
     }
@@ -94,10 +94,10 @@ public final class SimFileEntities implements TruncateProtocol.Peers {
       }
     }
 
-    private void done(Step step, Result<FileDescription> result) {
+    private void done(Step step, Result<AttributesAndLayout> result) {
       isBusy = false;
       step.reply().accept(result);
-      if (result instanceof Result.Ok<FileDescription>(FileDescription d)
+      if (result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
           && d.truncatePending()
           && !isRetryScheduled) {
         isRetryScheduled = true;

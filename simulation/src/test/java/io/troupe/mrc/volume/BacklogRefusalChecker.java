@@ -2,7 +2,7 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.fail;
 
-import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.VolumeCommand;
@@ -55,10 +55,11 @@ final class BacklogRefusalChecker {
       return command;
     }
     received.merge(c.holder(), c.first() + c.changes().size() - 1, Math::max);
-    ActorRef<Result<Taken>> checked =
+    ActorRef<Result<WriteBackBatchAck>> checked =
         SimActorRefs.to(
             result -> {
-              if (result instanceof Result.Ok<Taken>(Taken taken) && !hasLostRecords) {
+              if (result instanceof Result.Ok<WriteBackBatchAck>(WriteBackBatchAck taken)
+                  && !hasLostRecords) {
                 check(c, taken);
               }
               c.replyTo().tell(result);
@@ -69,7 +70,7 @@ final class BacklogRefusalChecker {
             c.holder(), c.first(), c.changes(), c.opens(), c.session(), checked));
   }
 
-  private void check(VolumeCommand.HandOver c, Taken taken) {
+  private void check(VolumeCommand.HandOver c, WriteBackBatchAck taken) {
     Eviction eviction = evictions.get(c.holder());
     if (eviction == null && taken.refusedFrom() != 0) {
       events.after(Duration.ZERO, () -> fail("refused without an eviction: " + taken));

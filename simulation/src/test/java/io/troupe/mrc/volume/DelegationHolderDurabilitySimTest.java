@@ -2,7 +2,7 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.delegation.Term;
+import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.StripingPolicy;
@@ -49,7 +49,7 @@ final class DelegationHolderDurabilitySimTest {
   }
 
   private static void acquireLease(SimEventLoop events, SimMrc mrc, long holder) {
-    CompletableFuture<Result<Term>> term = new CompletableFuture<>();
+    CompletableFuture<Result<DelegationLease>> term = new CompletableFuture<>();
     mrc.ask(
         new VolumeCommand.RenewTerm(
             holder,

@@ -15,7 +15,7 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.delegation.DelegationClientSafetyRule;
 import io.troupe.gateway.fs.SimTimer;
-import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -84,7 +84,13 @@ final class DelegationSim implements SimMrc.Cluster {
     events = new SimTimer(new SplittableRandom(seed));
     history = new MountCallHistory(events::moment);
     VolumePolicy policy = new VolumePolicy(STRIPING, 0755, 0, 0);
-    mrc = new SimMrc(events, policy, (inode, replicas) -> Result.ok(SimPartitionProcess.XLOCS), mrcRules, this);
+    mrc =
+        new SimMrc(
+            events,
+            policy,
+            (inode, replicas) -> Result.ok(SimPartitionProcess.XLOCS),
+            mrcRules,
+            this);
     file = mrc.prepareFile("file");
     mrc.start();
     nameCallPercent = events.random.nextInt(3) * 45;
@@ -300,7 +306,13 @@ final class DelegationSim implements SimMrc.Cluster {
               slot,
               0,
               mount.changes.rename(
-                  ROOT, name, ROOT, NAMES.get(1 - slot), RenameMode.REPLACE, Memo.NONE, () -> {}));
+                  ROOT,
+                  name,
+                  ROOT,
+                  NAMES.get(1 - slot),
+                  RenameMode.REPLACE,
+                  IdempotencyRecord.NONE,
+                  () -> {}));
       default ->
           recordCall(
               mount,

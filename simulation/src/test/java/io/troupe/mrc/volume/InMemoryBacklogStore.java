@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.gateway.backlog.BacklogFile;
 import io.troupe.gateway.backlog.BacklogShelf;
 import java.lang.foreign.MemorySegment;
@@ -17,7 +17,7 @@ public final class InMemoryBacklogStore implements BacklogShelf, BacklogFile.Cod
     public void putBack() {}
   }
 
-  private final List<Deferred> changes = new ArrayList<>();
+  private final List<BufferedMetadataChange> changes = new ArrayList<>();
   private final List<Entry> all = new ArrayList<>();
 
   private final int words;
@@ -45,13 +45,13 @@ public final class InMemoryBacklogStore implements BacklogShelf, BacklogFile.Cod
   }
 
   @Override
-  public byte[] encode(Deferred change) {
+  public byte[] encode(BufferedMetadataChange change) {
     changes.add(change);
     return ByteBuffer.allocate(Integer.BYTES).putInt(changes.size() - 1).array();
   }
 
   @Override
-  public Deferred decode(byte[] bytes) {
+  public BufferedMetadataChange decode(byte[] bytes) {
     return changes.get(ByteBuffer.wrap(bytes).getInt());
   }
 }

@@ -1,7 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -15,19 +15,19 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.backlog.BacklogOpenTracker;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
 import io.troupe.gateway.backlog.MetadataWriteBack;
+import io.troupe.gateway.backlog.WriteBackOpenTracker;
+import io.troupe.gateway.delegation.ClientDirtyState;
+import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.delegation.DelegationClientSafetyRule;
-import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.delegation.OuterCache;
-import io.troupe.gateway.delegation.Writes;
 import io.troupe.gateway.fs.SimTimer;
-import io.troupe.gateway.io.Retry;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.ports.MrcSyncedClock;
-import io.troupe.gateway.ports.StubClusterRpcClient;
+import io.troupe.gateway.io.RetryExecutor;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.MrcSyncedClock;
+import io.troupe.gateway.rpc.StubClusterRpcClient;
 import io.troupe.testkit.SimNetworkLink;
 import java.time.Duration;
 import java.util.List;
@@ -41,23 +41,24 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * One mount of a {@link DelegationSim}: the real {@link Mrc} and {@link Holder} over a network that
- * loses, duplicates and delays messages. It has one open file, and a kernel that caches the file's
- * owner and is slow to invalidate it.
+ * One mount of a {@link DelegationSim}: the real {@link MetadataRpcClient} and {@link
+ * DelegationClient} over a network that loses, duplicates and delays messages. It has one open
+ * file, and a kernel that caches the file's owner and is slow to invalidate it.
  */
 final class SimCachingMount extends StubClusterRpcClient
-    implements Writes, OuterCache, BacklogOpenTracker {
+    implements ClientDirtyState, OuterCache, WriteBackOpenTracker {
   private static final PartitionId PARTITION = SimMrc.PARTITION;
   private static final long ROOT = FileId.ROOT_INODE;
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final DirectoryView VIEW =
-      new DirectoryView(ViewVersion.NONE, List.of(), List.of(), Optional.empty(), Protocol.NEWEST);
+      new DirectoryView(
+          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
 
   private final SimTimer events;
   private final SimMrc server;
   private final long file;
-  final Holder holder;
-  private final Mrc mrc;
+  final DelegationClient holder;
+  private final MetadataRpcClient mrc;
   private final ActorRef<SessionEvent> session;
   private final CachingMetadataReader reads;
   final MetadataWriteBack metadataWriteBack;
@@ -76,22 +77,20 @@ final class SimCachingMount extends StubClusterRpcClient
   int deferred;
 
   SimCachingMount(
-      long id,
-      SimTimer events,
-      SimMrc server,
-      long file,
-      Set<DelegationClientSafetyRule> rules) {
+      long id, SimTimer events, SimMrc server, long file, Set<DelegationClientSafetyRule> rules) {
     this.events = events;
     this.server = server;
     this.file = file;
     this.link = new SimNetworkLink(events);
     this.session = SimActorRefs.to(event -> link.send(() -> onSessionEvent(event)));
     this.holder =
-        new Holder(
-            new Holder.Around(id, PARTITION.volume(), this, events, events, () -> session, this),
+        new DelegationClient(
+            new DelegationClient.Around(
+                id, PARTITION.volume(), this, events, events, () -> session, this),
             rules);
-    Mrc plain =
-        new Mrc(this, new Retry(events, Duration.ofSeconds(30)), MetadataDurability.INTERVAL);
+    MetadataRpcClient plain =
+        new MetadataRpcClient(
+            this, new RetryExecutor(events, Duration.ofSeconds(30)), MetadataDurability.INTERVAL);
     this.mrc = plain.heldBy(holder);
     this.metadataWriteBack =
         new MetadataWriteBack(

@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -14,10 +14,10 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.RecordChange;
@@ -25,10 +25,12 @@ import io.troupe.mrc.delegation.DelegationSafetyRule;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.delegation.ExclusiveDelegationTable;
 import io.troupe.mrc.file.SimFileEntities;
-import io.troupe.mrc.namespace.BatchOverlay;
+import io.troupe.mrc.journal.MetadataBatchEvent;
+import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.PartitionTableReader;
+import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import io.troupe.testkit.SimEventLoop;
@@ -91,9 +93,10 @@ public final class SimMrc {
   private final VolumePolicy policy;
   private final FilePlacement placement;
   private final Set<DelegationSafetyRule> rules;
-  private final Set<SharedLockArbiter.LockSafetyRule> lockRules = EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class);
-private final Cluster cluster;
-private final SimMetadataDisk disk = new SimMetadataDisk();
+  private final Set<SharedLockArbiter.LockSafetyRule> lockRules =
+      EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class);
+  private final Cluster cluster;
+  private final SimMetadataDisk disk = new SimMetadataDisk();
   private final Set<ActorRef<SessionEvent>> deadSessions = new HashSet<>();
   final NamespaceReader namespace = new NamespaceReader(PARTITION, disk.records);
   private final BacklogRefusalChecker refusals;
@@ -107,8 +110,8 @@ private final SimMetadataDisk disk = new SimMetadataDisk();
 
   private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
   private Duration tickDelay = DelegationTable.TICK;
-  private int protocol = Protocol.NEWEST;
-private int starts;
+  private int protocol = ProtocolVersions.NEWEST;
+  private int starts;
   private boolean hasServed;
   private @Nullable MrcProcess running;
 
@@ -128,7 +131,9 @@ private int starts;
     var unused = prepare(n -> n.initialize(policy));
   }
 
-private static MrcSettings settings(Duration claimTimeout) { return SimPartitionProcess.mrcSettings(256, 1_000, claimTimeout); }
+  private static MrcSettings settings(Duration claimTimeout) {
+    return SimPartitionProcess.mrcSettings(256, 1_000, claimTimeout);
+  }
 
   /** Applies from the next start on. */
   public void setClaimTimeout(Duration timeout) {
@@ -136,21 +141,27 @@ private static MrcSettings settings(Duration claimTimeout) { return SimPartition
   }
 
   /** Applies from the next start on. */
-public void setProtocol(int number) { protocol = number; }
+  public void setProtocol(int number) {
+    protocol = number;
+  }
 
-public static Stream<String> lockRuleNames() { return Stream.of(SharedLockArbiter.LockSafetyRule.values()).map(Enum::name); }
+  public static Stream<String> lockRuleNames() {
+    return Stream.of(SharedLockArbiter.LockSafetyRule.values()).map(Enum::name);
+  }
 
-/** Ignores a name that is not that of a lock rule. */
-public void disableLockRule(String name) { lockRules.removeIf(rule -> rule.name().equals(name)); }
+  /** Ignores a name that is not that of a lock rule. */
+  public void disableLockRule(String name) {
+    lockRules.removeIf(rule -> rule.name().equals(name));
+  }
 
-/** Sets how long the timer of the delegations really takes. */
+  /** Sets how long the timer of the delegations really takes. */
   public void setTickDelay(Duration delay) {
     tickDelay = delay;
   }
 
   /** Changes the volume durably before the first start. */
   public <T> T prepare(Function<NamespaceWriter, Result<T>> change) {
-    BatchOverlay overlay = new BatchOverlay(disk.records);
+    UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(disk.records);
     FileTime now = FileTime.of(events.instant());
     T result =
         change
@@ -169,7 +180,6 @@ public void disableLockRule(String name) { lockRules.removeIf(rule -> rule.name(
         .attributes()
         .inode();
   }
-
 
   /** Rewrites a renewal so that its holder gets the fewest delegations that an MRC grants. */
   public static VolumeCommand.Asked withMinimalDelegationLimit(VolumeCommand.Asked command) {
@@ -198,16 +208,20 @@ public void disableLockRule(String name) { lockRules.removeIf(rule -> rule.name(
   }
 
   /** Returns a file's description from the records. */
-  public FileDescription describe(long inode) {
+  public AttributesAndLayout describe(long inode) {
     return namespace.describe(inode).orThrow();
   }
 
-/** Returns a file's description from the synced records. */
-public FileDescription describeDurable(long inode) { return new NamespaceReader(PARTITION, disk.durableRecords()).describe(inode).orThrow(); }
+  /** Returns a file's description from the synced records. */
+  public AttributesAndLayout describeDurable(long inode) {
+    return new NamespaceReader(PARTITION, disk.durableRecords()).describe(inode).orThrow();
+  }
 
-public int openCount(long inode) { return Objects.requireNonNull(running).server.opens().openCount(inode); }
+  public int openCount(long inode) {
+    return Objects.requireNonNull(running).server.opens().openCount(inode);
+  }
 
-public boolean exists(long inode) {
+  public boolean exists(long inode) {
     return namespace.attributes(inode) instanceof Result.Ok<?>;
   }
 
@@ -235,9 +249,14 @@ public boolean exists(long inode) {
   }
 
   /** A client has stopped its session's actor, which the MRC notices at once. */
-public void sessionStopped(ActorRef<SessionEvent> session) { deadSessions.add(session); if (running != null && running.watched.remove(session)) { running.server.opens().forget(session); } }
+  public void sessionStopped(ActorRef<SessionEvent> session) {
+    deadSessions.add(session);
+    if (running != null && running.watched.remove(session)) {
+      running.server.opens().forget(session);
+    }
+  }
 
-// ---- faults
+  // ---- faults
 
   public boolean isRunning() {
     return running != null;
@@ -249,8 +268,10 @@ public void sessionStopped(ActorRef<SessionEvent> session) { deadSessions.add(se
   }
 
   public void start() {
-    if (running != null) { running.isOver = true; }
-starts++;
+    if (running != null) {
+      running.isOver = true;
+    }
+    starts++;
     running = new MrcProcess();
     running.begin();
     hasServed = true;
@@ -258,31 +279,46 @@ starts++;
 
   /** Kills the process. The batch that it was committing may have reached the log. */
   public void kill() {
-    if (running == null) { return; }
-if (!running.server.delegations().claims().isSaved()) { refusals.recordsLost(); }
-if (events.oneIn(2)) { running.write(false); }
-running.isOver = true;
-running = null; }
+    if (running == null) {
+      return;
+    }
+    if (!running.server.delegations().claims().isSaved()) {
+      refusals.recordsLost();
+    }
+    if (events.oneIn(2)) {
+      running.write(false);
+    }
+    running.isOver = true;
+    running = null;
+  }
 
-/** Returns whether the log lost any batch. */
+  /** Returns whether the log lost any batch. */
   public boolean losePower() {
     kill();
     int unsynced = disk.unsyncedBatches();
-int survivors = events.oneIn(2) ? 0 : events.random.nextInt(unsynced + 1);
-disk.losePower(survivors);
-if (survivors < unsynced) { refusals.recordsLost(); }
-return survivors < unsynced; }
+    int survivors = events.oneIn(2) ? 0 : events.random.nextInt(unsynced + 1);
+    disk.losePower(survivors);
+    if (survivors < unsynced) {
+      refusals.recordsLost();
+    }
+    return survivors < unsynced;
+  }
 
-/** One run of the MRC's process. */
-  private final class MrcProcess
-      extends SimPartitionProcess implements SimFileEntities.Host {
+  /** One run of the MRC's process. */
+  private final class MrcProcess extends SimPartitionProcess implements SimFileEntities.Host {
     private final SimFileEntities files = new SimFileEntities(this);
     private final Set<ActorRef<SessionEvent>> watched = new HashSet<>();
     private List<RecordChange> inFlight = List.of();
 
-    MrcProcess() { super(events, new Setup(PARTITION, settings, placement, DirectoryPlacement.WITH_PARENT, rules, lockRules), disk.records); }
+    MrcProcess() {
+      super(
+          events,
+          new Setup(
+              PARTITION, settings, placement, DirectoryPlacement.WITH_PARENT, rules, lockRules),
+          disk.records);
+    }
 
-void begin() {
+    void begin() {
       server.applyPolicy(policy, protocol);
       server.batches().recovered(disk.batches());
       if (hasServed) {
@@ -299,12 +335,12 @@ void begin() {
 
     /** Readers see a batch a while before the Volume is told that it is committed. */
     @Override
-    public void commit(VolumeEvent event) {
+    public void commit(MetadataBatchEvent event) {
       inFlight = event.changes();
       schedule(
           randomDelay(),
           () -> {
-            write(event instanceof VolumeCommitted);
+            write(event instanceof SyncedMetadataBatchEvent);
             schedule(randomDelay(), server.batches()::committed);
           });
     }
@@ -319,8 +355,6 @@ void begin() {
       cluster.written();
     }
 
-
-
     /**
      * Deletes the objects once the removal is durable, as the {@link DeletedFileReaper} does, but
      * tries once.
@@ -331,7 +365,7 @@ void begin() {
           Duration.ofMillis(events.random.nextInt(2_000)),
           () ->
               server.change(
-                  QueuedChange.sync(
+                  QueuedMetadataChange.sync(
                       synced -> {
                         if (synced instanceof Result.Ok<Done>) {
                           garbage.forEach(this::delete);
@@ -351,19 +385,22 @@ void begin() {
 
     @Override
     public void schedule(Duration pause, Runnable action) {
-      after(pause.equals(DelegationTable.TICK) ? tickDelay : pause, () -> {
-              List<Long> recorded =
-                  namespace.holders().stream().filter(server.delegations()::isRecorded).toList();
-              ExclusiveDelegationTable exclusiveDelegationTable = server.delegations().claims();
-              List<Long> trusted =
-                  holders.stream().filter(h -> !exclusiveDelegationTable.isEvicted(h)).toList();
-              action.run();
-              recorded.stream()
-                  .filter(h -> !server.delegations().isRecorded(h))
-                  .forEach(this::holderExpired);
-              trusted.stream()
-                  .filter(exclusiveDelegationTable::isEvicted)
-                  .forEach(h -> evicted(h, pause.equals(DelegationTable.TICK))); });
+      after(
+          pause.equals(DelegationTable.TICK) ? tickDelay : pause,
+          () -> {
+            List<Long> recorded =
+                namespace.holders().stream().filter(server.delegations()::isRecorded).toList();
+            ExclusiveDelegationTable exclusiveDelegationTable = server.delegations().claims();
+            List<Long> trusted =
+                holders.stream().filter(h -> !exclusiveDelegationTable.isEvicted(h)).toList();
+            action.run();
+            recorded.stream()
+                .filter(h -> !server.delegations().isRecorded(h))
+                .forEach(this::holderExpired);
+            trusted.stream()
+                .filter(exclusiveDelegationTable::isEvicted)
+                .forEach(h -> evicted(h, pause.equals(DelegationTable.TICK)));
+          });
     }
 
     private void holderExpired(long holder) {
@@ -381,11 +418,9 @@ void begin() {
       cluster.evicted(holder);
     }
 
-
-
     @Override
-    public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
-      CompletableFuture<Result<SyncedEnd>> first = new CompletableFuture<>();
+    public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedSizeAndMtime>> answer) {
+      CompletableFuture<Result<SyncedSizeAndMtime>> first = new CompletableFuture<>();
       var unused = first.thenAccept(result -> after(Duration.ZERO, () -> answer.accept(result)));
       tellReplica(osd, fileId(inode), new ReplicaCommand.GetSyncedEnd(replyTo(first::complete)));
       after(settings.requestTimeout(), () -> first.complete(Result.failed(Errno.EAGAIN)));
@@ -398,7 +433,6 @@ void begin() {
     public Optional<NodeProcess> process() {
       return Optional.of(SimMrc.this.process());
     }
-
 
     @Override
     public void watch(ActorRef<SessionEvent> session) {
@@ -444,10 +478,5 @@ void begin() {
     public void tellFile(long inode, FileCommand command) {
       after(Duration.ZERO, () -> files.tell(fileId(inode), command));
     }
-
-
-
-
-
   }
 }

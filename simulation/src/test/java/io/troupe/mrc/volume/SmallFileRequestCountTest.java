@@ -3,7 +3,7 @@ package io.troupe.mrc.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -12,35 +12,35 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.Synced;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.stream.ObjectBatch;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.TransferResult;
+import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.gateway.content.WriteMemoryBudget;
+import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.fs.MemoryJournalStore;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.gateway.io.BatchingIo;
+import io.troupe.gateway.io.BatchingObjectIo;
 import io.troupe.gateway.io.ObjectIo;
-import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
-import io.troupe.gateway.ports.Mrc;
-import io.troupe.gateway.ports.StubClusterRpcClient;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.StubClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -70,10 +70,12 @@ final class SmallFileRequestCountTest {
   private static final int FILES = 40;
   private static final int SIZE = 1_000;
   private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
-  private static final XLocSet XLOCS =
-      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
+  private static final ReplicaLocationList XLOCS =
+      new ReplicaLocationList(
+          1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
   private static final DirectoryView VIEW =
-      new DirectoryView(ViewVersion.NONE, List.of(), List.of(), Optional.empty(), Protocol.NEWEST);
+      new DirectoryView(
+          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
 
   private final SimTimer events = new SimTimer(new SplittableRandom(1));
   private final SimMrc server =
@@ -98,13 +100,14 @@ final class SmallFileRequestCountTest {
     int syncs;
 
     Mount(String name) {
-      Retry retry = new Retry(events, Duration.ofSeconds(30));
+      RetryExecutor retry = new RetryExecutor(events, Duration.ofSeconds(30));
       fs =
           new VolumeFileSystem(
               SimMrc.PARTITION.volume(),
               this,
-              new Mrc(this, retry, MetadataDurability.INTERVAL),
-              new StripedIo(new ThrottledObjectIo(new BatchingIo(this, () -> true, events), retry)),
+              new MetadataRpcClient(this, retry, MetadataDurability.INTERVAL),
+              new StripedIo(
+                  new ThrottledObjectIo(new BatchingObjectIo(this, () -> true, events), retry)),
               retry,
               SimActorRefs.session(name, event -> events.within(1, () -> onSessionEvent(event))),
               events,
@@ -142,17 +145,17 @@ final class SmallFileRequestCountTest {
       syncs++;
       ((ReplicaCommand.Sync) command.apply(SimActorRefs.to(answer::complete)))
           .replyTo()
-          .tell(Result.ok(new Synced(1, 1)));
+          .tell(Result.ok(new DataSyncReply(1, 1)));
       return answer;
     }
 
     @Override
-    public CompletionStage<Result<TransferResult>> transfer(
+    public CompletionStage<Result<ObjectIoResult>> transfer(
         OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
       frames++;
-      CompletableFuture<Result<TransferResult>> answer = new CompletableFuture<>();
+      CompletableFuture<Result<ObjectIoResult>> answer = new CompletableFuture<>();
       events.within(
-          1, () -> answer.complete(Result.ok(new TransferResult(execute(request, memory), 1))));
+          1, () -> answer.complete(Result.ok(new ObjectIoResult(execute(request, memory), 1))));
       return answer;
     }
 
@@ -175,8 +178,10 @@ final class SmallFileRequestCountTest {
   private int execute(ObjectRequest request, MemorySegment memory) {
     if (request.kind() == ObjectRequest.Kind.BATCH) {
       MemorySegment reply =
-          ObjectBatch.encodeReply(
-              ObjectBatch.decode(request, ObjectBatch.payloadOf(memory)).members().stream()
+          SmallIoBatchCodec.encodeReply(
+              SmallIoBatchCodec.decode(request, SmallIoBatchCodec.payloadOf(memory))
+                  .members()
+                  .stream()
                   .map(m -> Optional.of(serve(m)))
                   .toList());
       memory.copyFrom(reply);
@@ -190,12 +195,13 @@ final class SmallFileRequestCountTest {
     return request.lengthBytes();
   }
 
-  private ObjectBatch.MemberResult serve(ObjectBatch.Member member) {
+  private SmallIoBatchCodec.MemberResult serve(SmallIoBatchCodec.Member member) {
     MemorySegment object = object(member.request());
     if (member.isWrite()) {
       object.copyFrom(member.memory());
     }
-    return new ObjectBatch.MemberResult(1, 0, 0, member.isWrite() ? MemorySegment.NULL : object);
+    return new SmallIoBatchCodec.MemberResult(
+        1, 0, 0, member.isWrite() ? MemorySegment.NULL : object);
   }
 
   private MemorySegment object(ObjectRequest request) {

@@ -3,11 +3,11 @@ package io.troupe.osd.replica;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.actors.volume.PendingCut;
+import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
@@ -46,7 +46,6 @@ public final class SimOsd {
     /** Reports that the OSD has lost its unsynced data, or is about to. */
     void lost();
   }
-
 
   private final Set<WriteSequenceTracker.ReplaySafetyRule> rules;
   private final EventScheduler eventScheduler;
@@ -113,7 +112,6 @@ public final class SimOsd {
     /** Counts the cores, so that callbacks of an earlier one are dropped. */
     private int generation;
 
-
     /** Why the file could not be opened. */
     private Errno refusal = Errno.EIO;
 
@@ -162,30 +160,60 @@ public final class SimOsd {
     }
   }
 
-/** Runs the events of one entity on the simulation's scheduler, until the entity is replaced. */
-private final class EntityHost implements SimReplicaEntity.Host {
-private final Replica replica;
-private final int generation;
-private int timers;
+  /** Runs the events of one entity on the simulation's scheduler, until the entity is replaced. */
+  private final class EntityHost implements SimReplicaEntity.Host {
+    private final Replica replica;
+    private final int generation;
+    private int timers;
 
-EntityHost(Replica replica) { this.replica = replica; this.generation = replica.generation; }
+    EntityHost(Replica replica) {
+      this.replica = replica;
+      this.generation = replica.generation;
+    }
 
-private void run(Runnable event) { if (generation == replica.generation) { event.run(); advance(); } }
+    private void run(Runnable event) {
+      if (generation == replica.generation) {
+        event.run();
+        advance();
+      }
+    }
 
-@Override
-public void soon(Runnable event) { eventScheduler.soon(() -> run(event)); }
+    @Override
+    public void soon(Runnable event) {
+      eventScheduler.soon(() -> run(event));
+    }
 
-@Override
-public void read(Runnable read, Runnable done) { soon(() -> { read.run(); done.run(); }); }
+    @Override
+    public void read(Runnable read, Runnable done) {
+      soon(
+          () -> {
+            read.run();
+            done.run();
+          });
+    }
 
-@Override
-public void setTimer(Duration delay, Runnable event) { int timer = ++timers; eventScheduler.after(delay, () -> { if (timer == timers) { run(event); } }); }
+    @Override
+    public void setTimer(Duration delay, Runnable event) {
+      int timer = ++timers;
+      eventScheduler.after(
+          delay,
+          () -> {
+            if (timer == timers) {
+              run(event);
+            }
+          });
+    }
 
-@Override
-public void failed() { eventScheduler.lost(); }
+    @Override
+    public void failed() {
+      eventScheduler.lost();
+    }
 
-@Override
-public void unsyncedDataDropped() { eventScheduler.lost(); } }
+    @Override
+    public void unsyncedDataDropped() {
+      eventScheduler.lost();
+    }
+  }
 
   /** Schedules the follow-up work after each event. */
   private void advance() {
@@ -194,7 +222,9 @@ public void unsyncedDataDropped() { eventScheduler.lost(); } }
       return;
     }
     replicas.values().forEach(Replica::closeIfStopped);
-    if (isRestarting && batches == 0 && replicas.values().stream().allMatch(r -> r.entity == null)) {
+    if (isRestarting
+        && batches == 0
+        && replicas.values().stream().allMatch(r -> r.entity == null)) {
       isRestarting = false;
       try {
         store.stop();
@@ -314,8 +344,8 @@ public void unsyncedDataDropped() { eventScheduler.lost(); } }
         });
   }
 
-  private Synced withBoot(Synced synced) {
-    return new Synced(synced.incarnation(), boots, synced.takesRewrites());
+  private DataSyncReply withBoot(DataSyncReply synced) {
+    return new DataSyncReply(synced.incarnation(), boots, synced.takesRewrites());
   }
 
   // ---- faults
@@ -404,26 +434,40 @@ public void unsyncedDataDropped() { eventScheduler.lost(); } }
     }
     try {
       return Optional.of(read(objects, object, length));
-} catch (ObjectStoreException e) {
+    } catch (ObjectStoreException e) {
       return Optional.empty();
     }
   }
 
-/**
- * Returns by object the data of an unreplicated file that no power loss can take.
- *
- * @param pending a truncate that the MRC has committed, and that this OSD may have yet to apply
- */
-public Map<Long, byte[]> durableContent(FileId file, List<Long> objects, int length, Optional<PendingCut> pending) {
-try {
-FileDataHandle durable = ((SimOsdStorage.Unreplicated) store).store().openDurable(file);
-Map<Long, byte[]> found = new HashMap<>();
-long end = pending.filter(cut -> cut.truncateEpoch() > durable.truncateEpoch()).map(PendingCut::sizeBytes).orElse(Long.MAX_VALUE);
-for (long object : objects) { byte[] bytes = read(durable, object, length); Arrays.fill(bytes, Math.clamp(end - object * length, 0, length), length, (byte) 0); found.put(object, bytes); }
-return found;
-} catch (IOException | ObjectStoreException e) { throw new AssertionError("the synced state cannot be read", e); } }
+  /**
+   * Returns by object the data of an unreplicated file that no power loss can take.
+   *
+   * @param pending a truncate that the MRC has committed, and that this OSD may have yet to apply
+   */
+  public Map<Long, byte[]> durableContent(
+      FileId file, List<Long> objects, int length, Optional<PendingTruncate> pending) {
+    try {
+      FileDataHandle durable = ((SimOsdStorage.Unreplicated) store).store().openDurable(file);
+      Map<Long, byte[]> found = new HashMap<>();
+      long end =
+          pending
+              .filter(cut -> cut.truncateEpoch() > durable.truncateEpoch())
+              .map(PendingTruncate::sizeBytes)
+              .orElse(Long.MAX_VALUE);
+      for (long object : objects) {
+        byte[] bytes = read(durable, object, length);
+        Arrays.fill(bytes, Math.clamp(end - object * length, 0, length), length, (byte) 0);
+        found.put(object, bytes);
+      }
+      return found;
+    } catch (IOException | ObjectStoreException e) {
+      throw new AssertionError("the synced state cannot be read", e);
+    }
+  }
 
-private static byte[] read(FileDataHandle file, long object, int length) throws ObjectStoreException {
-MemorySegment scratch = MemorySegment.ofArray(new byte[length]);
-return file.content().locate(object, 0, length).read(scratch).toArray(ValueLayout.JAVA_BYTE); }
+  private static byte[] read(FileDataHandle file, long object, int length)
+      throws ObjectStoreException {
+    MemorySegment scratch = MemorySegment.ofArray(new byte[length]);
+    return file.content().locate(object, 0, length).read(scratch).toArray(ValueLayout.JAVA_BYTE);
+  }
 }

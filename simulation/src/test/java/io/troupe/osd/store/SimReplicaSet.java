@@ -2,8 +2,8 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.osd.set.ReplicaSetMonitor;
-import io.troupe.osd.set.ReplicatedDisk;
+import io.troupe.osd.replicaset.ReplicaSetMonitor;
+import io.troupe.osd.replicaset.ReplicatedDisk;
 import io.troupe.osd.store.SimReplicaSetMachines.Machine;
 import java.io.IOException;
 import java.io.UncheckedIOException;

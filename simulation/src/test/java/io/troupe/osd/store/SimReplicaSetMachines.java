@@ -2,8 +2,8 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.osd.set.ReplicaSetClient;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.osd.replicaset.ReplicaSetClient;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -24,7 +24,7 @@ final class SimReplicaSetMachines {
   /** One member, from when it joins until it has left. */
   final class Machine {
     final NodeId node;
-    final MemberId memberId;
+    final GroupMemberId memberId;
     SimSegmentDisk disk = new SimSegmentDisk(random.nextLong());
     boolean votes;
     boolean isStaying = true;
@@ -39,7 +39,7 @@ final class SimReplicaSetMachines {
     private Machine(NodeId node, boolean votes) {
       this.node = node;
       this.votes = votes;
-      this.memberId = new MemberId("member-" + ++joined);
+      this.memberId = new GroupMemberId("member-" + ++joined);
       this.process = start(new SimIndexRecordStore());
     }
 

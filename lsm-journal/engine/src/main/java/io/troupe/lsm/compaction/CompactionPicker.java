@@ -1,10 +1,10 @@
 package io.troupe.lsm.compaction;
 
-import io.troupe.lsm.compaction.Compaction.Kind;
-import io.troupe.lsm.range.RangeTombstones;
-import io.troupe.lsm.version.Span;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.compaction.CompactionPlan.Kind;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableKeyRange;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,9 +18,9 @@ import java.util.Optional;
  *
  * <ol>
  *   <li>Tables covered by range tombstones are dropped unread.
- *   <li>Level 0 is merged into the base level (see {@link LevelTargets}) at {@link #LEVEL0_TRIGGER}
- *       tables; a table of mostly tombstones counts twice. Other levels are compacted when they
- *       exceed their target. The level furthest over its limit goes first.
+ *   <li>Level 0 is merged into the base level (see {@link LevelSizeTargets}) at {@link
+ *       #LEVEL0_TRIGGER} tables; a table of mostly tombstones counts twice. Other levels are
+ *       compacted when they exceed their target. The level furthest over its limit goes first.
  *   <li>Tables of mostly tombstones are compacted even if their level is not full, because scans
  *       must skip each tombstone. Bottommost ones are rewritten in place.
  * </ol>
@@ -43,7 +43,7 @@ public final class CompactionPicker {
 
   /** Supplies the range tombstones in an index's tables. */
   public interface Ranges {
-    RangeTombstones of(int index) throws IOException;
+    FragmentedRangeTombstones of(int index) throws IOException;
   }
 
   /**
@@ -73,10 +73,11 @@ public final class CompactionPicker {
   }
 
   /** Returns the most urgent compaction that can run now, if any. */
-  public Optional<Compaction> pick(Version version, Busy busy, Circumstances circumstances)
+  public Optional<CompactionPlan> pick(
+      LsmTreeVersion version, RunningCompactions busy, Circumstances circumstances)
       throws IOException {
     for (int index = 0; index < version.indexCount(); index++) {
-      Optional<Compaction> drop = pickCoveredTables(version, busy, index, circumstances);
+      Optional<CompactionPlan> drop = pickCoveredTables(version, busy, index, circumstances);
       if (drop.isPresent()) {
         return drop;
       }
@@ -87,7 +88,7 @@ public final class CompactionPicker {
           && levelScore.level() == base(version, levelScore.index())) {
         continue; // otherwise level 0 could starve
       }
-      Optional<Compaction> picked = pickForLevel(version, busy, levelScore);
+      Optional<CompactionPlan> picked = pickForLevel(version, busy, levelScore);
       if (picked.isPresent()) {
         return picked;
       }
@@ -96,7 +97,7 @@ public final class CompactionPicker {
       }
     }
     for (int index = 0; index < version.indexCount(); index++) {
-      Optional<Compaction> picked = pickByTombstones(version, busy, index, circumstances);
+      Optional<CompactionPlan> picked = pickByTombstones(version, busy, index, circumstances);
       if (picked.isPresent()) {
         return picked;
       }
@@ -105,21 +106,22 @@ public final class CompactionPicker {
   }
 
   /** Estimates the bytes to compact until every level meets its target. */
-  public long pendingBytes(Version version) {
+  public long pendingBytes(LsmTreeVersion version) {
     long pending = 0;
     for (int index = 0; index < version.indexCount(); index++) {
-      var targets = new LevelTargets(version, index, batchBytes);
-      List<TableMeta> level0 = version.level(index, 0);
+      var targets = new LevelSizeTargets(version, index, batchBytes);
+      List<SstableMetadata> level0 = version.level(index, 0);
       if (level0.size() >= LEVEL0_TRIGGER) {
         pending += version.bytes(index, 0);
-        pending += bytes(version.overlapping(index, targets.base(), Span.around(level0)));
+        pending +=
+            bytes(version.overlapping(index, targets.base(), SstableKeyRange.around(level0)));
       }
-      for (int level = 1; level < Version.LEVELS - 1; level++) {
+      for (int level = 1; level < LsmTreeVersion.LEVELS - 1; level++) {
         long bytes = version.bytes(index, level);
         long excess = bytes - targets.target(level);
         if (excess > 0) {
           double overlapRatio = (double) version.bytes(index, level + 1) / bytes;
-          pending += (long) (excess * (1 + Math.min(overlapRatio, LevelTargets.FANOUT)));
+          pending += (long) (excess * (1 + Math.min(overlapRatio, LevelSizeTargets.FANOUT)));
         }
       }
     }
@@ -127,30 +129,32 @@ public final class CompactionPicker {
   }
 
   /** Returns the tables that overlap a compaction, one level below its output. */
-  public static List<TableMeta> grandparents(Version version, Compaction compaction) {
+  public static List<SstableMetadata> grandparents(
+      LsmTreeVersion version, CompactionPlan compaction) {
     int below = compaction.outputLevel() + 1;
-    return below < Version.LEVELS
+    return below < LsmTreeVersion.LEVELS
         ? version.overlapping(compaction.index(), below, compaction.span())
         : List.of();
   }
 
   // ---- tables covered by range tombstones
 
-  private static Optional<Compaction> pickCoveredTables(
-      Version version, Busy busy, int index, Circumstances circumstances) throws IOException {
+  private static Optional<CompactionPlan> pickCoveredTables(
+      LsmTreeVersion version, RunningCompactions busy, int index, Circumstances circumstances)
+      throws IOException {
     boolean any = false;
-    for (int level = 0; level < Version.LEVELS; level++) {
-      for (TableMeta table : version.level(index, level)) {
+    for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
+      for (SstableMetadata table : version.level(index, level)) {
         any |= table.ranges() > 0;
       }
     }
     if (!any) {
       return Optional.empty();
     }
-    RangeTombstones ranges = circumstances.ranges().of(index);
-    for (int level = 0; level < Version.LEVELS; level++) {
-      List<TableMeta> gone = new ArrayList<>();
-      for (TableMeta table : version.level(index, level)) {
+    FragmentedRangeTombstones ranges = circumstances.ranges().of(index);
+    for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
+      List<SstableMetadata> gone = new ArrayList<>();
+      for (SstableMetadata table : version.level(index, level)) {
         if (!busy.has(table)
             && ranges.cover(
                 table.smallest(),
@@ -162,7 +166,7 @@ public final class CompactionPicker {
         }
       }
       if (!gone.isEmpty()) {
-        return Optional.of(new Compaction(Kind.DROP, index, level, level, gone, List.of()));
+        return Optional.of(new CompactionPlan(Kind.DROP, index, level, level, gone, List.of()));
       }
     }
     return Optional.empty();
@@ -180,20 +184,20 @@ public final class CompactionPicker {
 
   // ---- levels that are too large
 
-  private List<LevelScore> scoreLevels(Version version, Busy busy) {
+  private List<LevelScore> scoreLevels(LsmTreeVersion version, RunningCompactions busy) {
     List<LevelScore> due = new ArrayList<>();
     for (int index = 0; index < version.indexCount(); index++) {
       int level0 = 0;
-      for (TableMeta table : version.level(index, 0)) {
+      for (SstableMetadata table : version.level(index, 0)) {
         level0 += mostlyDeletes(table) ? 2 : 1;
       }
       if (level0 >= LEVEL0_TRIGGER) {
         due.add(new LevelScore(index, 0, (double) level0 / LEVEL0_TRIGGER));
       }
-      var targets = new LevelTargets(version, index, batchBytes);
-      for (int level = 1; level < Version.LEVELS - 1; level++) {
+      var targets = new LevelSizeTargets(version, index, batchBytes);
+      for (int level = 1; level < LsmTreeVersion.LEVELS - 1; level++) {
         long bytes = 0;
-        for (TableMeta table : version.level(index, level)) {
+        for (SstableMetadata table : version.level(index, level)) {
           bytes += busy.has(table) ? 0 : table.bytes();
         }
         if (bytes > targets.target(level)) {
@@ -205,11 +209,12 @@ public final class CompactionPicker {
     return due;
   }
 
-  private int base(Version version, int index) {
-    return new LevelTargets(version, index, batchBytes).base();
+  private int base(LsmTreeVersion version, int index) {
+    return new LevelSizeTargets(version, index, batchBytes).base();
   }
 
-  private Optional<Compaction> pickForLevel(Version version, Busy busy, LevelScore levelScore) {
+  private Optional<CompactionPlan> pickForLevel(
+      LsmTreeVersion version, RunningCompactions busy, LevelScore levelScore) {
     return levelScore.level() == 0
         ? pickLevel0(version, busy, levelScore.index())
         : pickLeastOverlapping(version, busy, levelScore.index(), levelScore.level());
@@ -218,31 +223,32 @@ public final class CompactionPicker {
   /**
    * Compacts all of level 0 into the base level, so that no newer table ends up below an older one.
    */
-  private Optional<Compaction> pickLevel0(Version version, Busy busy, int index) {
-    List<TableMeta> upper = version.level(index, 0);
+  private Optional<CompactionPlan> pickLevel0(
+      LsmTreeVersion version, RunningCompactions busy, int index) {
+    List<SstableMetadata> upper = version.level(index, 0);
     if (busy.hasAny(upper)) {
       return Optional.empty();
     }
     int base = base(version, index);
-    List<TableMeta> lower = version.overlapping(index, base, Span.around(upper));
+    List<SstableMetadata> lower = version.overlapping(index, base, SstableKeyRange.around(upper));
     if (lower.isEmpty() && disjoint(upper)) {
       return admissible(movedOrMerged(version, index, 0, base, upper), busy);
     }
-    return admissible(new Compaction(Kind.MERGE, index, 0, base, upper, lower), busy);
+    return admissible(new CompactionPlan(Kind.MERGE, index, 0, base, upper, lower), busy);
   }
 
   /**
    * Picks the table with the least overlap in the next level relative to its size. Tombstones
    * inflate that size, because they free space. Neighbours that add no overlap are included.
    */
-  private Optional<Compaction> pickLeastOverlapping(
-      Version version, Busy busy, int index, int level) {
-    List<TableMeta> tables = version.level(index, level);
+  private Optional<CompactionPlan> pickLeastOverlapping(
+      LsmTreeVersion version, RunningCompactions busy, int index, int level) {
+    List<SstableMetadata> tables = version.level(index, level);
     int best = -1;
     double bestRatio = Double.MAX_VALUE;
     for (int i = 0; i < tables.size(); i++) {
-      TableMeta table = tables.get(i);
-      List<TableMeta> lower = version.overlapping(index, level + 1, table.span());
+      SstableMetadata table = tables.get(i);
+      List<SstableMetadata> lower = version.overlapping(index, level + 1, table.span());
       if (busy.has(table) || busy.hasAny(lower)) {
         continue;
       }
@@ -257,10 +263,10 @@ public final class CompactionPicker {
     return best < 0 ? Optional.empty() : expandInputs(version, busy, index, level, best);
   }
 
-  private Optional<Compaction> expandInputs(
-      Version version, Busy busy, int index, int level, int place) {
-    List<TableMeta> tables = version.level(index, level);
-    List<TableMeta> lower = version.overlapping(index, level + 1, tables.get(place).span());
+  private Optional<CompactionPlan> expandInputs(
+      LsmTreeVersion version, RunningCompactions busy, int index, int level, int place) {
+    List<SstableMetadata> tables = version.level(index, level);
+    List<SstableMetadata> lower = version.overlapping(index, level + 1, tables.get(place).span());
     int from = place;
     int to = place + 1;
     while (to - from < MAX_UPPER_TABLES
@@ -273,46 +279,46 @@ public final class CompactionPicker {
         && hasSameOverlap(version, busy, index, level, tables.subList(from - 1, to), lower)) {
       from--;
     }
-    List<TableMeta> upper = tables.subList(from, to);
+    List<SstableMetadata> upper = tables.subList(from, to);
     return admissible(
         lower.isEmpty()
             ? movedOrMerged(version, index, level, level + 1, upper)
-            : new Compaction(Kind.MERGE, index, level, level + 1, upper, lower),
+            : new CompactionPlan(Kind.MERGE, index, level, level + 1, upper, lower),
         busy);
   }
 
   /** Whether the expanded inputs are idle and overlap exactly the same lower tables. */
   private static boolean hasSameOverlap(
-      Version version,
-      Busy busy,
+      LsmTreeVersion version,
+      RunningCompactions busy,
       int index,
       int level,
-      List<TableMeta> upper,
-      List<TableMeta> lower) {
+      List<SstableMetadata> upper,
+      List<SstableMetadata> lower) {
     return !busy.hasAny(upper)
-        && version.overlapping(index, level + 1, Span.around(upper)).equals(lower);
+        && version.overlapping(index, level + 1, SstableKeyRange.around(upper)).equals(lower);
   }
 
   // ---- tombstones
 
-  private Optional<Compaction> pickByTombstones(
-      Version version, Busy busy, int index, Circumstances circumstances) {
+  private Optional<CompactionPlan> pickByTombstones(
+      LsmTreeVersion version, RunningCompactions busy, int index, Circumstances circumstances) {
     boolean pressed = circumstances.pressed();
     if (pressed && version.level(index, 0).stream().anyMatch(CompactionPicker::hasDeletes)) {
-      Optional<Compaction> picked = pickLevel0(version, busy, index);
+      Optional<CompactionPlan> picked = pickLevel0(version, busy, index);
       if (picked.isPresent()) {
         return picked;
       }
     }
-    for (int level = 1; level < Version.LEVELS; level++) {
-      List<TableMeta> dense =
+    for (int level = 1; level < LsmTreeVersion.LEVELS; level++) {
+      List<SstableMetadata> dense =
           version.level(index, level).stream()
               .filter(table -> pressed ? hasDeletes(table) : mostlyDeletes(table))
               .filter(table -> !busy.has(table))
-              .sorted(Comparator.comparingLong(TableMeta::tombstones).reversed())
+              .sorted(Comparator.comparingLong(SstableMetadata::tombstones).reversed())
               .toList();
-      for (TableMeta table : dense) {
-        Optional<Compaction> picked =
+      for (SstableMetadata table : dense) {
+        Optional<CompactionPlan> picked =
             purgeTombstones(version, busy, index, level, table, circumstances);
         if (picked.isPresent()) {
           return picked;
@@ -322,34 +328,34 @@ public final class CompactionPicker {
     return Optional.empty();
   }
 
-  private Optional<Compaction> purgeTombstones(
-      Version version,
-      Busy busy,
+  private Optional<CompactionPlan> purgeTombstones(
+      LsmTreeVersion version,
+      RunningCompactions busy,
       int index,
       int level,
-      TableMeta table,
+      SstableMetadata table,
       Circumstances circumstances) {
-    List<TableMeta> upper = List.of(table);
+    List<SstableMetadata> upper = List.of(table);
     if (!isBottommost(version, index, level, upper)) {
-      List<TableMeta> lower = version.overlapping(index, level + 1, table.span());
+      List<SstableMetadata> lower = version.overlapping(index, level + 1, table.span());
       return admissible(
           lower.isEmpty()
               ? movedOrMerged(version, index, level, level + 1, upper)
-              : new Compaction(Kind.MERGE, index, level, level + 1, upper, lower),
+              : new CompactionPlan(Kind.MERGE, index, level, level + 1, upper, lower),
           busy);
     }
     long[] snapshots = circumstances.snapshots();
     boolean seen = snapshots.length > 0 && snapshots[0] < table.highestSequence();
     return seen // some tombstones would remain, and the table would be picked again
         ? Optional.empty()
-        : admissible(new Compaction(Kind.MERGE, index, level, level, upper, List.of()), busy);
+        : admissible(new CompactionPlan(Kind.MERGE, index, level, level, upper, List.of()), busy);
   }
 
-  private static boolean hasDeletes(TableMeta table) {
+  private static boolean hasDeletes(SstableMetadata table) {
     return table.tombstones() + table.ranges() > 0;
   }
 
-  private static boolean mostlyDeletes(TableMeta table) {
+  private static boolean mostlyDeletes(SstableMetadata table) {
     return 2 * (table.tombstones() + table.ranges()) > table.entries() + table.ranges();
   }
 
@@ -359,23 +365,25 @@ public final class CompactionPicker {
    * Plans a trivial move of non-overlapping tables, unless a rewrite would purge tombstones or
    * split a table that overlaps too many grandparents.
    */
-  private Compaction movedOrMerged(
-      Version version, int index, int level, int output, List<TableMeta> upper) {
+  private CompactionPlan movedOrMerged(
+      LsmTreeVersion version, int index, int level, int output, List<SstableMetadata> upper) {
     boolean merge = false;
-    for (TableMeta table : upper) {
+    for (SstableMetadata table : upper) {
       long overlap =
-          output + 1 < Version.LEVELS
+          output + 1 < LsmTreeVersion.LEVELS
               ? bytes(version.overlapping(index, output + 1, table.span()))
               : 0;
-      merge |= overlap > OutputCuts.MAX_OVERLAP_TABLES * tableBytes;
+      merge |= overlap > CompactionOutputSplitter.MAX_OVERLAP_TABLES * tableBytes;
       merge |=
           ENTRIES_PER_TOMBSTONE * (table.tombstones() + table.ranges()) > table.entries()
               && isBottommost(version, index, output, List.of(table));
     }
-    return new Compaction(merge ? Kind.MERGE : Kind.MOVE, index, level, output, upper, List.of());
+    return new CompactionPlan(
+        merge ? Kind.MERGE : Kind.MOVE, index, level, output, upper, List.of());
   }
 
-  private static Optional<Compaction> admissible(Compaction compaction, Busy busy) {
+  private static Optional<CompactionPlan> admissible(
+      CompactionPlan compaction, RunningCompactions busy) {
     return busy.hasAny(compaction.upper())
             || busy.hasAny(compaction.lower())
             || busy.writes(compaction.index(), compaction.outputLevel(), compaction.span())
@@ -385,9 +393,9 @@ public final class CompactionPicker {
 
   /** Whether no deeper level overlaps the tables' key range. */
   private static boolean isBottommost(
-      Version version, int index, int level, List<TableMeta> tables) {
-    Span span = Span.around(tables);
-    for (int below = level + 1; below < Version.LEVELS; below++) {
+      LsmTreeVersion version, int index, int level, List<SstableMetadata> tables) {
+    SstableKeyRange span = SstableKeyRange.around(tables);
+    for (int below = level + 1; below < LsmTreeVersion.LEVELS; below++) {
       if (!version.overlapping(index, below, span).isEmpty()) {
         return false;
       }
@@ -395,9 +403,9 @@ public final class CompactionPicker {
     return true;
   }
 
-  private static boolean disjoint(List<TableMeta> tables) {
-    List<TableMeta> sorted = new ArrayList<>(tables);
-    sorted.sort(Comparator.comparing(TableMeta::smallest, Arrays::compareUnsigned));
+  private static boolean disjoint(List<SstableMetadata> tables) {
+    List<SstableMetadata> sorted = new ArrayList<>(tables);
+    sorted.sort(Comparator.comparing(SstableMetadata::smallest, Arrays::compareUnsigned));
     for (int i = 1; i < sorted.size(); i++) {
       if (!sorted.get(i - 1).endsBefore(sorted.get(i).smallest())) {
         return false;
@@ -406,9 +414,9 @@ public final class CompactionPicker {
     return true;
   }
 
-  private static long bytes(List<TableMeta> tables) {
+  private static long bytes(List<SstableMetadata> tables) {
     long bytes = 0;
-    for (TableMeta table : tables) {
+    for (SstableMetadata table : tables) {
       bytes += table.bytes();
     }
     return bytes;

@@ -195,7 +195,7 @@ final class UninterruptibleLogFile implements DiskFile {
 
   @Override
   public int read(long offset, ByteBuffer target) throws IOException {
-    return FileDisk.read(channel, offset, target);
+    return LocalDirectoryDisk.read(channel, offset, target);
   }
 
   @Override

@@ -30,7 +30,7 @@ public interface EntryCursor extends AutoCloseable {
 
   long sequence();
 
-  /** One of {@link Kind}. */
+  /** One of {@link LsmEntryType}. */
   byte kind();
 
   /** Returns the memory that holds the value at {@link #valueOffset}. Do not modify it. */

@@ -34,8 +34,8 @@ public final class MergeCursor implements EntryCursor {
       entry = found;
       key = found.keyBuffer();
       length = found.keyLength();
-      prefix = Keys.prefix(key, length);
-      second = Keys.second(key, length);
+      prefix = InternalKeyOrder.prefix(key, length);
+      second = InternalKeyOrder.second(key, length);
       sequence = found.sequence();
       return true;
     }
@@ -46,7 +46,8 @@ public final class MergeCursor implements EntryCursor {
       }
       return second != other.second
           ? Long.compareUnsigned(second, other.second)
-          : Keys.compare(key, length, sequence, other.key, other.length, other.sequence);
+          : InternalKeyOrder.compare(
+              key, length, sequence, other.key, other.length, other.sequence);
     }
   }
 

@@ -1,8 +1,8 @@
 package io.troupe.lsm.memtable;
 
 import io.troupe.lsm.Index;
-import io.troupe.lsm.range.GrowingTombstones;
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.range.MemtableRangeTombstones;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 public final class Memtable {
 
   private static final @Nullable SkipList[] NONE = new SkipList[0];
-  private static final @Nullable GrowingTombstones[] NO_RANGES = new GrowingTombstones[0];
+  private static final @Nullable MemtableRangeTombstones[] NO_RANGES =
+      new MemtableRangeTombstones[0];
 
   private final long firstSegment;
   private final MemtableArena memtableArena;
@@ -28,7 +29,7 @@ public final class Memtable {
   private final MemtableArena.BumpAllocator data;
   private final AtomicInteger references = new AtomicInteger();
   private volatile @Nullable SkipList[] lists = NONE;
-  private volatile @Nullable GrowingTombstones[] ranges = NO_RANGES;
+  private volatile @Nullable MemtableRangeTombstones[] ranges = NO_RANGES;
   private volatile long rangeBytes;
   private final List<Index> declared = new ArrayList<>();
   private volatile long lastSequence;
@@ -46,9 +47,9 @@ public final class Memtable {
   }
 
   /** Inserts an operation, copying its key and value. Writer only. */
-  public void put(Operations operation, long sequence) {
+  public void put(WriteBatchCodec operation, long sequence) {
     int index = operation.index();
-    if (operation.kind() == Operations.DELETE_RANGE) {
+    if (operation.kind() == WriteBatchCodec.DELETE_RANGE) {
       deleteRange(operation, sequence);
       return;
     }
@@ -63,12 +64,12 @@ public final class Memtable {
     list.put(operation, sequence);
   }
 
-  private void deleteRange(Operations operation, long sequence) {
+  private void deleteRange(WriteBatchCodec operation, long sequence) {
     int index = operation.index();
-    @Nullable GrowingTombstones[] known = ranges;
-    GrowingTombstones list = index < known.length ? known[index] : null;
+    @Nullable MemtableRangeTombstones[] known = ranges;
+    MemtableRangeTombstones list = index < known.length ? known[index] : null;
     if (list == null) {
-      list = new GrowingTombstones();
+      list = new MemtableRangeTombstones();
       known = Arrays.copyOf(known, Math.max(known.length, index + 1));
       known[index] = list;
       ranges = known;
@@ -100,8 +101,8 @@ public final class Memtable {
   }
 
   /** Returns an index's range tombstones, or null if it has none. */
-  public @Nullable GrowingTombstones ranges(int index) {
-    @Nullable GrowingTombstones[] known = ranges;
+  public @Nullable MemtableRangeTombstones ranges(int index) {
+    @Nullable MemtableRangeTombstones[] known = ranges;
     return index < known.length ? known[index] : null;
   }
 

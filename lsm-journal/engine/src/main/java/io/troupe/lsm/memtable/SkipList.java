@@ -3,9 +3,9 @@ package io.troupe.lsm.memtable;
 import static io.troupe.lsm.memtable.MemtableArena.ALL;
 
 import io.troupe.lsm.entry.EntryCursor;
-import io.troupe.lsm.entry.Found;
-import io.troupe.lsm.entry.Keys;
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.entry.InternalKeyOrder;
+import io.troupe.lsm.entry.PointLookupResult;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
@@ -23,10 +23,10 @@ import java.util.Arrays;
  * data:  | key | value |
  * </pre>
  *
- * <p>The prefix is the key's first eight bytes ({@link Keys#prefix}); data and links are {@link
- * MemtableArena} addresses. Nodes are stored together, apart from keys and values, so a search
- * touches only nodes unless prefixes are equal, and two of three nodes share a cache line with
- * another. The writer publishes a node by release-storing the links to it, lowest level first.
+ * <p>The prefix is the key's first eight bytes ({@link InternalKeyOrder#prefix}); data and links
+ * are {@link MemtableArena} addresses. Nodes are stored together, apart from keys and values, so a
+ * search touches only nodes unless prefixes are equal, and two of three nodes share a cache line
+ * with another. The writer publishes a node by release-storing the links to it, lowest level first.
  * Readers acquire-load the links, and therefore see the complete node and data.
  *
  * <p>The writer remembers the path of its last insertion (a finger), so sequential keys, such as a
@@ -77,7 +77,7 @@ public final class SkipList {
   }
 
   /** Inserts a version, or overwrites one with the same key and sequence number. Writer only. */
-  void put(Operations operation, long sequence) {
+  void put(WriteBatchCodec operation, long sequence) {
     byte[] key = operation.array();
     int keyAt = operation.keyAt();
     int keyLength = operation.keyLength();
@@ -147,7 +147,7 @@ public final class SkipList {
    * @param result receives the version
    * @return whether a version was found
    */
-  public boolean find(byte[] key, long sequence, Found result) {
+  public boolean find(byte[] key, long sequence, PointLookupResult result) {
     long prefix = prefix(key, 0, key.length);
     int node = next(predecessor(key, key.length, prefix, sequence), 0);
     if (node == 0 || !isKey(node, prefix, key, 0, key.length)) {
@@ -179,7 +179,7 @@ public final class SkipList {
       @Override
       int step(int current) {
         return current == 0
-            ? lastBefore(to, to.length, Keys.prefix(to), Long.MAX_VALUE)
+            ? lastBefore(to, to.length, InternalKeyOrder.prefix(to), Long.MAX_VALUE)
             : lastBefore(
                 keyBuffer(), keyLength(), longAt(current, PREFIX), longAt(current, SEQUENCE));
       }
@@ -292,7 +292,7 @@ public final class SkipList {
   }
 
   private int firstFrom(byte[] key) {
-    return successor(predecessor(key, key.length, Keys.prefix(key), Long.MAX_VALUE));
+    return successor(predecessor(key, key.length, InternalKeyOrder.prefix(key), Long.MAX_VALUE));
   }
 
   private int successor(int node) {

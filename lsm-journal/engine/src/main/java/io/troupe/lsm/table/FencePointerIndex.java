@@ -1,6 +1,6 @@
 package io.troupe.lsm.table;
 
-import io.troupe.lsm.entry.Keys;
+import io.troupe.lsm.entry.InternalKeyOrder;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -92,7 +92,7 @@ final class FencePointerIndex {
       decoded.sequences[i] = fence.getLong();
       decoded.keys[i] = new byte[Short.toUnsignedInt(fence.getShort())];
       fence.get(decoded.keys[i]);
-      decoded.prefixes[i] = Keys.prefix(decoded.keys[i]);
+      decoded.prefixes[i] = InternalKeyOrder.prefix(decoded.keys[i]);
     }
     return decoded;
   }
@@ -132,7 +132,7 @@ final class FencePointerIndex {
 
   /** Like {@link #find(byte[], long)}, for the first {@code keyLength} bytes of the array. */
   int find(byte[] key, int keyLength, long sequence) {
-    long prefix = Keys.prefix(key, keyLength);
+    long prefix = InternalKeyOrder.prefix(key, keyLength);
     int low = 0;
     int high = keys.length;
     while (low < high) {

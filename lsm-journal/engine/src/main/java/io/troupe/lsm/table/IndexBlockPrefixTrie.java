@@ -1,6 +1,6 @@
 package io.troupe.lsm.table;
 
-import io.troupe.lsm.entry.Keys;
+import io.troupe.lsm.entry.InternalKeyOrder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -122,6 +122,6 @@ final class IndexBlockPrefixTrie {
   }
 
   private static long prefix(byte[] key, int from) {
-    return Keys.prefix(key, from, key.length - from);
+    return InternalKeyOrder.prefix(key, from, key.length - from);
   }
 }

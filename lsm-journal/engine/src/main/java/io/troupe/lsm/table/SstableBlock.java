@@ -1,7 +1,7 @@
 package io.troupe.lsm.table;
 
 import io.troupe.lsm.CorruptionException;
-import io.troupe.lsm.entry.Found;
+import io.troupe.lsm.entry.PointLookupResult;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * from zero to {@link #EVICTED}, after which no pin succeeds. A block object is never refilled. A
  * successful pin therefore guarantees the original contents until it is released.
  */
-final class SstableBlock implements Found.Pin {
+final class SstableBlock implements PointLookupResult.Pin {
 
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
@@ -252,7 +252,7 @@ final class SstableBlock implements Found.Pin {
    * @param result receives the version, whose value is valid while the block is pinned
    * @return whether a version was found
    */
-  boolean find(byte[] key, long hash, long sequence, Found result) {
+  boolean find(byte[] key, long hash, long sequence, PointLookupResult result) {
     MemorySegment bytes = memory;
     int from = start + tags;
     // Prefetch the first restart entry, usually the only one, in parallel with the tags. An opaque
@@ -284,7 +284,7 @@ final class SstableBlock implements Found.Pin {
   /**
    * Whether an entry has the key and is not newer than {@code sequence}. If so, sets the result.
    */
-  private boolean matches(int number, byte[] key, long sequence, Found result) {
+  private boolean matches(int number, byte[] key, long sequence, PointLookupResult result) {
     MemorySegment bytes = memory;
     int at = entry(number);
     // the header: see SstableBlockBuilder.add

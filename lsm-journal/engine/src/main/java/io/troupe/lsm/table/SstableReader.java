@@ -3,8 +3,8 @@ package io.troupe.lsm.table;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
-import io.troupe.lsm.entry.Found;
-import io.troupe.lsm.range.RangeTombstones;
+import io.troupe.lsm.entry.PointLookupResult;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -29,7 +29,7 @@ final class SstableReader {
   private final long sectionsEnd;
   private final AtomicInteger references = new AtomicInteger(1); // the table cache holds one
   private final FencePointerIndex fence;
-  private final RangeTombstones ranges;
+  private final FragmentedRangeTombstones ranges;
   private final TableCache tables;
 
   // Direct references to cached blocks, which save the hash lookup.
@@ -46,7 +46,7 @@ final class SstableReader {
       DiskFile file,
       long sectionsEnd,
       FencePointerIndex fence,
-      RangeTombstones ranges,
+      FragmentedRangeTombstones ranges,
       TableCache tables) {
     this.number = number;
     this.name = name;
@@ -82,10 +82,10 @@ final class SstableReader {
           FencePointerIndex.decode(
               section(
                   name, file, number, footerAt, footer.fenceOffset(), footer.fenceLength(), codec));
-      RangeTombstones ranges = RangeTombstones.NONE;
+      FragmentedRangeTombstones ranges = FragmentedRangeTombstones.NONE;
       if (footer.ranges() > 0) {
         ranges =
-            RangeTombstones.of(
+            FragmentedRangeTombstones.of(
                 RangeTombstoneCodec.decode(
                     section(
                         name,
@@ -117,7 +117,7 @@ final class SstableReader {
     return fence;
   }
 
-  RangeTombstones ranges() {
+  FragmentedRangeTombstones ranges() {
     return ranges;
   }
 
@@ -127,7 +127,7 @@ final class SstableReader {
   }
 
   /** Looks up a key, like {@link io.troupe.lsm.memtable.SkipList#find}. */
-  boolean find(byte[] key, long hash, long sequence, Found result) throws IOException {
+  boolean find(byte[] key, long hash, long sequence, PointLookupResult result) throws IOException {
     int part = fence.find(key, sequence);
     if (part == fence.parts() || !mayContain(part, hash)) {
       return false;

@@ -3,10 +3,10 @@ package io.troupe.lsm.table;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.entry.EntryCursor;
-import io.troupe.lsm.entry.Found;
+import io.troupe.lsm.entry.PointLookupResult;
 import io.troupe.lsm.memory.MemoryBudget;
 import io.troupe.lsm.memory.NativeMemory;
-import io.troupe.lsm.range.RangeTombstones;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -66,7 +66,7 @@ public final class TableCache {
    * @param answer receives the version; the caller must release it
    * @return whether a version was found
    */
-  public boolean find(long table, byte[] key, long hash, long sequence, Found answer)
+  public boolean find(long table, byte[] key, long hash, long sequence, PointLookupResult answer)
       throws IOException {
     return table(table).find(key, hash, sequence, answer);
   }
@@ -85,7 +85,7 @@ public final class TableCache {
   }
 
   /** Returns a table's range tombstones, which stay in memory while it is open. */
-  public RangeTombstones ranges(long table) throws IOException {
+  public FragmentedRangeTombstones ranges(long table) throws IOException {
     return table(table).ranges();
   }
 

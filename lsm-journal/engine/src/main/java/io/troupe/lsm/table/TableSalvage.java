@@ -3,8 +3,8 @@ package io.troupe.lsm.table;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
-import io.troupe.lsm.entry.Keys;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.InternalKeyOrder;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.memory.NativeMemory;
 import io.troupe.lsm.range.RangeTombstone;
 import java.io.IOException;
@@ -312,9 +312,10 @@ public final class TableSalvage {
     walk.attach(block);
     while (walk.next()) {
       byte[] key = Arrays.copyOf(walk.key(), walk.keyLength());
-      if (!Kind.isKnown(walk.kind())
+      if (!LsmEntryType.isKnown(walk.kind())
           || (before.isPresent()
-              && Keys.compare(before.get(), beforeSequence, key, walk.sequence()) >= 0)) {
+              && InternalKeyOrder.compare(before.get(), beforeSequence, key, walk.sequence())
+                  >= 0)) {
         return false;
       }
       before = Optional.of(key);

@@ -4,11 +4,11 @@ import io.troupe.lsm.Compression;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.entry.EntryCursor;
-import io.troupe.lsm.entry.Keys;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.InternalKeyOrder;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.memory.NativeMemory;
 import io.troupe.lsm.range.RangeTombstone;
-import io.troupe.lsm.version.TableMeta;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -97,7 +97,7 @@ public final class TableWriter implements Closeable {
         entry.valueLength());
   }
 
-  /** Adds an entry of the given {@link Kind}, copying its key and value. */
+  /** Adds an entry of the given {@link LsmEntryType}, copying its key and value. */
   public void add(
       byte[] key,
       int keyLength,
@@ -136,7 +136,7 @@ public final class TableWriter implements Closeable {
     block.add(key, keyLength, hash, sequence, kind, value, valueOffset, valueLength);
     lastSequence = sequence;
     entries++;
-    tombstones += kind == Kind.DELETE ? 1 : 0;
+    tombstones += kind == LsmEntryType.DELETE ? 1 : 0;
     noteSequence(sequence);
   }
 
@@ -154,7 +154,7 @@ public final class TableWriter implements Closeable {
 
   /** Whether the last added key equals the first {@code keyLength} bytes of the array. */
   public boolean endsWith(byte[] key, int keyLength) {
-    return Keys.same(last, lastLength, key, keyLength);
+    return InternalKeyOrder.same(last, lastLength, key, keyLength);
   }
 
   /** Returns the table's current size. */
@@ -166,7 +166,7 @@ public final class TableWriter implements Closeable {
    * Completes and syncs the table, which must have an entry or a range tombstone. The returned key
    * bounds include the range tombstones.
    */
-  public TableMeta finish() throws IOException {
+  public SstableMetadata finish() throws IOException {
     if (entries == 0 && ranges.isEmpty()) {
       throw new IllegalStateException("a table must have at least one entry or range tombstone");
     }
@@ -205,7 +205,7 @@ public final class TableWriter implements Closeable {
     flush();
     file.force();
     byte[] largest = largest();
-    return new TableMeta(
+    return new SstableMetadata(
         number,
         index,
         flushed,
@@ -282,7 +282,7 @@ public final class TableWriter implements Closeable {
 
   private void addToIndex(byte[] key, long sequence) {
     int length = varint(blockLength, varint(blockOffset, 0));
-    indexBlock.add(key, key.length, 0, sequence, Kind.PUT, handleMemory, 0, length);
+    indexBlock.add(key, key.length, 0, sequence, LsmEntryType.PUT, handleMemory, 0, length);
     separator = key;
     separatorSequence = sequence;
     blockFinished = false;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.wal.LogEnd;
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.wal.WalCleanCloseMarker;
 import io.troupe.lsm.wal.WalFormat;
 import io.troupe.lsm.wal.WalReplay;
-import io.troupe.lsm.wal.WalScan;
+import io.troupe.lsm.wal.WalSalvageScanner;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,7 +37,7 @@ final class DamagedWalReader {
       if (number < from) {
         continue;
       }
-      Optional<WalScan> scan = WalScan.salvage(disk, number);
+      Optional<WalSalvageScanner> scan = WalSalvageScanner.salvage(disk, number);
       if (scan.isEmpty()) {
         unreadable.add(number);
       }
@@ -63,7 +63,7 @@ final class DamagedWalReader {
   /** Returns a lower bound on the log's last sequence number. */
   private static long recordedEnd(Disk disk) throws IOException {
     try {
-      return LogEnd.read(disk);
+      return WalCleanCloseMarker.read(disk);
     } catch (CorruptionException e) {
       return 0; // verification reports this corruption
     }
@@ -72,11 +72,11 @@ final class DamagedWalReader {
   /** Hands the batches of all frames that are used to a visitor, in order. */
   static void visit(Disk disk, WalSalvagePlan plan, WalFormat.Visitor visitor) throws IOException {
     long open = -1;
-    WalScan scan = null;
+    WalSalvageScanner scan = null;
     for (WalSalvagePlan.SelectedFrame selectedFrame : plan.used()) {
       if (scan == null || open != selectedFrame.segment()) {
         scan =
-            WalScan.salvage(disk, selectedFrame.segment())
+            WalSalvageScanner.salvage(disk, selectedFrame.segment())
                 .orElseThrow(() -> new IOException("the log changed while it was read"));
         open = selectedFrame.segment();
       }
@@ -84,7 +84,7 @@ final class DamagedWalReader {
     }
   }
 
-  private static String name(Operations declaration) {
+  private static String name(WriteBatchCodec declaration) {
     return new String(declaration.array(), declaration.keyAt(), declaration.keyLength(), UTF_8);
   }
 }

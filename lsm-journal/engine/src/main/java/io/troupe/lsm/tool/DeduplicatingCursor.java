@@ -1,12 +1,12 @@
 package io.troupe.lsm.tool;
 
-import io.troupe.lsm.entry.CursorOver;
 import io.troupe.lsm.entry.EntryCursor;
-import io.troupe.lsm.entry.Keys;
+import io.troupe.lsm.entry.ForwardingCursor;
+import io.troupe.lsm.entry.InternalKeyOrder;
 import java.io.IOException;
 
 /** Skips duplicates of a version that occurs in several tables. */
-final class DeduplicatingCursor extends CursorOver {
+final class DeduplicatingCursor extends ForwardingCursor {
 
   private byte[] key = new byte[0];
   private long sequence = -1;
@@ -18,7 +18,8 @@ final class DeduplicatingCursor extends CursorOver {
   @Override
   public boolean next() throws IOException {
     while (source.next()) {
-      boolean sameKey = Keys.same(key, key.length, source.keyBuffer(), source.keyLength());
+      boolean sameKey =
+          InternalKeyOrder.same(key, key.length, source.keyBuffer(), source.keyLength());
       if (!sameKey) {
         key = source.copyKey();
       } else if (sequence == source.sequence()) {

@@ -3,18 +3,18 @@ package io.troupe.lsm.tool;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.disk.FileDisk;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.disk.LocalDirectoryDisk;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.range.RangeTombstone;
+import io.troupe.lsm.table.SstableVerifyingScan;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.table.TableScan;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.wal.WalFormat;
 import io.troupe.lsm.wal.WalReplay;
-import io.troupe.lsm.wal.WalScan;
+import io.troupe.lsm.wal.WalSalvageScanner;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -68,7 +68,7 @@ public final class Dump {
   public static void run(
       Path directory, Choice choice, Consumer<Entry> show, Consumer<Finding> skipped)
       throws IOException {
-    Disk disk = FileDisk.readOnly(directory);
+    Disk disk = LocalDirectoryDisk.readOnly(directory);
     Closeable lock = disk.lock();
     try (lock) {
       var dump = new Dump(disk, choice, show);
@@ -81,15 +81,15 @@ public final class Dump {
   }
 
   private void run(Consumer<Finding> skipped) throws IOException {
-    Version version =
-        Manifest.load(disk)
+    LsmTreeVersion version =
+        ManifestLog.load(disk)
             .orElseThrow(() -> new IOException("there is no store in the directory"));
     for (Index index : version.indices()) {
       names.put(index.id(), index.name());
     }
     if (choice.tables()) {
-      for (TableMeta table : version.all()) {
-        TableScan.scan(disk, table.number(), new TableEntryVisitor(table, skipped));
+      for (SstableMetadata table : version.all()) {
+        SstableVerifyingScan.scan(disk, table.number(), new TableEntryVisitor(table, skipped));
       }
     }
     for (long segment : WalReplay.segments(disk)) {
@@ -103,8 +103,8 @@ public final class Dump {
   private void log(long segment, Consumer<Finding> skipped) throws IOException {
     String file = WalReplay.fileName(segment);
     try {
-      WalScan scan = WalScan.read(disk, segment);
-      for (WalScan.Frame frame : scan.frames()) {
+      WalSalvageScanner scan = WalSalvageScanner.read(disk, segment);
+      for (WalSalvageScanner.Frame frame : scan.frames()) {
         scan.visit(
             frame,
             (sequence, epoch, operations) -> {
@@ -118,7 +118,7 @@ public final class Dump {
     }
   }
 
-  private void operation(String file, long sequence, Operations operation) {
+  private void operation(String file, long sequence, WriteBatchCodec operation) {
     byte[] bytes = operation.array();
     byte[] key =
         Arrays.copyOfRange(bytes, operation.keyAt(), operation.keyAt() + operation.keyLength());
@@ -149,21 +149,21 @@ public final class Dump {
 
   private static String kind(byte kind) {
     return switch (kind) {
-      case Kind.DELETE -> "delete";
-      case Kind.PUT -> "put";
-      case Kind.MERGE -> "add";
+      case LsmEntryType.DELETE -> "delete";
+      case LsmEntryType.PUT -> "put";
+      case LsmEntryType.MERGE -> "add";
       case WalFormat.DECLARE -> "declare";
-      case Operations.DELETE_RANGE -> "delete-range";
+      case WriteBatchCodec.DELETE_RANGE -> "delete-range";
       default -> "kind-" + kind;
     };
   }
 
-  private final class TableEntryVisitor implements TableScan.Visitor {
+  private final class TableEntryVisitor implements SstableVerifyingScan.Visitor {
     private final String file;
     private final int index;
     private final Consumer<Finding> skipped;
 
-    TableEntryVisitor(TableMeta table, Consumer<Finding> skipped) {
+    TableEntryVisitor(SstableMetadata table, Consumer<Finding> skipped) {
       this.file = TableFormat.fileName(table.number());
       this.index = table.index();
       this.skipped = skipped;

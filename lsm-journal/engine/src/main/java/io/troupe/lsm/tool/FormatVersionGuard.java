@@ -1,7 +1,7 @@
 package io.troupe.lsm.tool;
 
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.version.Manifest;
+import io.troupe.lsm.version.ManifestLog;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
@@ -25,7 +25,7 @@ final class FormatVersionGuard {
   static void rejectOtherVersion(List<String> files, List<Finding> findings) throws IOException {
     List<Predicate<String>> kinds =
         List.of(
-            name -> name.equals("CURRENT") || Manifest.isManifest(name),
+            name -> name.equals("CURRENT") || ManifestLog.isManifest(name),
             name -> name.endsWith(".log"));
     for (Finding finding : findings) {
       // The checksum of a table's footer covers the version, and matches.

@@ -3,7 +3,7 @@ package io.troupe.lsm.tool;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.lsm.Index;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Objects;
@@ -37,7 +37,7 @@ public record Loss(
     return new Loss(file, offset, -1, "", Optional.empty(), Optional.empty(), 0, 0, what);
   }
 
-  Loss withIndex(int id, Version version) {
+  Loss withIndex(int id, LsmTreeVersion version) {
     String name =
         version.indices().stream()
             .filter(known -> known.id() == id)
@@ -56,7 +56,7 @@ public record Loss(
   }
 
   /** Returns a copy with the name that the index has in the repaired version. */
-  Loss withCurrentIndexName(Version version) {
+  Loss withCurrentIndexName(LsmTreeVersion version) {
     return index < 0 ? this : withIndex(index, version);
   }
 

@@ -3,8 +3,8 @@ package io.troupe.lsm.tool;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.lsm.CorruptionException;
+import io.troupe.lsm.disk.AtomicFileIo;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.disk.WholeFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -66,7 +66,7 @@ public final class Losses {
     if (!disk.list().contains(FILE)) {
       return none(disk);
     }
-    return new Losses(disk, decode(WholeFile.read(disk, FILE)));
+    return new Losses(disk, decode(AtomicFileIo.read(disk, FILE)));
   }
 
   /** Returns the loss that stands in for a corrupt list, whose entries are unknown. */
@@ -99,7 +99,7 @@ public final class Losses {
       }
     }
     if (!left.equals(entries)) {
-      WholeFile.replace(disk, FILE, encode(left));
+      AtomicFileIo.replace(disk, FILE, encode(left));
       entries = List.copyOf(left);
     }
   }
@@ -112,7 +112,7 @@ public final class Losses {
       all.add(new Entry(loss, Set.of())); // a repeated loss becomes unresolved again
     }
     if (!all.equals(entries)) {
-      WholeFile.replace(disk, FILE, encode(all));
+      AtomicFileIo.replace(disk, FILE, encode(all));
       entries = List.copyOf(all);
     }
   }
@@ -120,7 +120,7 @@ public final class Losses {
   /** Writes the list into a copy of the store. */
   public synchronized void copyTo(Disk target) throws IOException {
     if (!entries.isEmpty()) {
-      WholeFile.replace(target, FILE, encode(entries));
+      AtomicFileIo.replace(target, FILE, encode(entries));
     }
   }
 

@@ -2,12 +2,12 @@ package io.troupe.lsm.tool;
 
 import io.troupe.lsm.Index;
 import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.table.SstableVerifyingScan;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.table.TableScan;
-import io.troupe.lsm.version.ManifestRemains;
-import io.troupe.lsm.version.Span;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SalvagedManifestState;
+import io.troupe.lsm.version.SstableKeyRange;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
 import io.troupe.lsm.wal.WalReplay;
 import java.io.IOException;
@@ -35,18 +35,19 @@ final class ManifestRebuildPlanner {
       "no manifest: tables that are missing cannot be named, and what a merge had deleted a moment"
           + " before may be seen again";
 
-  private static final int LAST_LEVEL = Version.LEVELS - 1;
+  private static final int LAST_LEVEL = LsmTreeVersion.LEVELS - 1;
 
   private final Disk disk;
-  private final ManifestRemains remains;
+  private final SalvagedManifestState remains;
   private final Map<Integer, String> names;
-  private final Map<Integer, List<TableMeta>> found = new HashMap<>(); // by index
+  private final Map<Integer, List<SstableMetadata>> found = new HashMap<>(); // by index
   private final Set<Long> broken = new HashSet<>(); // the corrupt ones among them
   private final List<Loss> losses = new ArrayList<>();
   private final List<String> steps = new ArrayList<>();
   private final Set<String> replaced = new TreeSet<>();
 
-  private ManifestRebuildPlanner(Disk disk, ManifestRemains remains, Map<Integer, String> names) {
+  private ManifestRebuildPlanner(
+      Disk disk, SalvagedManifestState remains, Map<Integer, String> names) {
     this.disk = disk;
     this.remains = remains;
     this.names = new HashMap<>(names);
@@ -61,12 +62,12 @@ final class ManifestRebuildPlanner {
    */
   static StoreRepairPlan plan(
       Disk disk, Set<String> bad, long unfinished, Map<Integer, String> names) throws IOException {
-    return new ManifestRebuildPlanner(disk, ManifestRemains.read(disk, unfinished), names)
+    return new ManifestRebuildPlanner(disk, SalvagedManifestState.read(disk, unfinished), names)
         .plan(bad, unfinished);
   }
 
   private StoreRepairPlan plan(Set<String> bad, long unfinished) throws IOException {
-    List<TableMeta> lostMetas = new ArrayList<>();
+    List<SstableMetadata> lostMetas = new ArrayList<>();
     for (String name : disk.list()) {
       Optional<Long> number = TableFormat.number(name);
       if (number.isEmpty()) {
@@ -78,26 +79,26 @@ final class ManifestRebuildPlanner {
       } else if (bad.contains(name)) {
         salvageTable(name, number.get());
       } else {
-        TableScan.scan(disk, number.get(), IGNORING_VISITOR).ifPresent(this::addTable);
+        SstableVerifyingScan.scan(disk, number.get(), IGNORING_VISITOR).ifPresent(this::addTable);
       }
     }
     Set<String> existing = Set.copyOf(disk.list());
-    for (TableMeta table : remains.tables().values()) {
+    for (SstableMetadata table : remains.tables().values()) {
       if (!existing.contains(TableFormat.fileName(table.number()))) {
         lostMetas.add(table);
       }
     }
     long inTables = remains.flushedSequence();
     Map<Integer, Long> byIndex = new HashMap<>();
-    for (Map.Entry<Integer, List<TableMeta>> index : found.entrySet()) {
+    for (Map.Entry<Integer, List<SstableMetadata>> index : found.entrySet()) {
       long highest =
-          index.getValue().stream().mapToLong(TableMeta::highestSequence).max().orElse(0);
+          index.getValue().stream().mapToLong(SstableMetadata::highestSequence).max().orElse(0);
       byIndex.put(index.getKey(), highest);
       inTables = Math.max(inTables, highest);
     }
     DamagedWalReader.ScanResult log = DamagedWalReader.analyze(disk, 0, inTables);
-    Version named = Version.empty().apply(edit(indices(log.names()), List.of()));
-    for (TableMeta table : lostMetas) {
+    LsmTreeVersion named = LsmTreeVersion.empty().apply(edit(indices(log.names()), List.of()));
+    for (SstableMetadata table : lostMetas) {
       losses.add(
           Loss.of(
                   TableFormat.fileName(table.number()),
@@ -136,14 +137,14 @@ final class ManifestRebuildPlanner {
     return new VersionEdit(indices, tables, List.of(), 0, 0, 0);
   }
 
-  private void addTable(TableMeta table) {
+  private void addTable(SstableMetadata table) {
     found.computeIfAbsent(table.index(), index -> new ArrayList<>()).add(table);
   }
 
   private void salvageTable(String name, long number) throws IOException {
     replaced.add(name);
     SalvagedTableCollector.Summary table = SalvagedTableCollector.inspect(disk, number);
-    Optional<TableMeta> recorded = Optional.ofNullable(remains.tables().get(number));
+    Optional<SstableMetadata> recorded = Optional.ofNullable(remains.tables().get(number));
     OptionalInt index =
         table.index().isPresent()
             ? table.index()
@@ -157,21 +158,21 @@ final class ManifestRebuildPlanner {
                       ? "a table of which nothing can be read"
                       : "a table that does not say any more which index it belongs to")
               .withSequenceRange(
-                  table.meta().map(TableMeta::lowestSequence).orElse(0L),
-                  table.meta().map(TableMeta::highestSequence).orElse(0L)));
+                  table.meta().map(SstableMetadata::lowestSequence).orElse(0L),
+                  table.meta().map(SstableMetadata::highestSequence).orElse(0L)));
       return;
     }
     for (Loss loss : table.losses()) {
       losses.add(
-          loss.withIndex(index.getAsInt(), Version.empty())
+          loss.withIndex(index.getAsInt(), LsmTreeVersion.empty())
               .withKeyRange(
-                  loss.from().or(() -> recorded.map(TableMeta::smallest)),
-                  loss.through().or(() -> recorded.map(TableMeta::largest))));
+                  loss.from().or(() -> recorded.map(SstableMetadata::smallest)),
+                  loss.through().or(() -> recorded.map(SstableMetadata::largest))));
     }
     broken.add(number);
-    TableMeta meta = table.meta().get();
+    SstableMetadata meta = table.meta().get();
     addTable(
-        new TableMeta(
+        new SstableMetadata(
             number,
             index.getAsInt(),
             meta.bytes(),
@@ -216,22 +217,22 @@ final class ManifestRebuildPlanner {
   /** Plans a merge for each group of directly or transitively overlapping tables. */
   private void planMerges(
       int index,
-      List<TableMeta> tables,
+      List<SstableMetadata> tables,
       List<VersionEdit.Added> kept,
       List<StoreRepairPlan.Rewrite> rewrites,
       List<StoreRepairPlan.Merge> merges) {
-    tables.sort(Comparator.comparing(TableMeta::smallest, Arrays::compareUnsigned));
+    tables.sort(Comparator.comparing(SstableMetadata::smallest, Arrays::compareUnsigned));
     int from = 0;
     while (from < tables.size()) {
-      Span span = tables.get(from).span();
+      SstableKeyRange span = tables.get(from).span();
       int to = from + 1;
       while (to < tables.size() && span.overlaps(tables.get(to).span())) {
         span = span.with(tables.get(to).span());
         to++;
       }
-      List<TableMeta> together = tables.subList(from, to);
+      List<SstableMetadata> together = tables.subList(from, to);
       boolean alone = together.size() == 1;
-      for (TableMeta table : together) {
+      for (SstableMetadata table : together) {
         if (broken.contains(table.number())) {
           rewrites.add(new StoreRepairPlan.Rewrite(table.number(), index, alone ? LAST_LEVEL : -1));
         } else if (alone) {
@@ -242,12 +243,13 @@ final class ManifestRebuildPlanner {
       }
       if (!alone) {
         merges.add(
-            new StoreRepairPlan.Merge(index, together.stream().map(TableMeta::number).toList()));
+            new StoreRepairPlan.Merge(
+                index, together.stream().map(SstableMetadata::number).toList()));
         steps.add("merge " + together.size() + " tables of index " + index);
       }
       from = to;
     }
   }
 
-  private static final TableScan.Visitor IGNORING_VISITOR = (offset, what) -> {};
+  private static final SstableVerifyingScan.Visitor IGNORING_VISITOR = (offset, what) -> {};
 }

@@ -2,12 +2,12 @@ package io.troupe.lsm.tool;
 
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.disk.FileDisk;
+import io.troupe.lsm.disk.LocalDirectoryDisk;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
-import io.troupe.lsm.wal.LogEnd;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
+import io.troupe.lsm.wal.WalCleanCloseMarker;
 import io.troupe.lsm.wal.WalReplay;
 import java.io.Closeable;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class Repair {
     if (!Files.isDirectory(directory)) {
       throw new NoSuchFileException(directory.toString(), null, "there is no such directory");
     }
-    Disk disk = dryRun ? FileDisk.readOnly(directory) : FileDisk.in(directory);
+    Disk disk = dryRun ? LocalDirectoryDisk.readOnly(directory) : LocalDirectoryDisk.in(directory);
     Closeable lock = disk.lock();
     try (lock) {
       return run(disk, dryRun, names, () -> createQuarantineDirectory(directory));
@@ -60,7 +60,7 @@ public final class Repair {
     for (int number = 1; ; number++) {
       Path quarantine = directory.resolve("quarantine-" + number);
       if (!Files.exists(quarantine)) {
-        return FileDisk.in(quarantine);
+        return LocalDirectoryDisk.in(quarantine);
       }
     }
   }
@@ -95,8 +95,8 @@ public final class Repair {
       Set<String> broken =
           findings.stream().filter(Finding::broken).map(Finding::file).collect(Collectors.toSet());
       StoreRepairPlan plan = plan(disk, broken, names);
-      if (broken.contains(LogEnd.FILE)) {
-        plan = plan.withReplacedFile(LogEnd.FILE);
+      if (broken.contains(WalCleanCloseMarker.FILE)) {
+        plan = plan.withReplacedFile(WalCleanCloseMarker.FILE);
       }
       if (broken.contains(Losses.FILE)) {
         plan = plan.withLoss(Losses.unreadable());
@@ -115,7 +115,7 @@ public final class Repair {
 
   private static StoreRepairPlan plan(Disk disk, Set<String> broken, Map<Integer, String> names)
       throws IOException {
-    Optional<Version> version = current(disk);
+    Optional<LsmTreeVersion> version = current(disk);
     if (version.isPresent() && !isIncomplete(disk, version.get())) {
       return StoreRepairPlanner.plan(disk, version.get(), broken);
     }
@@ -125,15 +125,15 @@ public final class Repair {
     }
     // The current manifest lacks at least one edit, so it and all older ones are unusable.
     long above = 0;
-    Optional<String> current = Manifest.currentFile(disk);
-    for (long number : Manifest.numbers(disk)) {
-      if (current.isPresent() && Manifest.fileName(number).compareTo(current.get()) <= 0) {
+    Optional<String> current = ManifestLog.currentFile(disk);
+    for (long number : ManifestLog.numbers(disk)) {
+      if (current.isPresent() && ManifestLog.fileName(number).compareTo(current.get()) <= 0) {
         above = number;
       }
     }
     // Also ignore the manifest of an interrupted repair, which has no record of the losses.
     long below = StoreRepairExecutor.firstUnfinishedFile(disk);
-    Optional<Version> unnamed = StoreRepairPlanner.findFallbackVersion(disk, above, below);
+    Optional<LsmTreeVersion> unnamed = StoreRepairPlanner.findFallbackVersion(disk, above, below);
     if (unnamed.isPresent()) {
       return StoreRepairPlanner.plan(disk, unnamed.get(), broken);
     }
@@ -148,7 +148,7 @@ public final class Repair {
    * Whether the manifest lost its last edits although it looks like a torn tail. The sign is that
    * tables or log segments have been replaced by tables that it does not reference.
    */
-  private static boolean isIncomplete(Disk disk, Version version) throws IOException {
+  private static boolean isIncomplete(Disk disk, LsmTreeVersion version) throws IOException {
     long unfinished = StoreRepairExecutor.firstUnfinishedFile(disk);
     List<Long> needed =
         WalReplay.segments(disk).stream().filter(segment -> segment >= version.walFrom()).toList();
@@ -158,15 +158,16 @@ public final class Repair {
             .flatMap(Optional::stream)
             .filter(number -> number < unfinished)
             .collect(Collectors.toSet());
-    Set<Long> named = version.all().stream().map(TableMeta::number).collect(Collectors.toSet());
+    Set<Long> named =
+        version.all().stream().map(SstableMetadata::number).collect(Collectors.toSet());
     boolean missing =
         !tables.containsAll(named) || (!needed.isEmpty() && needed.getFirst() > version.walFrom());
     return missing && !named.containsAll(tables);
   }
 
-  private static Optional<Version> current(Disk disk) throws IOException {
+  private static Optional<LsmTreeVersion> current(Disk disk) throws IOException {
     try {
-      return Manifest.load(disk);
+      return ManifestLog.load(disk);
     } catch (CorruptionException | IllegalStateException e) {
       return Optional.empty(); // verification has already reported this
     }

@@ -1,18 +1,18 @@
 package io.troupe.lsm.tool;
 
-import io.troupe.lsm.compaction.Deeper;
-import io.troupe.lsm.compaction.VersionFilter;
+import io.troupe.lsm.compaction.LowerLevelKeyProbe;
+import io.troupe.lsm.compaction.ObsoleteVersionFilter;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.entry.CursorOver;
 import io.troupe.lsm.entry.EntryCursor;
+import io.troupe.lsm.entry.ForwardingCursor;
 import io.troupe.lsm.entry.MergeCursor;
-import io.troupe.lsm.range.RangeTombstones;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
 import io.troupe.lsm.table.BlockCache;
 import io.troupe.lsm.table.TableCache;
 import io.troupe.lsm.table.TableDefaults;
 import io.troupe.lsm.table.TableWriter;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,7 @@ final class RepairTableMerger implements AutoCloseable {
           }
 
           @Override
-          public RangeTombstones ranges(Set<Long> without) throws IOException {
+          public FragmentedRangeTombstones ranges(Set<Long> without) throws IOException {
             List<Long> others =
                 before.stream().filter(number -> !without.contains(number)).toList();
             return RepairTableMerger.this.ranges(currentNumbers(others, rewritten));
@@ -68,16 +68,17 @@ final class RepairTableMerger implements AutoCloseable {
   }
 
   /** Writes tables for the last level. */
-  List<TableMeta> write(List<Long> numbers, int index, RepairTableFactory tables)
+  List<SstableMetadata> write(List<Long> numbers, int index, RepairTableFactory tables)
       throws IOException {
-    List<TableMeta> written = new ArrayList<>();
+    List<SstableMetadata> written = new ArrayList<>();
     TableWriter writer = null;
     try (var kept =
-        new VersionFilter(
+        new ObsoleteVersionFilter(
             new DeduplicatingCursor(merged(numbers, numbers)),
             NO_SNAPSHOTS,
             ranges(numbers),
-            new Deeper(Version.empty(), index, -1, (table, key, length) -> false))) {
+            new LowerLevelKeyProbe(
+                LsmTreeVersion.empty(), index, -1, (table, key, length) -> false))) {
       while (kept.next()) {
         if (writer != null
             && writer.bytes() >= TableDefaults.TABLE_BYTES
@@ -107,12 +108,12 @@ final class RepairTableMerger implements AutoCloseable {
     cache.close();
   }
 
-  private RangeTombstones ranges(List<Long> numbers) throws IOException {
-    List<RangeTombstones> lists = new ArrayList<>();
+  private FragmentedRangeTombstones ranges(List<Long> numbers) throws IOException {
+    List<FragmentedRangeTombstones> lists = new ArrayList<>();
     for (long number : numbers) {
       lists.add(cache.ranges(number));
     }
-    return RangeTombstones.union(lists);
+    return FragmentedRangeTombstones.union(lists);
   }
 
   private EntryCursor merged(List<Long> numbers, List<Long> originalNumbers) throws IOException {
@@ -126,7 +127,7 @@ final class RepairTableMerger implements AutoCloseable {
   }
 
   /** A cursor that remembers which table it reads. */
-  private static final class TableTaggedCursor extends CursorOver {
+  private static final class TableTaggedCursor extends ForwardingCursor {
     private final long table;
 
     TableTaggedCursor(long table, EntryCursor source) {

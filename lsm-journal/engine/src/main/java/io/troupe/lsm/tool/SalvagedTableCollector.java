@@ -1,12 +1,12 @@
 package io.troupe.lsm.tool;
 
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.range.RangeTombstone;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.table.TableSalvage;
 import io.troupe.lsm.table.TableWriter;
-import io.troupe.lsm.version.TableMeta;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ final class SalvagedTableCollector implements TableSalvage.Visitor {
    * @param meta metadata of the readable contents; empty if there are none
    * @param losses the losses, without index and sequence numbers
    */
-  record Summary(OptionalInt index, Optional<TableMeta> meta, List<Loss> losses) {}
+  record Summary(OptionalInt index, Optional<SstableMetadata> meta, List<Loss> losses) {}
 
   /** Summarizes a table without writing anything. */
   static Summary inspect(Disk disk, long number) throws IOException {
@@ -64,13 +64,13 @@ final class SalvagedTableCollector implements TableSalvage.Visitor {
   }
 
   /** Copies a table's readable contents, which must not be empty, to a new table. */
-  static TableMeta write(Disk disk, long number, TableWriter to) throws IOException {
+  static SstableMetadata write(Disk disk, long number, TableWriter to) throws IOException {
     TableSalvage.read(disk, number, new SalvagedTableCollector(number, Optional.of(to)));
     return to.finish();
   }
 
-  private TableMeta meta(int index) {
-    return new TableMeta(
+  private SstableMetadata meta(int index) {
+    return new SstableMetadata(
         number, index, 0, entries, tombstones, ranges, lowest, highest, smallest, largest, openEnd);
   }
 
@@ -89,7 +89,7 @@ final class SalvagedTableCollector implements TableSalvage.Visitor {
     }
     largest = Arrays.copyOf(key, keyLength);
     entries++;
-    tombstones += kind == Kind.DELETE ? 1 : 0;
+    tombstones += kind == LsmEntryType.DELETE ? 1 : 0;
     noteSequence(sequence);
     if (writer.isPresent()) {
       writer.get().add(key, keyLength, sequence, kind, value, valueOffset, valueLength);

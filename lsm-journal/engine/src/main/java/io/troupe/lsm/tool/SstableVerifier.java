@@ -2,9 +2,9 @@ package io.troupe.lsm.tool;
 
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.range.RangeTombstone;
+import io.troupe.lsm.table.SstableVerifyingScan;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.table.TableScan;
-import io.troupe.lsm.version.TableMeta;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.util.Arrays;
@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Verifies a table and compares it with its manifest entry. */
-final class SstableVerifier implements TableScan.Visitor {
+final class SstableVerifier implements SstableVerifyingScan.Visitor {
 
   private final String name;
   private final Consumer<Finding> found;
@@ -23,7 +23,7 @@ final class SstableVerifier implements TableScan.Visitor {
     this.found = found;
   }
 
-  static void run(Disk disk, TableMeta expected, Consumer<Finding> found) throws IOException {
+  static void run(Disk disk, SstableMetadata expected, Consumer<Finding> found) throws IOException {
     run(disk, expected.number(), Optional.of(expected), found);
   }
 
@@ -33,11 +33,11 @@ final class SstableVerifier implements TableScan.Visitor {
   }
 
   private static void run(
-      Disk disk, long number, Optional<TableMeta> expected, Consumer<Finding> found)
+      Disk disk, long number, Optional<SstableMetadata> expected, Consumer<Finding> found)
       throws IOException {
     var check = new SstableVerifier(TableFormat.fileName(number), found);
     try {
-      Optional<TableMeta> read = TableScan.scan(disk, number, check);
+      Optional<SstableMetadata> read = SstableVerifyingScan.scan(disk, number, check);
       if (check.broken) {
         return;
       }
@@ -51,7 +51,7 @@ final class SstableVerifier implements TableScan.Visitor {
     }
   }
 
-  private void compare(TableMeta expected, TableMeta read) {
+  private void compare(SstableMetadata expected, SstableMetadata read) {
     checkEqual("index", expected.index(), read.index());
     checkEqual("size", expected.bytes(), read.bytes());
     checkEqual("number of entries", expected.entries(), read.entries());

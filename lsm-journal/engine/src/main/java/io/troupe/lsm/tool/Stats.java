@@ -2,10 +2,10 @@ package io.troupe.lsm.tool;
 
 import io.troupe.lsm.Index;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.disk.FileDisk;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.disk.LocalDirectoryDisk;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.wal.WalReplay;
 import java.io.Closeable;
 import java.io.IOException;
@@ -33,26 +33,26 @@ public record Stats(List<Level> levels, long segments, long flushedSequence, lon
 
   /** Collects the statistics of the store in a directory. */
   public static Stats of(Path directory) throws IOException {
-    Disk disk = FileDisk.readOnly(directory);
+    Disk disk = LocalDirectoryDisk.readOnly(directory);
     Closeable lock = disk.lock();
     try (lock) {
-      Version version =
-          Manifest.load(disk)
+      LsmTreeVersion version =
+          ManifestLog.load(disk)
               .orElseThrow(() -> new IOException("there is no store in the directory"));
       List<Level> levels = new ArrayList<>();
       for (Index index : version.indices()) {
-        for (int level = 0; level < Version.LEVELS; level++) {
-          List<TableMeta> tables = version.level(index.id(), level);
+        for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
+          List<SstableMetadata> tables = version.level(index.id(), level);
           if (!tables.isEmpty()) {
             levels.add(
                 new Level(
                     index.name(),
                     level,
                     tables.size(),
-                    tables.stream().mapToLong(TableMeta::bytes).sum(),
-                    tables.stream().mapToLong(TableMeta::entries).sum(),
-                    tables.stream().mapToLong(TableMeta::tombstones).sum(),
-                    tables.stream().mapToLong(TableMeta::ranges).sum()));
+                    tables.stream().mapToLong(SstableMetadata::bytes).sum(),
+                    tables.stream().mapToLong(SstableMetadata::entries).sum(),
+                    tables.stream().mapToLong(SstableMetadata::tombstones).sum(),
+                    tables.stream().mapToLong(SstableMetadata::ranges).sum()));
           }
         }
       }

@@ -5,9 +5,9 @@ import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.table.TableWriter;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -67,7 +67,7 @@ final class StoreRepairExecutor {
         }
       }
     }
-    Optional<Long> current = Manifest.currentNumber(disk);
+    Optional<Long> current = ManifestLog.currentNumber(disk);
     boolean finished = current.isPresent() && current.get() >= first; // only its marker remains
     return finished ? Long.MAX_VALUE : first;
   }
@@ -82,7 +82,7 @@ final class StoreRepairExecutor {
       }
     }
     disk.sync();
-    Version version;
+    LsmTreeVersion version;
     try {
       version = buildVersion();
     } catch (NoSpaceException e) {
@@ -96,15 +96,15 @@ final class StoreRepairExecutor {
     disk.sync();
     Set<String> existing = new TreeSet<>(disk.list());
     Set<String> keep = new TreeSet<>(plan.replaced());
-    for (long number : Manifest.numbers(disk)) {
-      keep.add(Manifest.fileName(number));
+    for (long number : ManifestLog.numbers(disk)) {
+      keep.add(ManifestLog.fileName(number));
     }
     keep.add(CURRENT);
     keep.add(Losses.FILE);
     keep.retainAll(existing);
     new RepairQuarantine(disk, kept).preserve(keep);
     recordLosses(version);
-    Manifest.create(disk, version, manifest).close();
+    ManifestLog.create(disk, version, manifest).close();
     for (String name : existing) {
       if (name.startsWith(MARKER_PREFIX) && name.endsWith(MARKER_SUFFIX)) {
         disk.delete(name);
@@ -122,7 +122,7 @@ final class StoreRepairExecutor {
    * Records the losses before the repaired store can be opened. After a crash in between, the next
    * repair finds the same losses and does not duplicate them.
    */
-  private void recordLosses(Version version) throws IOException {
+  private void recordLosses(LsmTreeVersion version) throws IOException {
     List<Loss> all = new ArrayList<>();
     losses.forEach(loss -> all.add(loss.withCurrentIndexName(version)));
     plan.notes().forEach(note -> all.add(Loss.of(CURRENT, 0, note)));
@@ -130,12 +130,12 @@ final class StoreRepairExecutor {
     known.add(all);
   }
 
-  private Version buildVersion() throws IOException {
+  private LsmTreeVersion buildVersion() throws IOException {
     List<VersionEdit.Added> added = new ArrayList<>();
     List<Long> temporary = new ArrayList<>();
     for (StoreRepairPlan.Rewrite rewrite : plan.rewrites()) {
       try (TableWriter writer = tables.createWriter(rewrite.index())) {
-        TableMeta meta = SalvagedTableCollector.write(disk, rewrite.number(), writer);
+        SstableMetadata meta = SalvagedTableCollector.write(disk, rewrite.number(), writer);
         rewritten.put(rewrite.number(), meta.number());
         if (rewrite.level() < 0) {
           temporary.add(meta.number());
@@ -150,13 +150,14 @@ final class StoreRepairExecutor {
     for (long number : temporary) {
       disk.delete(TableFormat.fileName(number));
     }
-    Version version = plan.base().apply(new VersionEdit(List.of(), added, List.of(), 0, 0, 0));
+    LsmTreeVersion version =
+        plan.base().apply(new VersionEdit(List.of(), added, List.of(), 0, 0, 0));
     if (plan.log().isPresent()) {
       version = WalToTableConverter.write(disk, plan.log().get(), tables, version);
       long last =
           Math.max(
               plan.log().get().frames().end(),
-              version.all().stream().mapToLong(TableMeta::highestSequence).max().orElse(0));
+              version.all().stream().mapToLong(SstableMetadata::highestSequence).max().orElse(0));
       version =
           version.apply(
               new VersionEdit(List.of(), List.of(), List.of(), last, plan.nextSegment(), 0));
@@ -181,8 +182,8 @@ final class StoreRepairExecutor {
                 .withKeyRange(Optional.empty(), Optional.empty()));
       }
       List<Long> numbers = RepairTableMerger.currentNumbers(needed, rewritten);
-      for (TableMeta table : merging.write(numbers, merge.index(), tables)) {
-        added.add(new VersionEdit.Added(Version.LEVELS - 1, table));
+      for (SstableMetadata table : merging.write(numbers, merge.index(), tables)) {
+        added.add(new VersionEdit.Added(LsmTreeVersion.LEVELS - 1, table));
       }
     }
   }

@@ -1,6 +1,6 @@
 package io.troupe.lsm.tool;
 
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ import java.util.TreeSet;
  * @param notes warnings about undetectable losses
  */
 record StoreRepairPlan(
-    Version base,
+    LsmTreeVersion base,
     List<Rewrite> rewrites,
     List<Merge> merges,
     Optional<LogConversion> log,

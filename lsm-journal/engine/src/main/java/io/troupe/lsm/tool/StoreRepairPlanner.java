@@ -4,9 +4,9 @@ import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
 import io.troupe.lsm.wal.WalReplay;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import java.util.TreeSet;
 final class StoreRepairPlanner {
 
   private final Disk disk;
-  private final Version version;
+  private final LsmTreeVersion version;
   private final Set<String> existingFiles;
   private final List<VersionEdit.Added> kept = new ArrayList<>();
   private final List<StoreRepairPlan.Rewrite> rewrites = new ArrayList<>();
@@ -30,7 +30,7 @@ final class StoreRepairPlanner {
   private final Set<String> replaced = new TreeSet<>();
   private final List<Index> indices = new ArrayList<>();
 
-  private StoreRepairPlanner(Disk disk, Version version) throws IOException {
+  private StoreRepairPlanner(Disk disk, LsmTreeVersion version) throws IOException {
     this.disk = disk;
     this.version = version;
     this.existingFiles = Set.copyOf(disk.list());
@@ -42,14 +42,15 @@ final class StoreRepairPlanner {
    *
    * @param broken the corrupt files
    */
-  static StoreRepairPlan plan(Disk disk, Version version, Set<String> broken) throws IOException {
+  static StoreRepairPlan plan(Disk disk, LsmTreeVersion version, Set<String> broken)
+      throws IOException {
     return new StoreRepairPlanner(disk, version).plan(broken);
   }
 
   private StoreRepairPlan plan(Set<String> broken) throws IOException {
     for (int index = 0; index < version.indexCount(); index++) {
-      for (int level = 0; level < Version.LEVELS; level++) {
-        for (TableMeta table : version.level(index, level)) {
+      for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
+        for (SstableMetadata table : version.level(index, level)) {
           String name = TableFormat.fileName(table.number());
           if (!existingFiles.contains(name)) {
             dropMissingTable(name, table);
@@ -67,7 +68,7 @@ final class StoreRepairPlanner {
     List<Long> segments = WalReplay.segments(disk);
     long nextSegment = Math.max(version.walFrom(), segments.isEmpty() ? 1 : segments.getLast() + 1);
     return new StoreRepairPlan(
-        Version.empty()
+        LsmTreeVersion.empty()
             .apply(
                 new VersionEdit(
                     indices,
@@ -89,14 +90,14 @@ final class StoreRepairPlanner {
 
   /** A number above those of all files. */
   static long firstFile(Disk disk, long known) throws IOException {
-    long highest = Math.max(known - 1, Manifest.highestNumber(disk));
+    long highest = Math.max(known - 1, ManifestLog.highestNumber(disk));
     for (String name : disk.list()) {
       highest = Math.max(highest, TableFormat.number(name).orElse(0L));
     }
     return highest + 1;
   }
 
-  private void dropMissingTable(String name, TableMeta table) {
+  private void dropMissingTable(String name, SstableMetadata table) {
     losses.add(
         Loss.of(
                 name,
@@ -109,7 +110,7 @@ final class StoreRepairPlanner {
     steps.add("drop " + name + ", which is missing");
   }
 
-  private void rewrite(String name, TableMeta table, int level) throws IOException {
+  private void rewrite(String name, SstableMetadata table, int level) throws IOException {
     SalvagedTableCollector.Summary summary = SalvagedTableCollector.inspect(disk, table.number());
     losses.addAll(narrowToTable(summary.losses(), table, version));
     replaced.add(name);
@@ -132,7 +133,8 @@ final class StoreRepairPlanner {
   }
 
   /** Narrows a table's losses to the index, keys and sequence numbers in its manifest entry. */
-  static List<Loss> narrowToTable(List<Loss> losses, TableMeta table, Version version) {
+  static List<Loss> narrowToTable(
+      List<Loss> losses, SstableMetadata table, LsmTreeVersion version) {
     return losses.stream()
         .filter(
             loss -> table.ranges() > 0 || !loss.what().equals(SalvagedTableCollector.RANGES_LOST))
@@ -147,7 +149,8 @@ final class StoreRepairPlanner {
   }
 
   private boolean isLogBroken(Set<String> broken) {
-    long highest = version.all().stream().mapToLong(TableMeta::highestSequence).max().orElse(0);
+    long highest =
+        version.all().stream().mapToLong(SstableMetadata::highestSequence).max().orElse(0);
     return highest > version.flushedSequence()
         || broken.stream().anyMatch(name -> name.endsWith(".log"));
   }
@@ -194,7 +197,7 @@ final class StoreRepairPlanner {
   }
 
   /** Returns the indices that the log declares and the version lacks. */
-  static List<Index> declared(Version version, Map<Integer, String> names) {
+  static List<Index> declared(LsmTreeVersion version, Map<Integer, String> names) {
     return names.entrySet().stream()
         .filter(name -> version.indices().stream().noneMatch(known -> known.id() == name.getKey()))
         .map(name -> new Index(name.getValue(), name.getKey()))
@@ -208,14 +211,14 @@ final class StoreRepairPlanner {
    * @param below exclusive upper bound on the manifest number
    * @return empty if no such manifest has all its tables
    */
-  static Optional<Version> findFallbackVersion(Disk disk, long above, long below)
+  static Optional<LsmTreeVersion> findFallbackVersion(Disk disk, long above, long below)
       throws IOException {
     Set<String> existingFiles = Set.copyOf(disk.list());
-    for (long number : Manifest.numbers(disk).reversed()) {
+    for (long number : ManifestLog.numbers(disk).reversed()) {
       if (number <= above || number >= below) {
         continue;
       }
-      Optional<Version> version = tryLoadManifest(disk, number);
+      Optional<LsmTreeVersion> version = tryLoadManifest(disk, number);
       if (version.isPresent()
           && version.get().all().stream()
               .allMatch(table -> existingFiles.contains(TableFormat.fileName(table.number())))) {
@@ -225,9 +228,10 @@ final class StoreRepairPlanner {
     return Optional.empty();
   }
 
-  private static Optional<Version> tryLoadManifest(Disk disk, long number) throws IOException {
+  private static Optional<LsmTreeVersion> tryLoadManifest(Disk disk, long number)
+      throws IOException {
     try {
-      return Optional.of(Manifest.load(disk, number));
+      return Optional.of(ManifestLog.load(disk, number));
     } catch (CorruptionException | IllegalStateException e) {
       return Optional.empty(); // an older manifest may be intact
     }

@@ -1,9 +1,9 @@
 package io.troupe.lsm.tool;
 
 import io.troupe.lsm.entry.EntryCursor;
-import io.troupe.lsm.entry.Keys;
-import io.troupe.lsm.entry.Kind;
-import io.troupe.lsm.range.RangeTombstones;
+import io.troupe.lsm.entry.InternalKeyOrder;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
@@ -24,7 +24,7 @@ final class SupersededTableFinder {
     long table(EntryCursor cursor);
 
     /** Returns the range tombstones of all tables except those given. */
-    RangeTombstones ranges(Set<Long> without) throws IOException;
+    FragmentedRangeTombstones ranges(Set<Long> without) throws IOException;
   }
 
   /**
@@ -48,7 +48,7 @@ final class SupersededTableFinder {
       while (cursor.next()) {
         long here = source.table(cursor);
         if (sequence == cursor.sequence()
-            && Keys.same(key, key.length, cursor.keyBuffer(), cursor.keyLength())) {
+            && InternalKeyOrder.same(key, key.length, cursor.keyBuffer(), cursor.keyLength())) {
           inputs.add(Math.min(here, table));
           outputs.add(Math.max(here, table));
         } else {
@@ -68,8 +68,8 @@ final class SupersededTableFinder {
   }
 
   private static boolean isCompleteWithout(Set<Long> excluded, Source source) throws IOException {
-    RangeTombstones ranges = source.ranges(Set.of());
-    RangeTombstones kept = source.ranges(excluded);
+    FragmentedRangeTombstones ranges = source.ranges(Set.of());
+    FragmentedRangeTombstones kept = source.ranges(excluded);
     try (EntryCursor cursor = source.open()) {
       byte[] key = new byte[0];
       long newest = 0;
@@ -77,14 +77,14 @@ final class SupersededTableFinder {
       boolean found = true; // the remaining tables have the newest version
       boolean older = false; // the remaining tables have some version
       while (cursor.next()) {
-        if (!Keys.same(key, key.length, cursor.keyBuffer(), cursor.keyLength())) {
+        if (!InternalKeyOrder.same(key, key.length, cursor.keyBuffer(), cursor.keyLength())) {
           if (!found && (older || !deleted)) {
             return false;
           }
           key = cursor.copyKey();
           newest = cursor.sequence();
           deleted =
-              cursor.kind() == Kind.DELETE
+              cursor.kind() == LsmEntryType.DELETE
                   || ranges.newest(key, key.length, Long.MAX_VALUE) > newest;
           found = false;
           older = false;

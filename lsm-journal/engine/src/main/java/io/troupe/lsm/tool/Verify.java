@@ -2,12 +2,12 @@ package io.troupe.lsm.tool;
 
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.disk.FileDisk;
+import io.troupe.lsm.disk.LocalDirectoryDisk;
 import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.version.Manifest;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
-import io.troupe.lsm.wal.LogEnd;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.ManifestLog;
+import io.troupe.lsm.version.SstableMetadata;
+import io.troupe.lsm.wal.WalCleanCloseMarker;
 import io.troupe.lsm.wal.WalReplay;
 import java.io.Closeable;
 import java.io.IOException;
@@ -29,7 +29,7 @@ public final class Verify {
 
   private static final String MARKER = "INCOMPLETE";
   private static final Set<String> KNOWN_FILES =
-      Set.of("CURRENT", "reserve", Losses.FILE, LogEnd.FILE);
+      Set.of("CURRENT", "reserve", Losses.FILE, WalCleanCloseMarker.FILE);
   private static final Pattern QUARANTINE = Pattern.compile("quarantine-[0-9]+");
 
   private Verify() {}
@@ -42,7 +42,7 @@ public final class Verify {
    * @throws IOException if a process has the store open, or on an I/O error
    */
   public static int run(Path directory, Consumer<Finding> found) throws IOException {
-    Disk disk = FileDisk.readOnly(directory);
+    Disk disk = LocalDirectoryDisk.readOnly(directory);
     Closeable lock = disk.lock();
     try (lock) {
       return run(disk, found);
@@ -58,7 +58,7 @@ public final class Verify {
           }
           found.accept(finding);
         };
-    Optional<Version> version = version(disk, all);
+    Optional<LsmTreeVersion> version = version(disk, all);
     if (version.isPresent()) {
       checkTables(disk, version.get(), all);
     } else {
@@ -66,8 +66,9 @@ public final class Verify {
     }
     // Without a manifest it is not known which part of the log is needed.
     List<Long> segments = WalReplay.segments(disk);
-    long from = version.map(Version::walFrom).orElse(segments.isEmpty() ? 1L : segments.getFirst());
-    long flushed = version.map(Version::flushedSequence).orElse(Long.MAX_VALUE - 1);
+    long from =
+        version.map(LsmTreeVersion::walFrom).orElse(segments.isEmpty() ? 1L : segments.getFirst());
+    long flushed = version.map(LsmTreeVersion::flushedSequence).orElse(Long.MAX_VALUE - 1);
     long last = WalVerifier.run(disk, from, flushed, all);
     version.ifPresent(known -> checkSequences(known, last, all));
     checkLogEnd(disk, version, last, all);
@@ -76,13 +77,14 @@ public final class Verify {
     return broken.size();
   }
 
-  private static Optional<Version> version(Disk disk, Consumer<Finding> found) throws IOException {
+  private static Optional<LsmTreeVersion> version(Disk disk, Consumer<Finding> found)
+      throws IOException {
     try {
-      Optional<Version> version = Manifest.load(disk);
+      Optional<LsmTreeVersion> version = ManifestLog.load(disk);
       if (version.isEmpty()) {
         found.accept(new Finding(true, "CURRENT", 0, "the file is missing"));
       }
-      Manifest.tornTail(disk)
+      ManifestLog.tornTail(disk)
           .ifPresent(
               torn ->
                   found.accept(
@@ -101,11 +103,11 @@ public final class Verify {
     return Optional.empty();
   }
 
-  private static void checkTables(Disk disk, Version version, Consumer<Finding> found)
+  private static void checkTables(Disk disk, LsmTreeVersion version, Consumer<Finding> found)
       throws IOException {
     Set<String> existing = Set.copyOf(disk.list());
     Set<Long> known = new HashSet<>();
-    for (TableMeta table : version.all()) {
+    for (SstableMetadata table : version.all()) {
       known.add(table.number());
       if (existing.contains(TableFormat.fileName(table.number()))) {
         SstableVerifier.run(disk, table, found);
@@ -132,8 +134,8 @@ public final class Verify {
     }
   }
 
-  private static void checkSequences(Version version, long last, Consumer<Finding> found) {
-    for (TableMeta table : version.all()) {
+  private static void checkSequences(LsmTreeVersion version, long last, Consumer<Finding> found) {
+    for (SstableMetadata table : version.all()) {
       if (table.highestSequence() > last) {
         found.accept(
             new Finding(
@@ -149,13 +151,16 @@ public final class Verify {
   }
 
   private static void checkLogEnd(
-      Disk disk, Optional<Version> version, long last, Consumer<Finding> found) throws IOException {
+      Disk disk, Optional<LsmTreeVersion> version, long last, Consumer<Finding> found)
+      throws IOException {
     try {
-      long known = LogEnd.read(disk);
+      long known = WalCleanCloseMarker.read(disk);
       if (version.isPresent() && last < known) {
         List<Long> segments = WalReplay.segments(disk);
         long newest = segments.isEmpty() ? version.get().walFrom() : segments.getLast();
-        found.accept(new Finding(true, WalReplay.fileName(newest), 0, LogEnd.missing(last, known)));
+        found.accept(
+            new Finding(
+                true, WalReplay.fileName(newest), 0, WalCleanCloseMarker.missing(last, known)));
       }
     } catch (CorruptionException e) {
       found.accept(Finding.broken(e));
@@ -171,7 +176,7 @@ public final class Verify {
   }
 
   private static void checkStrayFiles(Disk disk, Consumer<Finding> found) throws IOException {
-    Optional<String> current = Manifest.currentFile(disk);
+    Optional<String> current = ManifestLog.currentFile(disk);
     Set<String> segments = new HashSet<>();
     for (long segment : WalReplay.segments(disk)) {
       segments.add(WalReplay.fileName(segment));
@@ -186,7 +191,7 @@ public final class Verify {
                 name,
                 0,
                 "a file without content: used again, or deleted, by the next open"));
-      } else if (Manifest.isManifest(name)) {
+      } else if (ManifestLog.isManifest(name)) {
         if (current.isPresent() && !current.get().equals(name)) {
           found.accept(new Finding(false, name, 0, "a manifest that is not the current one"));
         }

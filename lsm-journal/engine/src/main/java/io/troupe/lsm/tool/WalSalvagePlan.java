@@ -1,6 +1,6 @@
 package io.troupe.lsm.tool;
 
-import io.troupe.lsm.wal.WalScan;
+import io.troupe.lsm.wal.WalSalvageScanner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -29,10 +29,10 @@ record WalSalvagePlan(List<SelectedFrame> used, List<Gap> gaps, long end) {
    *
    * @param brokenAt offset of the first frame that does not verify
    */
-  record Segment(long number, int brokenAt, List<WalScan.Frame> frames) {}
+  record Segment(long number, int brokenAt, List<WalSalvageScanner.Frame> frames) {}
 
   /** A frame to replay. */
-  record SelectedFrame(long segment, WalScan.Frame frame) {}
+  record SelectedFrame(long segment, WalSalvageScanner.Frame frame) {}
 
   /**
    * A range of durable batches missing from the valid frames, and the position where reading
@@ -57,10 +57,10 @@ record WalSalvagePlan(List<SelectedFrame> used, List<Gap> gaps, long end) {
       Segment segment = segments.get(i);
       OptionalLong next = nextSegmentStart(segments, i);
       long durable = 0;
-      for (WalScan.Frame frame : segment.frames()) {
+      for (WalSalvageScanner.Frame frame : segment.frames()) {
         durable = Math.max(durable, frame.durable());
       }
-      for (WalScan.Frame frame : segment.frames()) {
+      for (WalSalvageScanner.Frame frame : segment.frames()) {
         if (frame.epoch() != segment.frames().getFirst().epoch()
             || (next.isPresent() && frame.last() >= next.getAsLong())) {
           break;

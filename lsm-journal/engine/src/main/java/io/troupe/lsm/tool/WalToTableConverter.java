@@ -1,22 +1,22 @@
 package io.troupe.lsm.tool;
 
-import io.troupe.lsm.compaction.Deeper;
-import io.troupe.lsm.compaction.VersionFilter;
+import io.troupe.lsm.compaction.LowerLevelKeyProbe;
+import io.troupe.lsm.compaction.ObsoleteVersionFilter;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.entry.EntryCursor;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.entry.MergeCursor;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SkipList;
 import io.troupe.lsm.memtable.SlabPool;
-import io.troupe.lsm.range.GrowingTombstones;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
+import io.troupe.lsm.range.MemtableRangeTombstones;
 import io.troupe.lsm.range.RangeTombstone;
-import io.troupe.lsm.range.RangeTombstones;
 import io.troupe.lsm.table.TableWriter;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.VersionEdit;
-import io.troupe.lsm.wal.Operations;
 import io.troupe.lsm.wal.WalFormat;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
 import java.util.List;
 
@@ -30,11 +30,11 @@ final class WalToTableConverter {
   private final StoreRepairPlan.LogConversion log;
   private final RepairTableFactory tables;
   private final SlabPool slabs = new SlabPool(MEMTABLE_BYTES);
-  private Version version;
+  private LsmTreeVersion version;
   private Memtable memtable;
 
   private WalToTableConverter(
-      StoreRepairPlan.LogConversion log, RepairTableFactory tables, Version version) {
+      StoreRepairPlan.LogConversion log, RepairTableFactory tables, LsmTreeVersion version) {
     this.log = log;
     this.tables = tables;
     this.version = version;
@@ -44,8 +44,11 @@ final class WalToTableConverter {
   /**
    * Returns the version with the new tables added. The tables are synced, but the directory is not.
    */
-  static Version write(
-      Disk disk, StoreRepairPlan.LogConversion log, RepairTableFactory tables, Version version)
+  static LsmTreeVersion write(
+      Disk disk,
+      StoreRepairPlan.LogConversion log,
+      RepairTableFactory tables,
+      LsmTreeVersion version)
       throws IOException {
     var writing = new WalToTableConverter(log, tables, version);
     DamagedWalReader.visit(disk, log.frames(), writing::batch);
@@ -53,13 +56,13 @@ final class WalToTableConverter {
     return writing.version;
   }
 
-  private void batch(long sequence, int epoch, Operations operations) throws IOException {
+  private void batch(long sequence, int epoch, WriteBatchCodec operations) throws IOException {
     while (operations.next()) {
       byte kind = operations.kind();
       if (kind == WalFormat.DECLARE || !log.isNew(operations.index(), sequence)) {
         continue;
       }
-      if (!Kind.isKnown(kind) && kind != Operations.DELETE_RANGE) {
+      if (!LsmEntryType.isKnown(kind) && kind != WriteBatchCodec.DELETE_RANGE) {
         throw new IOException("batch " + sequence + " has an operation of unknown kind " + kind);
       }
       memtable.put(operations, sequence);
@@ -73,12 +76,12 @@ final class WalToTableConverter {
   private void flush() throws IOException {
     for (int index = 0; index < memtable.indices(); index++) {
       SkipList list = memtable.list(index);
-      GrowingTombstones growing = memtable.ranges(index);
+      MemtableRangeTombstones growing = memtable.ranges(index);
       if (list != null || growing != null) {
         flush(
             index,
             list == null ? new MergeCursor(List.of(), false) : list.ascending(new byte[0]),
-            growing == null ? RangeTombstones.NONE : growing.all());
+            growing == null ? FragmentedRangeTombstones.NONE : growing.all());
       }
     }
     memtable.retain();
@@ -86,11 +89,14 @@ final class WalToTableConverter {
     memtable = new Memtable(0, slabs);
   }
 
-  private void flush(int index, EntryCursor entries, RangeTombstones ranges) throws IOException {
+  private void flush(int index, EntryCursor entries, FragmentedRangeTombstones ranges)
+      throws IOException {
     // Filters are not consulted, so every tombstone that might hide data is kept.
-    RangeTombstones kept = VersionFilter.ranges(ranges, NO_SNAPSHOTS, lowerLevels(index));
+    FragmentedRangeTombstones kept =
+        ObsoleteVersionFilter.ranges(ranges, NO_SNAPSHOTS, lowerLevels(index));
     TableWriter writer = null;
-    try (var filtered = new VersionFilter(entries, NO_SNAPSHOTS, ranges, lowerLevels(index))) {
+    try (var filtered =
+        new ObsoleteVersionFilter(entries, NO_SNAPSHOTS, ranges, lowerLevels(index))) {
       while (filtered.next()) {
         if (writer == null) {
           writer = tables.createWriter(index);
@@ -123,7 +129,7 @@ final class WalToTableConverter {
     }
   }
 
-  private Deeper lowerLevels(int index) {
-    return new Deeper(version, index, -1, (table, key, length) -> true);
+  private LowerLevelKeyProbe lowerLevels(int index) {
+    return new LowerLevelKeyProbe(version, index, -1, (table, key, length) -> true);
   }
 }

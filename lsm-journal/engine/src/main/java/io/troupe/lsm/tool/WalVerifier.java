@@ -2,11 +2,11 @@ package io.troupe.lsm.tool;
 
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.entry.Kind;
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.wal.WalFormat;
 import io.troupe.lsm.wal.WalReplay;
-import io.troupe.lsm.wal.WalScan;
+import io.troupe.lsm.wal.WalSalvageScanner;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -56,8 +56,8 @@ final class WalVerifier {
   private void checkUnneededSegment(long segment) throws IOException {
     String name = WalReplay.fileName(segment);
     try {
-      WalScan scan = WalScan.read(disk, segment);
-      if (scan.frames().stream().anyMatch(WalScan.Frame::behindGap)) {
+      WalSalvageScanner scan = WalSalvageScanner.read(disk, segment);
+      if (scan.frames().stream().anyMatch(WalSalvageScanner.Frame::behindGap)) {
         reportNote(name, scan.end(), UNNEEDED + ", with a frame that does not verify");
       } else {
         reportNote(name, 0, UNNEEDED);
@@ -70,9 +70,9 @@ final class WalVerifier {
   /** Returns the number of the last batch read, this segment included; -1 before the first. */
   private long checkSegment(long segment, long flushed, long before) throws IOException {
     String name = WalReplay.fileName(segment);
-    WalScan scan;
+    WalSalvageScanner scan;
     try {
-      scan = WalScan.read(disk, segment);
+      scan = WalSalvageScanner.read(disk, segment);
     } catch (CorruptionException e) {
       found.accept(Finding.broken(e));
       return before;
@@ -80,7 +80,7 @@ final class WalVerifier {
     long end = before;
     long read = -1; // last sequence number in this segment before any corruption
     boolean lost = false;
-    for (WalScan.Frame frame : scan.frames()) {
+    for (WalSalvageScanner.Frame frame : scan.frames()) {
       if (frame.behindGap()) {
         if (!lost && frame.durable() > (read < 0 ? frame.start() - 1 : read)) {
           lost = true;
@@ -115,7 +115,8 @@ final class WalVerifier {
     return end;
   }
 
-  private void checkOperations(String name, WalScan scan, WalScan.Frame frame) throws IOException {
+  private void checkOperations(String name, WalSalvageScanner scan, WalSalvageScanner.Frame frame)
+      throws IOException {
     try {
       scan.visit(
           frame,
@@ -123,8 +124,8 @@ final class WalVerifier {
             while (operations.next()) {
               byte kind = operations.kind();
               if (kind != WalFormat.DECLARE
-                  && kind != Operations.DELETE_RANGE
-                  && !Kind.isKnown(kind)) {
+                  && kind != WriteBatchCodec.DELETE_RANGE
+                  && !LsmEntryType.isKnown(kind)) {
                 reportCorruption(name, operations.start(), "operation of unknown kind " + kind);
               }
             }

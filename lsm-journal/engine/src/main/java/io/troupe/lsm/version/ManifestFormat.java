@@ -100,7 +100,7 @@ final class ManifestFormat {
     }
     bytes.putInt(edit.added().size());
     for (VersionEdit.Added added : edit.added()) {
-      TableMeta table = added.table();
+      SstableMetadata table = added.table();
       bytes
           .put((byte) added.level())
           .putLong(table.number())
@@ -182,7 +182,7 @@ final class ManifestFormat {
         added.add(
             new VersionEdit.Added(
                 level,
-                new TableMeta(
+                new SstableMetadata(
                     number,
                     index,
                     body.getLong(),

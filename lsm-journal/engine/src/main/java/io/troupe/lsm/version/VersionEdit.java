@@ -4,7 +4,8 @@ import io.troupe.lsm.Index;
 import java.util.List;
 
 /**
- * An atomic change to a {@link Version}. The three numbers only increase; 0 leaves one unchanged.
+ * An atomic change to an {@link LsmTreeVersion}. The three numbers only increase; 0 leaves one
+ * unchanged.
  *
  * @param declared new indices
  * @param added tables to add
@@ -22,7 +23,7 @@ public record VersionEdit(
     long nextFile) {
 
   /** Adds a table to a level. */
-  public record Added(int level, TableMeta table) {}
+  public record Added(int level, SstableMetadata table) {}
 
   /** Removes a table from a level of an index. */
   public record Removed(int index, int level, long number) {}

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * batch:    | operations u32 | operation | operation | …
  *
- * operation: see Operations; its kind is one of entry.Kind, or 64 where it declares an index (key:
+ * operation: see Operations; its kind is one of entry.LsmEntryType, or 64 where it declares an index (key:
  *            its name in UTF-8; no value), in front of the first batch that names it
  * </pre>
  *
@@ -75,7 +75,7 @@ public final class WalFormat {
      *
      * @param operations positioned before the first operation
      */
-    void batch(long sequence, int epoch, Operations operations) throws IOException;
+    void batch(long sequence, int epoch, WriteBatchCodec operations) throws IOException;
   }
 
   static String fileName(long number) {
@@ -212,7 +212,7 @@ public final class WalFormat {
       throws IOException {
     byte[] array = segment.array();
     int at = offset + FRAME_HEADER_BYTES;
-    var operations = new Operations();
+    var operations = new WriteBatchCodec();
     for (int i = 0; i < header.count(); i++) {
       long sequence = header.firstSequence() + i;
       int count = segment.getInt(at);

@@ -3,7 +3,7 @@ package io.troupe.lsm.wal;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
-import io.troupe.lsm.disk.PageCache;
+import io.troupe.lsm.disk.PageCacheFlusher;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class WalReplay {
   /** Deletes files that never became segments. */
   public static void deleteLeftovers(Disk disk) throws IOException {
     for (String name : disk.list()) {
-      if (name.endsWith(SegmentPool.TEMP_SUFFIX) && !SegmentPool.isSpare(name)) {
+      if (name.endsWith(WalSegmentPool.TEMP_SUFFIX) && !WalSegmentPool.isSpare(name)) {
         disk.delete(name);
       }
     }
@@ -127,7 +127,7 @@ public final class WalReplay {
   public static void secure(Disk disk, Part unproven) throws IOException {
     if (unproven.from() < unproven.to()) {
       try (DiskFile file = disk.open(fileName(unproven.segment()))) {
-        PageCache.writeAgain(file, unproven.from(), unproven.to());
+        PageCacheFlusher.writeAgain(file, unproven.from(), unproven.to());
       }
     }
   }

@@ -12,7 +12,7 @@ import java.util.TreeMap;
  */
 public final class WalSegments {
 
-  private final SegmentPool pool;
+  private final WalSegmentPool pool;
   private final long retainBytes;
   private final int segmentBytes;
   private final NavigableMap<Long, Long> starts = new TreeMap<>();
@@ -22,7 +22,7 @@ public final class WalSegments {
    *
    * @param retainBytes the amount of log to retain beyond what recovery needs
    */
-  public WalSegments(SegmentPool pool, int segmentBytes, long retainBytes) {
+  public WalSegments(WalSegmentPool pool, int segmentBytes, long retainBytes) {
     this.pool = pool;
     this.segmentBytes = segmentBytes;
     this.retainBytes = retainBytes;

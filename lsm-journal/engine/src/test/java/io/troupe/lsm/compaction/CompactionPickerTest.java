@@ -3,11 +3,11 @@ package io.troupe.lsm.compaction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.lsm.compaction.Compaction.Kind;
+import io.troupe.lsm.compaction.CompactionPlan.Kind;
+import io.troupe.lsm.range.FragmentedRangeTombstones;
 import io.troupe.lsm.range.RangeTombstone;
-import io.troupe.lsm.range.RangeTombstones;
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,17 +17,17 @@ import org.junit.jupiter.api.Test;
 
 class CompactionPickerTest {
 
-  private static final int BOTTOM = Version.LEVELS - 1;
+  private static final int BOTTOM = LsmTreeVersion.LEVELS - 1;
 
   /** A level-0 compaction has 400 bytes, so the base level holds up to 2000. */
   private final CompactionPicker picker = new CompactionPicker(100, 100);
 
-  private final Busy busy = new Busy();
+  private final RunningCompactions busy = new RunningCompactions();
   private long files = 1;
 
   @Test
   void picksNothingWhenLevelsMeetTargets() throws IOException {
-    Version version =
+    LsmTreeVersion version =
         version(at(0, "a", "z", 100, 0), at(5, "a", "c", 400, 0), at(BOTTOM, "d", "f", 9_000, 0));
 
     assertThat(pick(version)).isEmpty();
@@ -36,7 +36,7 @@ class CompactionPickerTest {
 
   @Test
   void mergesLevel0IntoSmallLastLevel() throws IOException {
-    Version version =
+    LsmTreeVersion version =
         version(
             at(0, "b", "c", 100, 0),
             at(0, "b", "e", 100, 0),
@@ -45,7 +45,7 @@ class CompactionPickerTest {
             at(BOTTOM, "a", "b", 10, 0),
             at(BOTTOM, "f", "g", 10, 0));
 
-    Compaction picked = pick(version).orElseThrow();
+    CompactionPlan picked = pick(version).orElseThrow();
 
     assertThat(picked.kind()).isEqualTo(Kind.MERGE);
     assertThat(picked.upper()).hasSize(4);
@@ -56,33 +56,33 @@ class CompactionPickerTest {
 
   @Test
   void addsIntermediateLevelAboveLargeLastLevel() throws IOException {
-    Version small = version(at(BOTTOM, "a", "z", 2_000, 0));
-    Version large = version(at(BOTTOM, "a", "z", 2_001, 0));
-    Version larger = version(at(BOTTOM, "a", "z", 20_100, 0));
+    LsmTreeVersion small = version(at(BOTTOM, "a", "z", 2_000, 0));
+    LsmTreeVersion large = version(at(BOTTOM, "a", "z", 2_001, 0));
+    LsmTreeVersion larger = version(at(BOTTOM, "a", "z", 20_100, 0));
 
-    assertThat(new LevelTargets(small, 0, 400).base()).isEqualTo(BOTTOM);
-    assertThat(new LevelTargets(large, 0, 400).base()).isEqualTo(BOTTOM - 1);
-    assertThat(new LevelTargets(large, 0, 400).target(BOTTOM - 1)).isEqualTo(200);
-    assertThat(new LevelTargets(larger, 0, 400).base()).isEqualTo(BOTTOM - 2);
+    assertThat(new LevelSizeTargets(small, 0, 400).base()).isEqualTo(BOTTOM);
+    assertThat(new LevelSizeTargets(large, 0, 400).base()).isEqualTo(BOTTOM - 1);
+    assertThat(new LevelSizeTargets(large, 0, 400).target(BOTTOM - 1)).isEqualTo(200);
+    assertThat(new LevelSizeTargets(larger, 0, 400).base()).isEqualTo(BOTTOM - 2);
   }
 
   @Test
   void neverMergesLevel0PastALevelThatHasTables() throws IOException {
-    Version version = version(at(4, "a", "z", 1, 0), at(BOTTOM, "a", "z", 500, 0));
+    LsmTreeVersion version = version(at(4, "a", "z", 1, 0), at(BOTTOM, "a", "z", 500, 0));
 
-    assertThat(new LevelTargets(version, 0, 400).base()).isEqualTo(4);
+    assertThat(new LevelSizeTargets(version, 0, 400).base()).isEqualTo(4);
   }
 
   @Test
   void movesTablesThatOverlapNothing() throws IOException {
-    Version version =
+    LsmTreeVersion version =
         version(
             at(5, "a", "c", 600, 0),
             at(5, "d", "f", 600, 0),
             at(5, "g", "h", 600, 0),
             at(BOTTOM, "a", "b", 5_000, 0));
 
-    Compaction picked = pick(version).orElseThrow();
+    CompactionPlan picked = pick(version).orElseThrow();
 
     assertThat(picked.level()).isEqualTo(5);
     assertThat(picked.kind()).isEqualTo(Kind.MOVE);
@@ -91,10 +91,10 @@ class CompactionPickerTest {
 
   @Test
   void rewritesTableWithExcessiveGrandparentOverlap() throws IOException {
-    Version version =
+    LsmTreeVersion version =
         version(
             at(4, "a", "c", 600, 0), at(BOTTOM, "a", "b", 5_000, 0), at(BOTTOM, "d", "e", 500, 0));
-    Version less =
+    LsmTreeVersion less =
         version(
             at(4, "a", "c", 600, 0), at(BOTTOM, "a", "b", 900, 0), at(BOTTOM, "d", "e", 4_600, 0));
 
@@ -104,10 +104,10 @@ class CompactionPickerTest {
 
   @Test
   void compactsTombstoneHeavyTablesEarly() throws IOException {
-    Version version =
+    LsmTreeVersion version =
         version(at(5, "a", "c", 10, 60), at(5, "d", "f", 10, 40), at(BOTTOM, "a", "z", 1_000, 0));
 
-    Compaction picked = pick(version).orElseThrow();
+    CompactionPlan picked = pick(version).orElseThrow();
 
     assertThat(picked.upper()).extracting(CompactionPickerTest::first).containsExactly("a");
     assertThat(picked.lower()).hasSize(1);
@@ -121,9 +121,9 @@ class CompactionPickerTest {
 
   @Test
   void purgesBottommostTombstonesUnlessSnapshotNeedsThem() throws IOException {
-    Version version = version(at(BOTTOM, "a", "c", 10, 60));
+    LsmTreeVersion version = version(at(BOTTOM, "a", "c", 10, 60));
 
-    Compaction picked = pick(version, false, 9).orElseThrow();
+    CompactionPlan picked = pick(version, false, 9).orElseThrow();
 
     assertThat(picked.outputLevel()).isEqualTo(BOTTOM);
     assertThat(picked.kind()).isEqualTo(Kind.MERGE);
@@ -132,7 +132,7 @@ class CompactionPickerTest {
 
   @Test
   void compactsAllTombstonesOnNearlyFullDisk() throws IOException {
-    Version version = version(at(0, "a", "c", 10, 1), at(BOTTOM, "d", "f", 10, 0));
+    LsmTreeVersion version = version(at(0, "a", "c", 10, 1), at(BOTTOM, "d", "f", 10, 0));
 
     assertThat(pick(version, false)).isEmpty();
     assertThat(pick(version, true)).isPresent();
@@ -141,16 +141,18 @@ class CompactionPickerTest {
 
   @Test
   void dropsRangeDeletedTablesUnlessSnapshotSeesThem() throws IOException {
-    Version version =
+    LsmTreeVersion version =
         version(at(5, "b", "d", 10, 0), at(5, "e", "g", 10, 0), at(BOTTOM, "b", "k", 10, 0));
-    var deletes = RangeTombstones.of(List.of(new RangeTombstone(bytes("b"), bytes("g"), 20)));
-    Version marked =
+    var deletes =
+        FragmentedRangeTombstones.of(List.of(new RangeTombstone(bytes("b"), bytes("g"), 20)));
+    LsmTreeVersion marked =
         version.apply(
             edit(
                 new VersionEdit.Added(
-                    0, new TableMeta(99, 0, 1, 0, 0, 1, 20, 20, bytes("b"), bytes("g"), true))));
+                    0,
+                    new SstableMetadata(99, 0, 1, 0, 0, 1, 20, 20, bytes("b"), bytes("g"), true))));
 
-    Compaction picked = drop(marked, deletes).orElseThrow();
+    CompactionPlan picked = drop(marked, deletes).orElseThrow();
 
     assertThat(picked.kind()).isEqualTo(Kind.DROP);
     assertThat(picked.upper()).extracting(CompactionPickerTest::first).containsExactly("b");
@@ -162,7 +164,7 @@ class CompactionPickerTest {
 
   @Test
   void concurrentCompactionsShareNoTables() throws IOException {
-    Version version =
+    LsmTreeVersion version =
         version(
             at(5, "a", "c", 600, 0),
             at(5, "d", "f", 600, 0),
@@ -170,9 +172,9 @@ class CompactionPickerTest {
             at(BOTTOM, "b", "e", 800, 0),
             at(BOTTOM, "n", "o", 5_000, 0));
 
-    Compaction first = pick(version).orElseThrow();
+    CompactionPlan first = pick(version).orElseThrow();
     busy.begin(first);
-    Compaction second = pick(version).orElseThrow();
+    CompactionPlan second = pick(version).orElseThrow();
     busy.begin(second);
 
     assertThat(first.upper()).extracting(CompactionPickerTest::first).containsExactly("a", "d");
@@ -184,7 +186,7 @@ class CompactionPickerTest {
 
   @Test
   void reservesBaseLevelForWaitingLevel0() throws IOException {
-    Version version =
+    LsmTreeVersion version =
         version(
             at(0, "a", "z", 10, 0),
             at(0, "a", "z", 10, 0),
@@ -194,25 +196,27 @@ class CompactionPickerTest {
             at(5, "m", "p", 600, 0),
             at(BOTTOM, "a", "z", 3_000, 0));
     busy.begin(
-        new Compaction(
+        new CompactionPlan(
             Kind.MOVE, 0, 5, BOTTOM, List.of(version.level(0, 5).getFirst()), List.of()));
 
     assertThat(pick(version)).isEmpty();
   }
 
-  private Optional<Compaction> pick(Version version) throws IOException {
+  private Optional<CompactionPlan> pick(LsmTreeVersion version) throws IOException {
     return pick(version, false);
   }
 
-  private Optional<Compaction> pick(Version version, boolean pressed, long... snapshots)
+  private Optional<CompactionPlan> pick(LsmTreeVersion version, boolean pressed, long... snapshots)
       throws IOException {
     return picker.pick(
         version,
         busy,
-        new CompactionPicker.Circumstances(snapshots, pressed, index -> RangeTombstones.NONE));
+        new CompactionPicker.Circumstances(
+            snapshots, pressed, index -> FragmentedRangeTombstones.NONE));
   }
 
-  private Optional<Compaction> drop(Version version, RangeTombstones ranges, long... snapshots)
+  private Optional<CompactionPlan> drop(
+      LsmTreeVersion version, FragmentedRangeTombstones ranges, long... snapshots)
       throws IOException {
     return picker
         .pick(version, busy, new CompactionPicker.Circumstances(snapshots, false, index -> ranges))
@@ -223,18 +227,19 @@ class CompactionPickerTest {
       int level, String smallest, String largest, long bytes, long tombstones) {
     return new VersionEdit.Added(
         level,
-        new TableMeta(files++, 0, bytes, 100, tombstones, 1, 9, bytes(smallest), bytes(largest)));
+        new SstableMetadata(
+            files++, 0, bytes, 100, tombstones, 1, 9, bytes(smallest), bytes(largest)));
   }
 
-  private static Version version(VersionEdit.Added... added) {
-    return Version.empty().apply(edit(added));
+  private static LsmTreeVersion version(VersionEdit.Added... added) {
+    return LsmTreeVersion.empty().apply(edit(added));
   }
 
   private static VersionEdit edit(VersionEdit.Added... added) {
     return new VersionEdit(List.of(), new ArrayList<>(List.of(added)), List.of(), 0, 0, 0);
   }
 
-  private static String first(TableMeta table) {
+  private static String first(SstableMetadata table) {
     return new String(table.smallest(), UTF_8);
   }
 

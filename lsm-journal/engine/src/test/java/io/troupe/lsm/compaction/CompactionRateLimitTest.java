@@ -9,7 +9,7 @@ class CompactionRateLimitTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long CHUNK_BYTES = 256 << 10;
 
-  private final RateLimit limit = new RateLimit(0);
+  private final CompactionRateLimiter limit = new CompactionRateLimiter(0);
   private long now;
 
   @Test
@@ -23,7 +23,7 @@ class CompactionRateLimitTest {
     now = 10 * SECOND;
     limit.merged(0, 0, now);
 
-    assertThat(limit.merged(RateLimit.BURST_BYTES, 0, now)).isZero();
+    assertThat(limit.merged(CompactionRateLimiter.BURST_BYTES, 0, now)).isZero();
     assertThat(limit.merged(CHUNK_BYTES, 0, now)).isPositive();
   }
 

@@ -2,8 +2,8 @@ package io.troupe.lsm.compaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.lsm.version.TableMeta;
-import io.troupe.lsm.version.Version;
+import io.troupe.lsm.version.LsmTreeVersion;
+import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
 import java.io.IOException;
 import java.util.List;
@@ -18,9 +18,9 @@ class LowerLevelLookupTest {
 
   @Test
   void checksKeysOnlyInLowerLevels() throws IOException {
-    for (int below = -1; below < Version.LEVELS; below++) {
-      for (int level = 0; level < Version.LEVELS; level++) {
-        Deeper deeper = deeper(level, below, true);
+    for (int below = -1; below < LsmTreeVersion.LEVELS; below++) {
+      for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
+        LowerLevelKeyProbe deeper = deeper(level, below, true);
 
         assertThat(deeper.mayHave(BEFORE, 1)).isFalse();
         assertThat(deeper.mayHave(KEY, 1))
@@ -33,9 +33,9 @@ class LowerLevelLookupTest {
 
   @Test
   void checksRangesOnlyInLowerLevels() {
-    for (int below = -1; below < Version.LEVELS; below++) {
-      for (int level = 0; level < Version.LEVELS; level++) {
-        Deeper deeper = deeper(level, below, false);
+    for (int below = -1; below < LsmTreeVersion.LEVELS; below++) {
+      for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
+        LowerLevelKeyProbe deeper = deeper(level, below, false);
 
         assertThat(deeper.overlaps(BEFORE, KEY)).isFalse();
         assertThat(deeper.overlaps(BEFORE, AFTER))
@@ -49,17 +49,17 @@ class LowerLevelLookupTest {
 
   @Test
   void ignoresTableWhoseFilterRejectsKey() throws IOException {
-    assertThat(deeper(Version.LEVELS - 1, 3, false).mayHave(KEY, 1)).isFalse();
+    assertThat(deeper(LsmTreeVersion.LEVELS - 1, 3, false).mayHave(KEY, 1)).isFalse();
   }
 
   /** Creates a checker over a single table with a single key. */
-  private static Deeper deeper(int level, int below, boolean has) {
-    var table = new TableMeta(1, 0, 100, 1, 0, 1, 9, KEY, KEY);
-    Version version =
-        Version.empty()
+  private static LowerLevelKeyProbe deeper(int level, int below, boolean has) {
+    var table = new SstableMetadata(1, 0, 100, 1, 0, 1, 9, KEY, KEY);
+    LsmTreeVersion version =
+        LsmTreeVersion.empty()
             .apply(
                 new VersionEdit(
                     List.of(), List.of(new VersionEdit.Added(level, table)), List.of(), 0, 0, 0));
-    return new Deeper(version, 0, below, (number, key, length) -> has);
+    return new LowerLevelKeyProbe(version, 0, below, (number, key, length) -> has);
   }
 }

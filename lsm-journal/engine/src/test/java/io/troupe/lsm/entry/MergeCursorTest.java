@@ -19,7 +19,7 @@ class MergeCursorTest {
       int number = i;
       openings.add(
           () ->
-              new CursorOver(new MergeCursor(List.of(), false)) {
+              new ForwardingCursor(new MergeCursor(List.of(), false)) {
                 @Override
                 public void close() {
                   closed.add(number);

@@ -3,10 +3,10 @@ package io.troupe.lsm.memtable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.entry.EntryCursor;
-import io.troupe.lsm.entry.Found;
-import io.troupe.lsm.entry.Keys;
-import io.troupe.lsm.entry.Kind;
-import io.troupe.lsm.wal.Operations;
+import io.troupe.lsm.entry.InternalKeyOrder;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.entry.PointLookupResult;
+import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.NavigableMap;
@@ -27,7 +27,8 @@ class SkipListTest {
     var random = new Random(seed);
     var memtable = new Memtable(0, new SlabPool(random.nextInt(1 << 16)));
     NavigableMap<Version, TypedValue> map =
-        new TreeMap<>((a, b) -> Keys.compare(a.key(), a.sequence(), b.key(), b.sequence()));
+        new TreeMap<>(
+            (a, b) -> InternalKeyOrder.compare(a.key(), a.sequence(), b.key(), b.sequence()));
     int shape = random.nextInt(3);
     int run = 0;
     for (int i = 0; i < 500; i++) {
@@ -35,7 +36,7 @@ class SkipListTest {
       run = random.nextInt(8) == 0 ? random.nextInt(1000) : run + 1;
       byte[] value = new byte[random.nextInt(50) == 0 ? 3_000 : random.nextInt(40)];
       random.nextBytes(value);
-      byte kind = random.nextInt(4) == 0 ? Kind.DELETE : Kind.PUT;
+      byte kind = random.nextInt(4) == 0 ? LsmEntryType.DELETE : LsmEntryType.PUT;
       put(memtable, key(run, shape), 1 + i / 7, kind, value);
       map.put(new Version(key(run, shape), 1 + i / 7), new TypedValue(kind, value));
     }
@@ -53,7 +54,7 @@ class SkipListTest {
     compare(
         list.descending(bound),
         map.headMap(new Version(bound, Long.MAX_VALUE), false).descendingMap());
-    var found = new Found();
+    var found = new PointLookupResult();
     for (int i = 0; i < 200; i++) {
       byte[] key = key(random.nextInt(1000), shape);
       long sequence = random.nextInt(80);
@@ -75,9 +76,9 @@ class SkipListTest {
     var memtable = new Memtable(0, pool);
     assertThat(memtable.bytes()).isZero();
     for (int i = 0; i < 1_000; i++) {
-      put(memtable, key(i, 0), i, Kind.PUT, new byte[300]);
+      put(memtable, key(i, 0), i, LsmEntryType.PUT, new byte[300]);
     }
-    put(memtable, key(1, 0), 1_000, Kind.PUT, new byte[1 << 20]);
+    put(memtable, key(1, 0), 1_000, LsmEntryType.PUT, new byte[1 << 20]);
     assertThat(memtable.bytes()).isBetween(332_000L + (1 << 20), 332_000L + (1 << 20) + (2 << 16));
     memtable.retain();
     memtable.retain();
@@ -88,14 +89,14 @@ class SkipListTest {
     assertThat(pool.spareCount()).isEqualTo(6);
 
     var next = new Memtable(0, pool);
-    put(next, key(1, 0), 1, Kind.PUT, new byte[300]);
+    put(next, key(1, 0), 1, LsmEntryType.PUT, new byte[300]);
     assertThat(pool.spareCount()).isEqualTo(4);
   }
 
   private static void put(Memtable memtable, byte[] key, long sequence, byte kind, byte[] value) {
-    byte[] bytes = new byte[5 + Operations.OVERHEAD_BYTES + key.length + value.length];
-    Operations.write(bytes, 5, 0, kind, key, value);
-    var operations = new Operations().over(bytes, 5, 1);
+    byte[] bytes = new byte[5 + WriteBatchCodec.OVERHEAD_BYTES + key.length + value.length];
+    WriteBatchCodec.write(bytes, 5, 0, kind, key, value);
+    var operations = new WriteBatchCodec().over(bytes, 5, 1);
     assertThat(operations.next()).isTrue();
     memtable.put(operations, sequence);
   }

@@ -2,8 +2,8 @@ package io.troupe.lsm.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.lsm.entry.Keys;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.InternalKeyOrder;
+import io.troupe.lsm.entry.LsmEntryType;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,7 +17,7 @@ class IndexBlockPrefixTrieTest {
 
   private record Version(byte[] key, long sequence) {
     int compareTo(Version other) {
-      return Keys.compare(key, sequence, other.key, other.sequence);
+      return InternalKeyOrder.compare(key, sequence, other.key, other.sequence);
     }
   }
 
@@ -68,7 +68,7 @@ class IndexBlockPrefixTrieTest {
           version.key().length,
           0,
           version.sequence(),
-          Kind.PUT,
+          LsmEntryType.PUT,
           MemorySegment.ofArray(new byte[10]),
           0,
           10);

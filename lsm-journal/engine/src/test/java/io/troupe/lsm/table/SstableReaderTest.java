@@ -7,11 +7,11 @@ import io.troupe.lsm.Compression;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.entry.EntryCursor;
-import io.troupe.lsm.entry.Found;
-import io.troupe.lsm.entry.Keys;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.InternalKeyOrder;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.entry.PointLookupResult;
 import io.troupe.lsm.range.RangeTombstone;
-import io.troupe.lsm.version.TableMeta;
+import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ class SstableReaderTest {
     var random = new Random(seed);
     List<Entry> entries = entries(random);
     var disk = new SimLsmDisk(seed, 1L << 30);
-    TableMeta meta = write(disk, entries, 256 << random.nextInt(6), compression);
+    SstableMetadata meta = write(disk, entries, 256 << random.nextInt(6), compression);
     var blocks = new BlockCache(random.nextBoolean() ? 0 : random.nextInt(120_000));
     var tables = new TableCache(disk, blocks, 1);
 
@@ -74,7 +74,7 @@ class SstableReaderTest {
       key[10] = (byte) (i >>> 16);
       key[11] = (byte) (i >>> 8);
       key[12] = (byte) i;
-      entries.add(new Entry(key, 1000 - i % 7, Kind.PUT, new byte[] {(byte) i, 1, 2}));
+      entries.add(new Entry(key, 1000 - i % 7, LsmEntryType.PUT, new byte[] {(byte) i, 1, 2}));
     }
     var disk = new SimLsmDisk(1, 1L << 30);
     write(disk, entries, 1024, Compression.LZ4);
@@ -89,7 +89,7 @@ class SstableReaderTest {
     var random = new Random(1);
     for (int i = 0; i < 5_000; i++) {
       Entry entry = entries.get(random.nextInt(entries.size()));
-      var found = new Found();
+      var found = new PointLookupResult();
       assertThat(
               tables.find(
                   NUMBER, entry.key(), TableCache.hash(entry.key()), entry.sequence(), found))
@@ -125,7 +125,8 @@ class SstableReaderTest {
       for (int i = 0; i < 300; i++) {
         add(
             writer,
-            new Entry(new byte[] {1, (byte) (i >>> 8), (byte) i}, 5, Kind.PUT, new byte[9]));
+            new Entry(
+                new byte[] {1, (byte) (i >>> 8), (byte) i}, 5, LsmEntryType.PUT, new byte[9]));
       }
       writer.addRange(new byte[] {3}, new byte[] {4}, 9);
       writer.finish();
@@ -154,7 +155,10 @@ class SstableReaderTest {
   void refusesAnotherFormatVersion() throws IOException {
     var disk = new SimLsmDisk(2, 1L << 30);
     write(
-        disk, List.of(new Entry(new byte[] {1}, 1, Kind.PUT, new byte[1])), 4096, Compression.NONE);
+        disk,
+        List.of(new Entry(new byte[] {1}, 1, LsmEntryType.PUT, new byte[1])),
+        4096,
+        Compression.NONE);
     String name = TableFormat.fileName(NUMBER);
     disk.corrupt(name, disk.bytes(name).length - TableFormat.FOOTER_BYTES + 7);
 
@@ -166,10 +170,10 @@ class SstableReaderTest {
   @Test
   void storesRangeTombstonesWithEntries() throws IOException {
     var disk = new SimLsmDisk(2, 1L << 30);
-    TableMeta meta;
+    SstableMetadata meta;
     try (var writer = new TableWriter(disk, NUMBER, 1, 4096, Compression.LZ4)) {
       writer.addRange(new byte[] {5}, new byte[] {9}, 12);
-      add(writer, new Entry(new byte[] {6}, 10, Kind.PUT, new byte[] {1}));
+      add(writer, new Entry(new byte[] {6}, 10, LsmEntryType.PUT, new byte[] {1}));
       writer.addRange(new byte[] {2}, new byte[] {3}, 8);
       meta = writer.finish();
     }
@@ -187,7 +191,7 @@ class SstableReaderTest {
     assertThat(meta.highestSequence()).isEqualTo(12);
     checkFind(
         tables,
-        List.of(new Entry(new byte[] {6}, 10, Kind.PUT, new byte[] {1})),
+        List.of(new Entry(new byte[] {6}, 10, LsmEntryType.PUT, new byte[] {1})),
         new byte[] {6},
         11);
   }
@@ -195,7 +199,7 @@ class SstableReaderTest {
   @Test
   void mayConsistOfRangesOnly() throws IOException {
     var disk = new SimLsmDisk(2, 1L << 30);
-    TableMeta meta;
+    SstableMetadata meta;
     try (var writer = new TableWriter(disk, NUMBER, 1, 4096, Compression.NONE)) {
       writer.addRange(new byte[] {5}, new byte[] {9}, 12);
       meta = writer.finish();
@@ -238,7 +242,7 @@ class SstableReaderTest {
     assertThat(passed).isLessThan(2_000);
   }
 
-  private static TableMeta write(
+  private static SstableMetadata write(
       SimLsmDisk disk, List<Entry> entries, int blockBytes, Compression compression)
       throws IOException {
     try (var writer = new TableWriter(disk, NUMBER, 3, blockBytes, compression)) {
@@ -266,7 +270,7 @@ class SstableReaderTest {
         entries.stream()
             .filter(e -> Arrays.equals(e.key(), key) && e.sequence() <= sequence)
             .findFirst();
-    var found = new Found();
+    var found = new PointLookupResult();
     boolean there = tables.find(NUMBER, key, TableCache.hash(key), sequence, found);
     assertThat(there).isEqualTo(expected.isPresent());
     if (there) {
@@ -311,9 +315,10 @@ class SstableReaderTest {
       byte kind = (byte) random.nextInt(3);
       long sequence = random.nextInt(20) == 0 ? (1L << 56) + left : 1 + random.nextInt(50);
       entries.add(
-          new Entry(key(random), sequence, kind, kind == Kind.DELETE ? new byte[0] : value));
+          new Entry(
+              key(random), sequence, kind, kind == LsmEntryType.DELETE ? new byte[0] : value));
     }
-    entries.sort((a, b) -> Keys.compare(a.key(), a.sequence(), b.key(), b.sequence()));
+    entries.sort((a, b) -> InternalKeyOrder.compare(a.key(), a.sequence(), b.key(), b.sequence()));
     List<Entry> distinct = new ArrayList<>();
     for (Entry entry : entries) {
       if (distinct.isEmpty()

@@ -6,8 +6,8 @@ import io.troupe.lsm.Compression;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.Found;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
+import io.troupe.lsm.entry.PointLookupResult;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationHandler;
@@ -100,7 +100,7 @@ class TableCacheConcurrencyTest {
 
   private static boolean has(TableCache tables, int table) throws IOException {
     byte[] key = key(table);
-    var found = new Found();
+    var found = new PointLookupResult();
     boolean there = tables.find(table, key, TableCache.hash(key), 9, found);
     found.release();
     return there;
@@ -110,7 +110,7 @@ class TableCacheConcurrencyTest {
     for (int i = 0; i < 2_000; i++) {
       int table = 1 + random.nextInt(TABLES);
       byte[] key = key(table);
-      var found = new Found();
+      var found = new PointLookupResult();
       assertThat(tables.find(table, key, TableCache.hash(key), 9, found)).isTrue();
       assertThat(found.copyValue()).isEqualTo(key);
       found.release();
@@ -120,7 +120,7 @@ class TableCacheConcurrencyTest {
   private static void write(Disk disk, int table) throws IOException {
     try (var writer = new TableWriter(disk, table, 1, 4096, Compression.NONE)) {
       byte[] key = key(table);
-      writer.add(key, key.length, 5, Kind.PUT, MemorySegment.ofArray(key), 0, key.length);
+      writer.add(key, key.length, 5, LsmEntryType.PUT, MemorySegment.ofArray(key), 0, key.length);
       writer.finish();
     }
   }

@@ -13,7 +13,7 @@ import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.wal.LogEnd;
+import io.troupe.lsm.wal.WalCleanCloseMarker;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -177,7 +177,7 @@ class OfflineVerifyTest {
     byte[] bytes = Files.readAllBytes(segment);
     java.util.Arrays.fill(bytes, frames.getLast(), frames.getLast() + 48, (byte) 0);
     Files.write(segment, bytes);
-    Files.delete(segment.resolveSibling(LogEnd.FILE));
+    Files.delete(segment.resolveSibling(WalCleanCloseMarker.FILE));
     flip(segment, frames.get(frames.size() - 2) + 50);
 
     assertThat(findings()).containsExactly(torn(segment, frames.get(frames.size() - 2)));

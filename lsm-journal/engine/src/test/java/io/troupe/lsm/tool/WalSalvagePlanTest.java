@@ -3,7 +3,7 @@ package io.troupe.lsm.tool;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.troupe.lsm.wal.WalScan;
+import io.troupe.lsm.wal.WalSalvageScanner;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -96,7 +96,7 @@ class WalSalvagePlanTest {
 
   @Test
   void ignoresFramesOfAnotherEpoch() {
-    var foreign = new WalScan.Frame(200, 3, 1, 9, 1, 7, true);
+    var foreign = new WalSalvageScanner.Frame(200, 3, 1, 9, 1, 7, true);
     WalSalvagePlan plan =
         plan(List.of(new WalSalvagePlan.Segment(1, 100, List.of(frame(1, 1, 0, 1), foreign))), 0);
 
@@ -204,11 +204,12 @@ class WalSalvagePlanTest {
     return used;
   }
 
-  private static WalSalvagePlan.Segment segment(long number, WalScan.Frame... frames) {
+  private static WalSalvagePlan.Segment segment(long number, WalSalvageScanner.Frame... frames) {
     return new WalSalvagePlan.Segment(number, 100, List.of(frames));
   }
 
-  private static WalScan.Frame frame(long first, int count, long durable, long start) {
-    return new WalScan.Frame((int) (4096 + 100 * first), first, count, durable, start, 0, false);
+  private static WalSalvageScanner.Frame frame(long first, int count, long durable, long start) {
+    return new WalSalvageScanner.Frame(
+        (int) (4096 + 100 * first), first, count, durable, start, 0, false);
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.CorruptionException;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ class WalFormatTest {
 
   private static final long SALT = 0x1234_5678_9abc_def0L;
 
-  private static String describe(long sequence, int epoch, Operations operations) {
+  private static String describe(long sequence, int epoch, WriteBatchCodec operations) {
     var text = new StringBuilder("batch " + sequence + " of " + epoch);
     while (operations.next()) {
       text.append(' ').append(operations.index()).append(' ').append(operations.kind());
@@ -35,9 +35,9 @@ class WalFormatTest {
   }
 
   private static byte[] operations(byte[] key) {
-    byte[] bytes = new byte[2 * Operations.OVERHEAD_BYTES + 3 * key.length];
-    int at = Operations.write(bytes, 0, 7, Kind.PUT, key, key);
-    Operations.write(bytes, at, 8, Kind.DELETE, key, new byte[0]);
+    byte[] bytes = new byte[2 * WriteBatchCodec.OVERHEAD_BYTES + 3 * key.length];
+    int at = WriteBatchCodec.write(bytes, 0, 7, LsmEntryType.PUT, key, key);
+    WriteBatchCodec.write(bytes, at, 8, LsmEntryType.DELETE, key, new byte[0]);
     return bytes;
   }
 
@@ -82,8 +82,8 @@ class WalFormatTest {
   @Property(tries = 300)
   void rejectsEveryFlippedBit(@ForAll @IntRange(max = 8 * 79) int bit) {
     ByteBuffer frame = ByteBuffer.allocate(200);
-    byte[] operation = new byte[Operations.OVERHEAD_BYTES + 16];
-    Operations.write(operation, 0, 0, Kind.PUT, new byte[8], new byte[8]);
+    byte[] operation = new byte[WriteBatchCodec.OVERHEAD_BYTES + 16];
+    WriteBatchCodec.write(operation, 0, 0, LsmEntryType.PUT, new byte[8], new byte[8]);
     WalFormat.begin(frame, SALT, 1, 0, 1, 1, 0);
     WalFormat.batch(frame, 1);
     frame.put(operation);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -35,11 +35,12 @@ class WalGapDetectionTest {
   /** Writes three and a half segments, synced at each segment's end. */
   @BeforeEach
   void write() throws IOException {
-    try (var pool = new SegmentPool(disk, SEGMENT_BYTES, 1);
-        var wal = new Wal(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
+    try (var pool = new WalSegmentPool(disk, SEGMENT_BYTES, 1);
+        var wal = new WalWriter(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
       for (long sequence = 1; sequence <= 7L * FRAMES / 2; sequence++) {
         byte[] operation = new byte[FRAME_BYTES - 52];
-        Operations.write(operation, 0, 0, Kind.PUT, new byte[1], new byte[operation.length - 12]);
+        WriteBatchCodec.write(
+            operation, 0, 0, LsmEntryType.PUT, new byte[1], new byte[operation.length - 12]);
         ByteBuffer frame = ByteBuffer.allocateDirect(FRAME_BYTES);
         wal.ensure(FRAME_BYTES);
         WalFormat.begin(frame, wal.salt(), sequence, wal.durable(), wal.start(), 1, 0);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.Kind;
+import io.troupe.lsm.entry.LsmEntryType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
@@ -19,10 +19,12 @@ class WalPreallocationModeTest {
   private final SimLsmDisk disk = new SimLsmDisk(1, 1L << 30);
   private long last;
 
-  private void append(Wal wal, SegmentPool pool, int count, int syncEach) throws IOException {
+  private void append(WalWriter wal, WalSegmentPool pool, int count, int syncEach)
+      throws IOException {
     for (int i = 1; i <= count; i++) {
       byte[] operation = new byte[FRAME_BYTES - 52];
-      Operations.write(operation, 0, 0, Kind.PUT, new byte[1], new byte[operation.length - 12]);
+      WriteBatchCodec.write(
+          operation, 0, 0, LsmEntryType.PUT, new byte[1], new byte[operation.length - 12]);
       ByteBuffer frame = ByteBuffer.allocateDirect(FRAME_BYTES);
       wal.ensure(FRAME_BYTES);
       WalFormat.begin(frame, wal.salt(), ++last, wal.durable(), wal.start(), 1, 0);
@@ -39,7 +41,7 @@ class WalPreallocationModeTest {
     }
   }
 
-  private int sizeOf(Wal wal) {
+  private int sizeOf(WalWriter wal) {
     return disk.bytes(WalFormat.fileName(wal.segment())).length;
   }
 
@@ -49,8 +51,8 @@ class WalPreallocationModeTest {
 
   @Test
   void rarelySyncedLogIsNotZeroFilled() throws IOException {
-    try (var pool = new SegmentPool(disk, SEGMENT_BYTES, 1);
-        var wal = new Wal(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
+    try (var pool = new WalSegmentPool(disk, SEGMENT_BYTES, 1);
+        var wal = new WalWriter(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
       append(wal, pool, 130, Integer.MAX_VALUE);
 
       assertThat(wal.segment()).isEqualTo(2);
@@ -64,8 +66,8 @@ class WalPreallocationModeTest {
 
   @Test
   void frequentSyncsSwitchToFilledSegment() throws IOException {
-    try (var pool = new SegmentPool(disk, SEGMENT_BYTES, 1);
-        var wal = new Wal(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
+    try (var pool = new WalSegmentPool(disk, SEGMENT_BYTES, 1);
+        var wal = new WalWriter(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
       append(wal, pool, 130, Integer.MAX_VALUE);
       assertThat(sizeOf(wal)).isLessThan(SEGMENT_BYTES);
 
@@ -81,8 +83,8 @@ class WalPreallocationModeTest {
 
   @Test
   void aLogThatIsSyncedOftenHasFilledSegmentsOnly() throws IOException {
-    try (var pool = new SegmentPool(disk, SEGMENT_BYTES, 1);
-        var wal = new Wal(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
+    try (var pool = new WalSegmentPool(disk, SEGMENT_BYTES, 1);
+        var wal = new WalWriter(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
       for (int i = 0; i < 50; i++) {
         append(wal, pool, 10, 1);
         pool.prepare();
@@ -93,14 +95,14 @@ class WalPreallocationModeTest {
 
   @Test
   void fullyWrittenSegmentIsRecycledAsFilled() throws IOException {
-    try (var pool = new SegmentPool(disk, SEGMENT_BYTES, 1);
-        var wal = new Wal(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
+    try (var pool = new WalSegmentPool(disk, SEGMENT_BYTES, 1);
+        var wal = new WalWriter(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
       append(wal, pool, 250, Integer.MAX_VALUE);
       assertThat(wal.segment()).isEqualTo(3);
       assertThat(disk.bytes(WalFormat.fileName(2)).length).isLessThan(SEGMENT_BYTES);
 
       pool.recycle(WalFormat.fileName(2));
-      SegmentPool.Segment again = pool.take();
+      WalSegmentPool.Segment again = pool.take();
 
       assertThat(again.filled()).isTrue();
       assertThat(disk.bytes(WalFormat.fileName(again.number()))).hasSize(SEGMENT_BYTES);
@@ -111,8 +113,8 @@ class WalPreallocationModeTest {
   @Test
   void zeroFillsWithoutFallocate() throws IOException {
     disk.withoutPreallocation();
-    try (var pool = new SegmentPool(disk, SEGMENT_BYTES, 1);
-        var wal = new Wal(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
+    try (var pool = new WalSegmentPool(disk, SEGMENT_BYTES, 1);
+        var wal = new WalWriter(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
       append(wal, pool, 130, Integer.MAX_VALUE);
 
       assertThat(wal.segment()).isEqualTo(2);
@@ -123,10 +125,10 @@ class WalPreallocationModeTest {
   @Test
   void detectsFullDiskBeforeWritingFrame() throws IOException {
     var small = new SimLsmDisk(1, 5 * SEGMENT_BYTES / 2);
-    try (var pool = new SegmentPool(small, SEGMENT_BYTES, 1)) {
+    try (var pool = new WalSegmentPool(small, SEGMENT_BYTES, 1)) {
       pool.setFrequentSyncs(false);
-      SegmentPool.Segment first = pool.take();
-      SegmentPool.Segment second = pool.take();
+      WalSegmentPool.Segment first = pool.take();
+      WalSegmentPool.Segment second = pool.take();
       assertThatThrownBy(pool::take).isInstanceOf(NoSpaceException.class);
       assertThat(small.list()).hasSize(2);
 

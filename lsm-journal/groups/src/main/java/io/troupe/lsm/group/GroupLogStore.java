@@ -8,11 +8,11 @@ import io.troupe.lsm.Reader;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogSummary;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogEpochIndex;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -54,12 +54,12 @@ final class GroupLogStore {
 
   private static final byte[] NOTHING = {};
 
-  private final GroupStore store;
-  private final GroupId group;
+  private final ReplicationGroupStore store;
+  private final ReplicationGroupId group;
   private final Index log;
   private final Index state;
 
-  GroupLogStore(GroupStore store, GroupId group) {
+  GroupLogStore(ReplicationGroupStore store, ReplicationGroupId group) {
     this.store = store;
     this.group = group;
     this.log = store.index(LOG);
@@ -71,17 +71,17 @@ final class GroupLogStore {
    *
    * @throws IllegalStateException if the group is being removed
    */
-  void create(Membership first) {
-    create(new PositionAndMembership(Position.START, first), batch -> {});
+  void create(VoterConfiguration first) {
+    create(new LogPositionWithMembership(LogPosition.START, first), batch -> {});
   }
 
   /**
-   * Like {@link #create(Membership)}, but starts the log after the position that the ranges already
-   * reflect.
+   * Like {@link #create(VoterConfiguration)}, but starts the log after the position that the ranges
+   * already reflect.
    *
    * @param more adds writes to the same batch
    */
-  void create(PositionAndMembership start, Consumer<WriteBatch> more) {
+  void create(LogPositionWithMembership start, Consumer<WriteBatch> more) {
     try (Snapshot now = store.snapshot()) {
       checkNotBeingRemoved(now);
       if (now.get(state, stateKey(BASE)).isPresent()) {
@@ -105,7 +105,7 @@ final class GroupLogStore {
     batch.put(state, stateKey(PROMISE), GroupMetadataFormat.promise(epoch));
   }
 
-  void put(WriteBatch batch, LogEntry entry) {
+  void put(WriteBatch batch, ReplicatedLogEntry entry) {
     batch.put(log, logKey(entry.index()), LogEntryFormat.encode(entry));
   }
 
@@ -114,18 +114,18 @@ final class GroupLogStore {
     batch.deleteRange(log, logKey(from), endOfLog());
   }
 
-  void applied(WriteBatch batch, PositionAndMembership at) {
+  void applied(WriteBatch batch, LogPositionWithMembership at) {
     batch.put(state, stateKey(APPLIED), GroupMetadataFormat.position(at));
   }
 
   /** Removes the applied entries up to the new base. */
-  void drop(WriteBatch batch, PositionAndMembership base) {
+  void drop(WriteBatch batch, LogPositionWithMembership base) {
     batch.deleteRange(log, logKey(0), logKey(base.index() + 1));
     batch.put(state, stateKey(BASE), GroupMetadataFormat.position(base));
   }
 
   /** Marks the ranges as invalid until the snapshot is installed. */
-  void markInstalling(WriteBatch batch, PositionAndMembership at) {
+  void markInstalling(WriteBatch batch, LogPositionWithMembership at) {
     batch.put(state, stateKey(INSTALLING), GroupMetadataFormat.position(at));
   }
 
@@ -134,7 +134,7 @@ final class GroupLogStore {
    *
    * @param keepSuffix whether the entries after that position remain valid
    */
-  void installed(WriteBatch batch, PositionAndMembership at, boolean keepSuffix) {
+  void installed(WriteBatch batch, LogPositionWithMembership at, boolean keepSuffix) {
     drop(batch, at);
     if (!keepSuffix) {
       truncate(batch, 0);
@@ -160,29 +160,29 @@ final class GroupLogStore {
   }
 
   /** Records the local member's id. */
-  void member(WriteBatch batch, MemberId member) {
+  void member(WriteBatch batch, GroupMemberId member) {
     batch.put(state, stateKey(MEMBER), member.value().getBytes(StandardCharsets.UTF_8));
   }
 
   // ---- reads
 
   /** The local member's id, if one was recorded. */
-  Optional<MemberId> member(Reader reader) {
+  Optional<GroupMemberId> member(Reader reader) {
     return reader
         .get(state, stateKey(MEMBER))
-        .map(name -> new MemberId(new String(name, StandardCharsets.UTF_8)));
+        .map(name -> new GroupMemberId(new String(name, StandardCharsets.UTF_8)));
   }
 
   /** The named groups of a store, including those being removed. */
-  static Map<GroupId, String> names(GroupStore store) {
-    Map<GroupId, String> found = new HashMap<>();
+  static Map<ReplicationGroupId, String> names(ReplicationGroupStore store) {
+    Map<ReplicationGroupId, String> found = new HashMap<>();
     try (Snapshot now = store.snapshot();
         Cursor all = now.cursor(store.index(STATE), KeyRange.all())) {
       while (all.next()) {
         ByteBuffer key = ByteBuffer.wrap(all.key());
         long group = key.getLong();
         if (key.get() == NAME) {
-          found.put(new GroupId(group), new String(all.value(), StandardCharsets.UTF_8));
+          found.put(new ReplicationGroupId(group), new String(all.value(), StandardCharsets.UTF_8));
         }
       }
     }
@@ -206,7 +206,7 @@ final class GroupLogStore {
   }
 
   /** The applied position that the reader sees; empty if the ranges are invalid. */
-  Optional<PositionAndMembership> applied(Reader reader) {
+  Optional<LogPositionWithMembership> applied(Reader reader) {
     return reader.get(state, stateKey(INSTALLING)).isPresent()
         ? Optional.empty()
         : reader.get(state, stateKey(APPLIED)).map(GroupMetadataFormat::position);
@@ -216,8 +216,8 @@ final class GroupLogStore {
    * Reads the entries in [from, to] that fit in the byte limit, but at least one. Stops at a
    * missing entry.
    */
-  List<LogEntry> read(Reader reader, long from, long to, long maxBytes) {
-    List<LogEntry> found = new ArrayList<>();
+  List<ReplicatedLogEntry> read(Reader reader, long from, long to, long maxBytes) {
+    List<ReplicatedLogEntry> found = new ArrayList<>();
     long bytes = 0;
     try (Cursor cursor = reader.cursor(log, KeyRange.between(logKey(from), logKey(to + 1)))) {
       while (bytes < maxBytes && cursor.next()) {
@@ -225,7 +225,7 @@ final class GroupLogStore {
         if (index != from + found.size()) {
           break;
         }
-        LogEntry entry = LogEntryFormat.decode(index, cursor.value());
+        ReplicatedLogEntry entry = LogEntryFormat.decode(index, cursor.value());
         bytes += LogEntryFormat.bytes(entry);
         if (bytes > maxBytes && !found.isEmpty()) {
           break;
@@ -246,18 +246,18 @@ final class GroupLogStore {
   LoadedLogState load(LogSizeTracker sizes) {
     try (Snapshot now = store.snapshot()) {
       checkNotBeingRemoved(now);
-      PositionAndMembership base =
+      LogPositionWithMembership base =
           now.get(state, stateKey(BASE))
               .map(GroupMetadataFormat::position)
               .orElseThrow(() -> new IllegalStateException(group + " was not created here"));
       long promised =
           now.get(state, stateKey(PROMISE)).map(GroupMetadataFormat::promise).orElse(0L);
-      Optional<PositionAndMembership> applied =
+      Optional<LogPositionWithMembership> applied =
           now.get(state, stateKey(APPLIED)).map(GroupMetadataFormat::position);
-      Optional<PositionAndMembership> installing =
+      Optional<LogPositionWithMembership> installing =
           now.get(state, stateKey(INSTALLING)).map(GroupMetadataFormat::position);
-      LogSummary logSummary = outline(now, base, sizes);
-      PositionAndMembership at = applied.orElse(base);
+      LogEpochIndex logSummary = outline(now, base, sizes);
+      LogPositionWithMembership at = applied.orElse(base);
       if (at.index() < base.index() || at.index() > logSummary.lastIndex()) {
         throw corrupt(
             "applied is "
@@ -273,8 +273,8 @@ final class GroupLogStore {
     }
   }
 
-  private LogSummary outline(Reader now, PositionAndMembership base, LogSizeTracker sizes) {
-    var logSummary = new LogSummary(base.position(), base.membership());
+  private LogEpochIndex outline(Reader now, LogPositionWithMembership base, LogSizeTracker sizes) {
+    var logSummary = new LogEpochIndex(base.position(), base.membership());
     try (Cursor cursor = now.cursor(log, KeyRange.between(logKey(base.index() + 1), endOfLog()))) {
       while (cursor.next()) {
         long index = index(cursor.key());

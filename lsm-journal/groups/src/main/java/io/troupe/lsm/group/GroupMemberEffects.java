@@ -1,6 +1,6 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.replicated.GroupMemberId;
 import java.util.Optional;
 
 /**
@@ -9,7 +9,7 @@ import java.util.Optional;
 public interface GroupMemberEffects {
 
   /** Sends a message, which may be lost. */
-  void send(MemberId to, GroupMessage message);
+  void send(GroupMemberId to, ReplicationGroupMessage message);
 
   /**
    * The member is master and has applied all committed entries. While it holds the lease, reads of
@@ -21,7 +21,7 @@ public interface GroupMemberEffects {
   void stoppedServing(long epoch);
 
   /** Requests the release of the lease, optionally to a named successor. */
-  void releaseLease(Optional<MemberId> to);
+  void releaseLease(Optional<GroupMemberId> to);
 
   /** The member has failed permanently, and a new instance must be started. */
   void failed(Throwable why);

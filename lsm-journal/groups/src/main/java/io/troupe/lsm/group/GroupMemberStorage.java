@@ -4,9 +4,9 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.util.Map;
 import java.util.Optional;
 
@@ -20,10 +20,10 @@ public final class GroupMemberStorage {
    * The base of a log that is added to existing state. An empty member cannot reach it with
    * entries, and so gets a snapshot.
    */
-  private static final Position ADOPTED = new Position(1, 1);
+  private static final LogPosition ADOPTED = new LogPosition(1, 1);
 
-  private final GroupStore store;
-  private final GroupSettings settings;
+  private final ReplicationGroupStore store;
+  private final ReplicationGroupSettings settings;
   private final GroupLogStore log;
   private final SnapshotStagingArea staging;
   private final ResolvedKeyRanges ranges;
@@ -31,8 +31,8 @@ public final class GroupMemberStorage {
   private final LoadedLogState loaded;
 
   private GroupMemberStorage(
-      GroupStore store,
-      GroupSettings settings,
+      ReplicationGroupStore store,
+      ReplicationGroupSettings settings,
       GroupLogStore log,
       SnapshotStagingArea staging,
       ResolvedKeyRanges ranges,
@@ -55,7 +55,8 @@ public final class GroupMemberStorage {
    * @throws IllegalStateException if a removal of the group is unfinished
    * @throws StoreException if the write fails
    */
-  public static void create(GroupStore store, GroupId group, Membership first) {
+  public static void create(
+      ReplicationGroupStore store, ReplicationGroupId group, VoterConfiguration first) {
     new GroupLogStore(store, group).create(first);
   }
 
@@ -66,10 +67,14 @@ public final class GroupMemberStorage {
    * @param name the name that {@link #names} returns
    * @throws IllegalStateException as {@link #create}
    */
-  public static void adopt(GroupStore store, GroupId group, String name, Membership first) {
+  public static void adopt(
+      ReplicationGroupStore store,
+      ReplicationGroupId group,
+      String name,
+      VoterConfiguration first) {
     var log = new GroupLogStore(store, group);
     log.create(
-        new PositionAndMembership(ADOPTED, first),
+        new LogPositionWithMembership(ADOPTED, first),
         batch -> {
           log.promise(batch, ADOPTED.epoch());
           log.putName(batch, name);
@@ -87,12 +92,12 @@ public final class GroupMemberStorage {
    * @param known the voters as far as known, until peers report the membership
    */
   public static void join(
-      GroupStore store,
-      GroupId group,
+      ReplicationGroupStore store,
+      ReplicationGroupId group,
       GroupRanges ranges,
       String name,
-      MemberId self,
-      Membership known) {
+      GroupMemberId self,
+      VoterConfiguration known) {
     var log = new GroupLogStore(store, group);
     boolean removalPending;
     try (Snapshot now = store.snapshot()) {
@@ -102,7 +107,7 @@ public final class GroupMemberStorage {
       remove(store, group, ranges);
     }
     log.create(
-        new PositionAndMembership(Position.START, new Membership(0, known.voters())),
+        new LogPositionWithMembership(LogPosition.START, new VoterConfiguration(0, known.voters())),
         batch -> {
           log.member(batch, self);
           log.putName(batch, name);
@@ -110,14 +115,15 @@ public final class GroupMemberStorage {
   }
 
   /** The local member's id, if it joined an existing group. */
-  public static Optional<MemberId> member(GroupStore store, GroupId group) {
+  public static Optional<GroupMemberId> member(
+      ReplicationGroupStore store, ReplicationGroupId group) {
     try (Snapshot now = store.snapshot()) {
       return new GroupLogStore(store, group).member(now);
     }
   }
 
   /** Whether the store has any state of the group, even during its removal. */
-  public static boolean exists(GroupStore store, GroupId group) {
+  public static boolean exists(ReplicationGroupStore store, ReplicationGroupId group) {
     try (Snapshot now = store.snapshot()) {
       return new GroupLogStore(store, group).exists(now);
     }
@@ -127,18 +133,19 @@ public final class GroupMemberStorage {
    * The index of the last entry that a snapshot of the store shows as applied. It is empty while
    * the group's ranges are being replaced or removed, and are no consistent state.
    */
-  public static Optional<Long> applied(GroupStore store, GroupId group, Snapshot snapshot) {
+  public static Optional<Long> applied(
+      ReplicationGroupStore store, ReplicationGroupId group, Snapshot snapshot) {
     var log = new GroupLogStore(store, group);
     return log.isBeingRemoved(snapshot)
         ? Optional.empty()
-        : log.applied(snapshot).map(PositionAndMembership::index);
+        : log.applied(snapshot).map(LogPositionWithMembership::index);
   }
 
   /**
    * Scans the group's log for the number of the newest membership, committed or not. Returns -1 if
    * the group is absent or being removed.
    */
-  public static int newestView(GroupStore store, GroupId group) {
+  public static int newestView(ReplicationGroupStore store, ReplicationGroupId group) {
     var log = new GroupLogStore(store, group);
     try (Snapshot now = store.snapshot()) {
       if (!log.exists(now) || log.isBeingRemoved(now)) {
@@ -152,7 +159,7 @@ public final class GroupMemberStorage {
   }
 
   /** The named groups of which the store has any state. */
-  public static Map<GroupId, String> names(GroupStore store) {
+  public static Map<ReplicationGroupId, String> names(ReplicationGroupStore store) {
     return GroupLogStore.names(store);
   }
 
@@ -162,7 +169,8 @@ public final class GroupMemberStorage {
    * @throws IllegalStateException if the group was not created in this store or is being removed
    * @throws StoreException CORRUPT if the records are inconsistent, or any error of the store
    */
-  public static GroupMemberStorage load(GroupStore store, GroupSettings settings) {
+  public static GroupMemberStorage load(
+      ReplicationGroupStore store, ReplicationGroupSettings settings) {
     var log = new GroupLogStore(store, settings.group());
     var staging = new SnapshotStagingArea(store, settings.group());
     var ranges = new ResolvedKeyRanges(store, settings.ranges());
@@ -193,7 +201,8 @@ public final class GroupMemberStorage {
    * @param ranges the ranges with which the group was created
    * @throws StoreException if a write fails
    */
-  public static void remove(GroupStore store, GroupId group, GroupRanges ranges) {
+  public static void remove(
+      ReplicationGroupStore store, ReplicationGroupId group, GroupRanges ranges) {
     var log = new GroupLogStore(store, group);
     try (Snapshot now = store.snapshot()) {
       if (!log.exists(now)) {
@@ -217,11 +226,11 @@ public final class GroupMemberStorage {
     store.commitAndWait(end, Durability.SYNC);
   }
 
-  GroupStore store() {
+  ReplicationGroupStore store() {
     return store;
   }
 
-  public GroupSettings settings() {
+  public ReplicationGroupSettings settings() {
     return settings;
   }
 

@@ -1,8 +1,8 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class GroupMetadataFormat {
     return epoch;
   }
 
-  static byte[] position(PositionAndMembership at) {
+  static byte[] position(LogPositionWithMembership at) {
     byte[] membership = membership(at.membership());
     return ByteBuffer.allocate(1 + 2 * Long.BYTES + membership.length)
         .put((byte) VERSION)
@@ -47,16 +47,16 @@ final class GroupMetadataFormat {
         .array();
   }
 
-  static PositionAndMembership position(byte[] bytes) {
+  static LogPositionWithMembership position(byte[] bytes) {
     CheckedByteReader checkedByteReader = versioned("log position", bytes);
-    var position = new Position(checkedByteReader.number(), checkedByteReader.number());
-    return new PositionAndMembership(position, membership(checkedByteReader));
+    var position = new LogPosition(checkedByteReader.number(), checkedByteReader.number());
+    return new LogPositionWithMembership(position, membership(checkedByteReader));
   }
 
-  static byte[] membership(Membership membership) {
+  static byte[] membership(VoterConfiguration membership) {
     List<byte[]> names = new ArrayList<>();
     int length = Integer.BYTES + Short.BYTES;
-    for (MemberId voter : membership.voters()) {
+    for (GroupMemberId voter : membership.voters()) {
       byte[] name = voter.value().getBytes(StandardCharsets.UTF_8);
       names.add(name);
       length += Short.BYTES + name.length;
@@ -68,7 +68,7 @@ final class GroupMetadataFormat {
   }
 
   /** Decodes the remaining bytes as a membership. */
-  static Membership membership(CheckedByteReader checkedByteReader) {
+  static VoterConfiguration membership(CheckedByteReader checkedByteReader) {
     int view = checkedByteReader.i32();
     if (view < 0) {
       throw checkedByteReader.malformed("view " + view);
@@ -77,18 +77,18 @@ final class GroupMetadataFormat {
     if (count < 1 || count > MAX_VOTERS) {
       throw checkedByteReader.malformed(count + " voters");
     }
-    Set<MemberId> voters = new TreeSet<>();
+    Set<GroupMemberId> voters = new TreeSet<>();
     for (int i = 0; i < count; i++) {
       int length = checkedByteReader.u16();
       if (length == 0) {
         throw checkedByteReader.malformed("a voter without a name");
       }
-      if (!voters.add(new MemberId(checkedByteReader.text(length)))) {
+      if (!voters.add(new GroupMemberId(checkedByteReader.text(length)))) {
         throw checkedByteReader.malformed("duplicate voter");
       }
     }
     checkedByteReader.expectEnd();
-    return new Membership(view, voters);
+    return new VoterConfiguration(view, voters);
   }
 
   private static CheckedByteReader versioned(String what, byte[] bytes) {

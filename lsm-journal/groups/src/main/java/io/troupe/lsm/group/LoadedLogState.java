@@ -1,6 +1,6 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.LogSummary;
+import io.troupe.lsm.replicated.LogEpochIndex;
 import java.util.Optional;
 
 /**
@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param installing if present, the ranges are invalid and the staged snapshot must replace them
  */
 record LoadedLogState(
-    LogSummary logSummary,
+    LogEpochIndex logSummary,
     long promised,
-    PositionAndMembership applied,
-    Optional<PositionAndMembership> installing) {}
+    LogPositionWithMembership applied,
+    Optional<LogPositionWithMembership> installing) {}

@@ -3,9 +3,9 @@ package io.troupe.lsm.group;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.LogPosition;
 import io.troupe.lsm.replicated.ReplicatedLog;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +20,7 @@ final class LogApplier {
 
   private static final long BATCH_BYTES = 1 << 20;
 
-  private final GroupStore store;
+  private final ReplicationGroupStore store;
   private final GroupMemberExecutor thread;
   private final GroupLogStore log;
   private final ResolvedKeyRanges ranges;
@@ -28,21 +28,21 @@ final class LogApplier {
   private final LogEntryCache logEntryCache;
   private final SerialBatchCommitter committer;
   private final Runnable onProgress;
-  private PositionAndMembership applied;
+  private LogPositionWithMembership applied;
   private long committed;
   private boolean reading;
   private boolean paused;
   private @Nullable Runnable whenIdle;
 
   LogApplier(
-      GroupStore store,
+      ReplicationGroupStore store,
       GroupMemberExecutor thread,
       GroupLogStore log,
       ResolvedKeyRanges ranges,
       ReplicatedLog core,
       LogEntryCache logEntryCache,
       SerialBatchCommitter committer,
-      PositionAndMembership applied,
+      LogPositionWithMembership applied,
       Runnable onProgress) {
     this.store = store;
     this.thread = thread;
@@ -57,7 +57,7 @@ final class LogApplier {
   }
 
   /** The log position that the ranges reflect. */
-  PositionAndMembership applied() {
+  LogPositionWithMembership applied() {
     return applied;
   }
 
@@ -81,7 +81,7 @@ final class LogApplier {
   }
 
   /** Records that a snapshot has replaced the ranges. */
-  void installed(PositionAndMembership at) {
+  void installed(LogPositionWithMembership at) {
     applied = at;
     committed = Math.max(committed, at.index());
   }
@@ -103,7 +103,7 @@ final class LogApplier {
     if (from > to) {
       return;
     }
-    List<LogEntry> entries = logEntryCache.read(from, to, BATCH_BYTES);
+    List<ReplicatedLogEntry> entries = logEntryCache.read(from, to, BATCH_BYTES);
     if (!entries.isEmpty()) {
       apply(entries);
       return;
@@ -131,18 +131,18 @@ final class LogApplier {
         });
   }
 
-  private void apply(List<LogEntry> entries) {
-    List<LogEntry> fitting = new ArrayList<>(entries);
+  private void apply(List<ReplicatedLogEntry> entries) {
+    List<ReplicatedLogEntry> fitting = new ArrayList<>(entries);
     while (true) {
       var batch = new WriteBatch().reclaiming();
       int folded = addToBatch(batch, fitting);
       if (folded == fitting.size()) {
-        LogEntry last = fitting.getLast();
-        var position = new Position(last.epoch(), last.index());
+        ReplicatedLogEntry last = fitting.getLast();
+        var position = new LogPosition(last.epoch(), last.index());
         if (!core.contains(position)) {
           throw new IllegalStateException(position + " was read, but is not in the log");
         }
-        var at = new PositionAndMembership(position, core.membershipAt(last.index()));
+        var at = new LogPositionWithMembership(position, core.membershipAt(last.index()));
         log.applied(batch, at);
         committer.commit(batch, Durability.OS, () -> done(at));
         return;
@@ -155,9 +155,9 @@ final class LogApplier {
    * Adds entries to a batch and returns their number, stopping at an entry that needs a separate
    * batch.
    */
-  private int addToBatch(WriteBatch batch, List<LogEntry> entries) {
+  private int addToBatch(WriteBatch batch, List<ReplicatedLogEntry> entries) {
     for (int i = 0; i < entries.size(); i++) {
-      if (entries.get(i).content() instanceof LogEntry.Batch(byte[] bytes)) {
+      if (entries.get(i).content() instanceof ReplicatedLogEntry.Batch(byte[] bytes)) {
         try {
           ranges.add(batch, bytes);
         } catch (IllegalArgumentException e) {
@@ -172,7 +172,7 @@ final class LogApplier {
     return entries.size();
   }
 
-  private void done(PositionAndMembership at) {
+  private void done(LogPositionWithMembership at) {
     applied = at;
     onProgress.run();
     step();

@@ -1,9 +1,9 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.LogEffect;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogInput;
 import io.troupe.lsm.replicated.ReplicatedLog;
+import io.troupe.lsm.replicated.ReplicatedLogAction;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.ReplicatedLogInput;
 
 /**
  * Keeps a member's in-memory log state in step with the log: cached entries, sizes and pending
@@ -35,26 +35,26 @@ final class LogCacheUpdater {
   /**
    * Must be called before the log processes the input, because it needs the log's previous state.
    */
-  void beforeInput(LogInput input) {
+  void beforeInput(ReplicatedLogInput input) {
     switch (input) {
-      case LogInput.SnapshotInstalled installed -> {
+      case ReplicatedLogInput.SnapshotInstalled installed -> {
         if (core.contains(installed.position())) {
           sizes.drop(installed.position().index());
         } else {
           truncate(0);
         }
       }
-      case LogInput.Compacted(long index) -> sizes.drop(index);
+      case ReplicatedLogInput.Compacted(long index) -> sizes.drop(index);
       default -> {}
     }
   }
 
   /** Records entries that the log has appended. */
-  void onAppended(LogEffect.PersistEntries effect) {
+  void onAppended(ReplicatedLogAction.PersistEntries effect) {
     if (effect.truncateFrom() <= lastIndex) {
       truncate(effect.truncateFrom());
     }
-    for (LogEntry entry : effect.entries()) {
+    for (ReplicatedLogEntry entry : effect.entries()) {
       logEntryCache.add(entry);
       sizes.add(entry.index(), LogEntryFormat.bytes(entry));
       pendingProposalTable.onAppended(entry);

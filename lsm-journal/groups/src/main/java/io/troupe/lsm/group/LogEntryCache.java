@@ -1,6 +1,6 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.LogEntry;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -12,7 +12,7 @@ import java.util.TreeMap;
 final class LogEntryCache {
 
   private final long maxBytes;
-  private final TreeMap<Long, LogEntry> entries = new TreeMap<>();
+  private final TreeMap<Long, ReplicatedLogEntry> entries = new TreeMap<>();
   private long bytes;
 
   LogEntryCache(long maxBytes) {
@@ -20,7 +20,7 @@ final class LogEntryCache {
   }
 
   /** Adds the next entry. */
-  void add(LogEntry entry) {
+  void add(ReplicatedLogEntry entry) {
     if (!entries.isEmpty() && entries.lastKey() != entry.index() - 1) {
       throw new IllegalStateException(entry.index() + " after " + entries.lastKey());
     }
@@ -43,7 +43,7 @@ final class LogEntryCache {
   }
 
   private void evict(long index) {
-    LogEntry gone = entries.remove(index);
+    ReplicatedLogEntry gone = entries.remove(index);
     if (gone != null) {
       bytes -= LogEntryFormat.bytes(gone);
     }
@@ -58,11 +58,11 @@ final class LogEntryCache {
    * Returns the entries in [from, to] that fit in the byte limit, but at least one. Returns none if
    * the first is not cached.
    */
-  List<LogEntry> read(long from, long to, long most) {
-    List<LogEntry> found = new ArrayList<>();
+  List<ReplicatedLogEntry> read(long from, long to, long most) {
+    List<ReplicatedLogEntry> found = new ArrayList<>();
     long size = 0;
     for (long index = from; index <= to; index++) {
-      LogEntry entry = entries.get(index);
+      ReplicatedLogEntry entry = entries.get(index);
       if (entry == null) {
         break;
       }

@@ -2,10 +2,10 @@ package io.troupe.lsm.group;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogEntry.Barrier;
-import io.troupe.lsm.replicated.LogEntry.Batch;
-import io.troupe.lsm.replicated.LogEntry.Members;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.ReplicatedLogEntry.Barrier;
+import io.troupe.lsm.replicated.ReplicatedLogEntry.Batch;
+import io.troupe.lsm.replicated.ReplicatedLogEntry.Members;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -37,7 +37,7 @@ final class LogEntryFormat {
 
   private LogEntryFormat() {}
 
-  static byte[] encode(LogEntry entry) {
+  static byte[] encode(ReplicatedLogEntry entry) {
     int kind;
     byte[] content;
     switch (entry.content()) {
@@ -61,11 +61,11 @@ final class LogEntryFormat {
         .array();
   }
 
-  static LogEntry decode(long index, byte[] value) {
+  static ReplicatedLogEntry decode(long index, byte[] value) {
     var checkedByteReader = new CheckedByteReader("entry " + index, value);
     long epoch = checkedByteReader.number();
     int kind = checkedByteReader.u8();
-    LogEntry.Content content =
+    ReplicatedLogEntry.Content content =
         switch (kind) {
           case BATCH -> new Batch(checkedByteReader.bytes(checkedByteReader.remaining()));
           case BARRIER -> {
@@ -75,22 +75,22 @@ final class LogEntryFormat {
           case MEMBERS -> new Members(GroupMetadataFormat.membership(checkedByteReader));
           default -> throw checkedByteReader.malformed("entry of kind " + kind);
         };
-    return new LogEntry(epoch, index, content);
+    return new ReplicatedLogEntry(epoch, index, content);
   }
 
   /**
    * Decodes an entry without its batch content, which is enough for an {@link
-   * io.troupe.lsm.replicated.LogSummary}.
+   * io.troupe.lsm.replicated.LogEpochIndex}.
    */
-  static LogEntry decodeHeader(long index, MemorySegment value) {
+  static ReplicatedLogEntry decodeHeader(long index, MemorySegment value) {
     boolean batch = value.byteSize() > Long.BYTES && value.get(JAVA_BYTE, Long.BYTES) == BATCH;
     return batch
-        ? new LogEntry(value.get(EPOCH, 0), index, NO_CONTENT)
+        ? new ReplicatedLogEntry(value.get(EPOCH, 0), index, NO_CONTENT)
         : decode(index, value.toArray(JAVA_BYTE));
   }
 
   /** About how many bytes an entry takes, in memory and in a message. */
-  static long bytes(LogEntry entry) {
+  static long bytes(ReplicatedLogEntry entry) {
     return OVERHEAD_BYTES
         + switch (entry.content()) {
           case Batch(byte[] bytes) -> (long) bytes.length;

@@ -1,8 +1,8 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogMessage;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.LogReplicationMessage;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.util.List;
 
 /** Validates a peer's entries before they enter the log, which treats their content as opaque. */
@@ -19,37 +19,39 @@ final class LogEntryValidator {
    *
    * @throws MalformedGroupDataException if the message is invalid
    */
-  void check(LogMessage message) {
+  void check(LogReplicationMessage message) {
     switch (message) {
-      case LogMessage.Append append -> check(append.epoch(), append.after(), append.entries());
-      case LogMessage.Fetched fetched -> check(fetched.epoch(), fetched.after(), fetched.entries());
-      case LogMessage.Prepare prepare -> {}
-      case LogMessage.Promised promised -> {}
-      case LogMessage.Refused refused -> {}
-      case LogMessage.Fetch fetch -> {}
-      case LogMessage.Appended appended -> {}
-      case LogMessage.Needed needed -> {}
-      case LogMessage.Mismatch mismatch -> {}
-      case LogMessage.AskMaster ask -> {}
-      case LogMessage.NoMaster answer -> {}
+      case LogReplicationMessage.Append append ->
+          check(append.epoch(), append.after(), append.entries());
+      case LogReplicationMessage.Fetched fetched ->
+          check(fetched.epoch(), fetched.after(), fetched.entries());
+      case LogReplicationMessage.Prepare prepare -> {}
+      case LogReplicationMessage.Promised promised -> {}
+      case LogReplicationMessage.Refused refused -> {}
+      case LogReplicationMessage.Fetch fetch -> {}
+      case LogReplicationMessage.Appended appended -> {}
+      case LogReplicationMessage.Needed needed -> {}
+      case LogReplicationMessage.Mismatch mismatch -> {}
+      case LogReplicationMessage.AskMaster ask -> {}
+      case LogReplicationMessage.NoMaster answer -> {}
     }
   }
 
-  private void check(long epoch, Position after, List<LogEntry> entries) {
+  private void check(long epoch, LogPosition after, List<ReplicatedLogEntry> entries) {
     if (after.index() < 0 || after.epoch() < 0) {
       throw new MalformedGroupDataException("entries after " + after);
     }
-    Position last = after;
-    for (LogEntry entry : entries) {
-      var position = new Position(entry.epoch(), entry.index());
+    LogPosition last = after;
+    for (ReplicatedLogEntry entry : entries) {
+      var position = new LogPosition(entry.epoch(), entry.index());
       if (position.index() != last.index() + 1
           || position.epoch() < last.epoch()
           || position.epoch() > epoch) {
         throw new MalformedGroupDataException(
             "entry " + position + " follows " + last + " in epoch " + epoch);
       }
-      if (entry.content() instanceof LogEntry.Batch(byte[] bytes)) {
-        if (bytes.length > GroupSettings.MAX_CONTENT_BYTES) {
+      if (entry.content() instanceof ReplicatedLogEntry.Batch(byte[] bytes)) {
+        if (bytes.length > ReplicationGroupSettings.MAX_CONTENT_BYTES) {
           throw new MalformedGroupDataException("entry of " + bytes.length + " bytes");
         }
         PortableBatchCodec.check(bytes, ranges);

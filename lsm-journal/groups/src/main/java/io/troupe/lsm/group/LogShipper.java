@@ -1,11 +1,11 @@
 package io.troupe.lsm.group;
 
 import io.troupe.lsm.Snapshot;
-import io.troupe.lsm.replicated.LogEffect;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogMessage;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.LogReplicationMessage;
+import io.troupe.lsm.replicated.ReplicatedLogAction;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,10 +28,10 @@ final class LogShipper {
 
   /** The unsent remainder of a shipment. */
   private static final class Shipment {
-    final LogEffect.Ship ship;
-    Position after;
+    final ReplicatedLogAction.Ship ship;
+    LogPosition after;
 
-    Shipment(LogEffect.Ship ship) {
+    Shipment(ReplicatedLogAction.Ship ship) {
       this.ship = ship;
       this.after = ship.after();
     }
@@ -41,16 +41,16 @@ final class LogShipper {
     }
   }
 
-  private final GroupStore store;
+  private final ReplicationGroupStore store;
   private final GroupMemberExecutor thread;
   private final GroupLogStore log;
   private final LogEntryCache logEntryCache;
   private final GroupMemberEffects groupMemberEffects;
   private final int messageBytes;
-  private final Map<MemberId, ArrayDeque<Shipment>> shipments = new HashMap<>();
+  private final Map<GroupMemberId, ArrayDeque<Shipment>> shipments = new HashMap<>();
 
   LogShipper(
-      GroupStore store,
+      ReplicationGroupStore store,
       GroupMemberExecutor thread,
       GroupLogStore log,
       LogEntryCache logEntryCache,
@@ -64,7 +64,7 @@ final class LogShipper {
     this.messageBytes = messageBytes;
   }
 
-  void ship(LogEffect.Ship ship) {
+  void ship(ReplicatedLogAction.Ship ship) {
     ArrayDeque<Shipment> queue = shipments.get(ship.to());
     if (queue != null) {
       if (queue.size() < MAX_SHIPMENTS) {
@@ -88,7 +88,7 @@ final class LogShipper {
     shipments.clear();
   }
 
-  private void advance(MemberId to, ArrayDeque<Shipment> queue) {
+  private void advance(GroupMemberId to, ArrayDeque<Shipment> queue) {
     while (!queue.isEmpty()) {
       Shipment shipment = queue.getFirst();
       if (shipment.ship.after().index() >= shipment.ship.upTo()) {
@@ -96,7 +96,8 @@ final class LogShipper {
       }
       while (!shipment.isDone()) {
         long from = shipment.after.index() + 1;
-        List<LogEntry> found = logEntryCache.read(from, shipment.ship.upTo(), messageBytes);
+        List<ReplicatedLogEntry> found =
+            logEntryCache.read(from, shipment.ship.upTo(), messageBytes);
         if (found.isEmpty()) {
           read(to, queue, shipment, from);
           return;
@@ -108,7 +109,7 @@ final class LogShipper {
     shipments.remove(to, queue);
   }
 
-  private void read(MemberId to, ArrayDeque<Shipment> queue, Shipment shipment, long from) {
+  private void read(GroupMemberId to, ArrayDeque<Shipment> queue, Shipment shipment, long from) {
     long last = Math.min(shipment.ship.upTo(), logEntryCache.first() - 1);
     Snapshot now = store.snapshot();
     thread.read(
@@ -130,10 +131,10 @@ final class LogShipper {
         });
   }
 
-  private void sendInParts(Shipment shipment, List<LogEntry> entries) {
-    List<LogEntry> part = new ArrayList<>();
+  private void sendInParts(Shipment shipment, List<ReplicatedLogEntry> entries) {
+    List<ReplicatedLogEntry> part = new ArrayList<>();
     long bytes = 0;
-    for (LogEntry entry : entries) {
+    for (ReplicatedLogEntry entry : entries) {
       long size = LogEntryFormat.bytes(entry);
       if (!part.isEmpty() && bytes + size > messageBytes) {
         send(shipment, List.copyOf(part));
@@ -146,18 +147,19 @@ final class LogShipper {
     send(shipment, List.copyOf(part));
   }
 
-  private void send(Shipment shipment, List<LogEntry> entries) {
-    LogEffect.Ship ship = shipment.ship;
-    Position after = shipment.after;
+  private void send(Shipment shipment, List<ReplicatedLogEntry> entries) {
+    ReplicatedLogAction.Ship ship = shipment.ship;
+    LogPosition after = shipment.after;
     groupMemberEffects.send(
         ship.to(),
-        new GroupMessage.OfLog(
+        new ReplicationGroupMessage.OfLog(
             ship.fetched()
-                ? new LogMessage.Fetched(ship.epoch(), after, entries)
-                : new LogMessage.Append(ship.epoch(), after, entries, ship.committed())));
+                ? new LogReplicationMessage.Fetched(ship.epoch(), after, entries)
+                : new LogReplicationMessage.Append(
+                    ship.epoch(), after, entries, ship.committed())));
     if (!entries.isEmpty()) {
-      LogEntry last = entries.getLast();
-      shipment.after = new Position(last.epoch(), last.index());
+      ReplicatedLogEntry last = entries.getLast();
+      shipment.after = new LogPosition(last.epoch(), last.index());
     }
   }
 }

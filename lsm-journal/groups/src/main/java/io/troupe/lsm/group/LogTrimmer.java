@@ -2,8 +2,8 @@ package io.troupe.lsm.group;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogInput;
 import io.troupe.lsm.replicated.ReplicatedLog;
+import io.troupe.lsm.replicated.ReplicatedLogInput;
 import java.util.function.Consumer;
 
 /** Trims applied entries when the log exceeds its retention limits. */
@@ -20,7 +20,7 @@ final class LogTrimmer {
   private final ReplicatedLog core;
   private final SnapshotSender sender;
   private final SerialBatchCommitter committer;
-  private final Consumer<LogInput> inputs;
+  private final Consumer<ReplicatedLogInput> inputs;
 
   LogTrimmer(
       GroupLogStore log,
@@ -28,7 +28,7 @@ final class LogTrimmer {
       ReplicatedLog core,
       SnapshotSender sender,
       SerialBatchCommitter committer,
-      Consumer<LogInput> inputs) {
+      Consumer<ReplicatedLogInput> inputs) {
     this.log = log;
     this.sizes = sizes;
     this.core = core;
@@ -48,10 +48,10 @@ final class LogTrimmer {
     if (dropped <= core.base().index()) {
       return;
     }
-    var base = new PositionAndMembership(core.positionAt(dropped), core.membershipAt(dropped));
+    var base = new LogPositionWithMembership(core.positionAt(dropped), core.membershipAt(dropped));
     sizes.drop(dropped);
     // Notify the log first, so that it does not request entries that are being deleted.
-    inputs.accept(new LogInput.Compacted(dropped));
+    inputs.accept(new ReplicatedLogInput.Compacted(dropped));
     var batch = new WriteBatch().reclaiming();
     log.drop(batch, base);
     committer.commit(batch, Durability.OS, () -> {});

@@ -2,8 +2,8 @@ package io.troupe.lsm.group;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogEffect;
-import io.troupe.lsm.replicated.LogEntry;
+import io.troupe.lsm.replicated.ReplicatedLogAction;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -23,7 +23,8 @@ final class LogWriteQueue {
   private sealed interface Item {}
 
   /** Entries, which replace those from an index on. */
-  private record Entries(long ticket, long truncateFrom, List<LogEntry> entries, long bytes)
+  private record Entries(
+      long ticket, long truncateFrom, List<ReplicatedLogEntry> entries, long bytes)
       implements Item {}
 
   private record Promise(long ticket, long epoch) implements Item {}
@@ -32,7 +33,7 @@ final class LogWriteQueue {
   private record Discarded(long ticket) implements Item {}
 
   /** The final step of a snapshot installation, written in a separate batch. */
-  private record Install(PositionAndMembership at, boolean keepSuffix, Runnable then)
+  private record Install(LogPositionWithMembership at, boolean keepSuffix, Runnable then)
       implements Item {}
 
   private final GroupLogStore log;
@@ -68,12 +69,12 @@ final class LogWriteQueue {
     return bytes;
   }
 
-  void promise(LogEffect.PersistPromise effect) {
+  void promise(ReplicatedLogAction.PersistPromise effect) {
     queue.add(new Promise(effect.ticket(), effect.epoch()));
     writeNextBatch();
   }
 
-  void entries(LogEffect.PersistEntries effect) {
+  void entries(ReplicatedLogAction.PersistEntries effect) {
     long size = effect.entries().stream().mapToLong(LogEntryFormat::bytes).sum();
     bytes += size;
     queue.add(new Entries(effect.ticket(), effect.truncateFrom(), effect.entries(), size));
@@ -85,7 +86,7 @@ final class LogWriteQueue {
    *
    * @param keepSuffix whether the entries after the snapshot remain valid
    */
-  void install(PositionAndMembership at, boolean keepSuffix, Runnable then) {
+  void install(LogPositionWithMembership at, boolean keepSuffix, Runnable then) {
     queue.add(new Install(at, keepSuffix, then));
     writeNextBatch();
   }
@@ -148,7 +149,7 @@ final class LogWriteQueue {
   private void write(WriteBatch batch, Item item) {
     switch (item) {
       case Promise(long ticket, long epoch) -> log.promise(batch, epoch);
-      case Entries(long ticket, long truncateFrom, List<LogEntry> entries, long size) -> {
+      case Entries(long ticket, long truncateFrom, List<ReplicatedLogEntry> entries, long size) -> {
         if (truncateFrom <= written) {
           log.truncate(
               batch, truncateFrom); // only if needed, since range tombstones slow down reads
@@ -156,7 +157,7 @@ final class LogWriteQueue {
         entries.forEach(entry -> log.put(batch, entry));
         written = entries.getLast().index();
       }
-      case Install(PositionAndMembership at, boolean keepSuffix, Runnable then) -> {
+      case Install(LogPositionWithMembership at, boolean keepSuffix, Runnable then) -> {
         log.installed(batch, at, keepSuffix);
         staging.clear(batch);
         written = keepSuffix ? written : at.index();

@@ -1,8 +1,8 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogMessage;
+import io.troupe.lsm.replicated.LogReplicationMessage;
 import io.troupe.lsm.replicated.ReplicatedLog;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.util.List;
 
 /**
@@ -11,30 +11,31 @@ import java.util.List;
  * store's reserve to catch up, so that at least deletes work again.
  */
 final class LowSpaceAdmission {
-  private final GroupStore store;
+  private final ReplicationGroupStore store;
   private final ReplicatedLog core;
 
-  LowSpaceAdmission(GroupStore store, ReplicatedLog core) {
+  LowSpaceAdmission(ReplicationGroupStore store, ReplicatedLog core) {
     this.store = store;
     this.core = core;
   }
 
   /** Whether the message's entries must be refused for now. They will be retransmitted. */
-  boolean refuses(LogMessage message) {
+  boolean refuses(LogReplicationMessage message) {
     return switch (message) {
-      case LogMessage.Append append -> !accepts(append.entries(), core.isNeeded());
-      case LogMessage.Fetched fetched -> !accepts(fetched.entries(), true); // it is becoming master
+      case LogReplicationMessage.Append append -> !accepts(append.entries(), core.isNeeded());
+      case LogReplicationMessage.Fetched fetched ->
+          !accepts(fetched.entries(), true); // it is becoming master
       default -> false;
     };
   }
 
-  private boolean accepts(List<LogEntry> entries, boolean needed) {
+  private boolean accepts(List<ReplicatedLogEntry> entries, boolean needed) {
     if (store.hasSpace()) {
       return true;
     }
     boolean grows = false;
     boolean frees = false;
-    for (LogEntry entry : entries) {
+    for (ReplicatedLogEntry entry : entries) {
       boolean more = needsSpace(entry.content());
       grows |= more;
       frees |= !more;
@@ -49,7 +50,8 @@ final class LowSpaceAdmission {
     return core.isNeeded() && store.hasReserve();
   }
 
-  static boolean needsSpace(LogEntry.Content content) {
-    return content instanceof LogEntry.Batch(byte[] bytes) && !PortableBatchCodec.reclaims(bytes);
+  static boolean needsSpace(ReplicatedLogEntry.Content content) {
+    return content instanceof ReplicatedLogEntry.Batch(byte[] bytes)
+        && !PortableBatchCodec.reclaims(bytes);
   }
 }

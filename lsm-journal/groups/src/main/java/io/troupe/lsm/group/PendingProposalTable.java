@@ -1,6 +1,6 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.LogEntry;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -12,7 +12,7 @@ final class PendingProposalTable {
 
   private record PendingProposal(CompletableFuture<Long> done, long bytes) {}
 
-  private final IdentityHashMap<LogEntry.Content, PendingProposal> offered =
+  private final IdentityHashMap<ReplicatedLogEntry.Content, PendingProposal> offered =
       new IdentityHashMap<>();
   private final TreeMap<Long, PendingProposal> byIndex = new TreeMap<>();
   private long bytes;
@@ -26,7 +26,7 @@ final class PendingProposalTable {
   }
 
   /** Registers a proposal that is about to be submitted to the log. */
-  CompletableFuture<Long> offer(LogEntry.Content content, long size) {
+  CompletableFuture<Long> offer(ReplicatedLogEntry.Content content, long size) {
     var pendingProposal = new PendingProposal(new CompletableFuture<>(), size);
     bytes += size;
     offered.put(content, pendingProposal);
@@ -34,14 +34,14 @@ final class PendingProposalTable {
   }
 
   /** Records the index of an appended entry, if it is a pending proposal. */
-  void onAppended(LogEntry entry) {
+  void onAppended(ReplicatedLogEntry entry) {
     PendingProposal pendingProposal = offered.remove(entry.content());
     if (pendingProposal != null) {
       byIndex.put(entry.index(), pendingProposal);
     }
   }
 
-  void rejected(LogEntry.Content content, ProposalException why) {
+  void rejected(ReplicatedLogEntry.Content content, ProposalException why) {
     PendingProposal pendingProposal = offered.remove(content);
     if (pendingProposal != null) {
       bytes -= pendingProposal.bytes();

@@ -19,8 +19,8 @@ public final class ProposalException extends RuntimeException {
     /** Too many proposals are pending. This one has no effect and can be retried later. */
     OVERLOADED,
     /**
-     * The proposal exceeds {@link GroupSettings#MAX_CONTENT_BYTES}. It has no effect and must be
-     * split.
+     * The proposal exceeds {@link ReplicationGroupSettings#MAX_CONTENT_BYTES}. It has no effect and
+     * must be split.
      */
     TOO_LARGE,
     /** The disk is nearly full. The proposal has no effect. */

@@ -11,7 +11,7 @@ final class ResolvedKeyRanges {
   private final GroupRanges ranges;
   private final List<Index> indices;
 
-  ResolvedKeyRanges(GroupStore store, GroupRanges ranges) {
+  ResolvedKeyRanges(ReplicationGroupStore store, GroupRanges ranges) {
     this.ranges = ranges;
     this.indices = ranges.ranges().stream().map(owned -> store.index(owned.index())).toList();
   }

@@ -17,7 +17,7 @@ final class SerialBatchCommitter {
 
   private record Job(WriteBatch batch, Durability durability, Runnable then) {}
 
-  private final GroupStore store;
+  private final ReplicationGroupStore store;
   private final GroupMemberExecutor thread;
   private final BooleanSupplier mayUseReserve;
   private @Nullable Job refused;
@@ -26,7 +26,7 @@ final class SerialBatchCommitter {
   private boolean inFlight;
   private CompletionStage<Long> last = CompletableFuture.completedStage(0L);
 
-  SerialBatchCommitter(GroupStore store, GroupMemberExecutor thread) {
+  SerialBatchCommitter(ReplicationGroupStore store, GroupMemberExecutor thread) {
     this(store, thread, () -> false);
   }
 
@@ -36,7 +36,7 @@ final class SerialBatchCommitter {
    * @param mayUseReserve whether batches that need space may use the reserve of a nearly full store
    */
   SerialBatchCommitter(
-      GroupStore store, GroupMemberExecutor thread, BooleanSupplier mayUseReserve) {
+      ReplicationGroupStore store, GroupMemberExecutor thread, BooleanSupplier mayUseReserve) {
     this.store = store;
     this.thread = thread;
     this.mayUseReserve = mayUseReserve;

@@ -14,7 +14,7 @@ final class SnapshotChunkReader implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotChunkReader.class);
 
   /** The position and size of the snapshot. */
-  record SnapshotInfo(PositionAndMembership at, long bytes) {}
+  record SnapshotInfo(LogPositionWithMembership at, long bytes) {}
 
   record Part(byte[] bytes, boolean last) {}
 
@@ -40,13 +40,13 @@ final class SnapshotChunkReader implements AutoCloseable {
     if (closed) {
       return Optional.empty();
     }
-    Optional<PositionAndMembership> at = log.applied(pinned);
+    Optional<LogPositionWithMembership> at = log.applied(pinned);
     long bytes = 0;
     for (int i = 0; at.isPresent() && i < ranges.count(); i++) {
       try (Cursor all = pinned.cursor(ranges.index(i), ranges.range(i))) {
         while (all.next()) {
           long size = SnapshotChunkFormat.bytes(all);
-          if (size > GroupSettings.MAX_MESSAGE_BYTES) {
+          if (size > ReplicationGroupSettings.MAX_MESSAGE_BYTES) {
             LOG.error(
                 "no snapshot can be sent: an entry of index {} has {} bytes",
                 ranges.index(i).name(),

@@ -3,8 +3,8 @@ package io.troupe.lsm.group;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogInput;
 import io.troupe.lsm.replicated.ReplicatedLog;
+import io.troupe.lsm.replicated.ReplicatedLogInput;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotInstaller {
 
-  private final GroupStore store;
+  private final ReplicationGroupStore store;
   private final GroupMemberExecutor thread;
   private final GroupLogStore log;
   private final SnapshotStagingArea staging;
@@ -25,12 +25,12 @@ final class SnapshotInstaller {
   private final LogApplier applier;
   private final LogWriteQueue persist;
   private final SerialBatchCommitter committer;
-  private final Consumer<LogInput> inputs;
-  private @Nullable PositionAndMembership installing;
+  private final Consumer<ReplicatedLogInput> inputs;
+  private @Nullable LogPositionWithMembership installing;
   private boolean finalizing;
 
   SnapshotInstaller(
-      GroupStore store,
+      ReplicationGroupStore store,
       GroupMemberExecutor thread,
       GroupLogStore log,
       SnapshotStagingArea staging,
@@ -39,7 +39,7 @@ final class SnapshotInstaller {
       LogApplier applier,
       LogWriteQueue persist,
       SerialBatchCommitter committer,
-      Consumer<LogInput> inputs) {
+      Consumer<ReplicatedLogInput> inputs) {
     this.store = store;
     this.thread = thread;
     this.log = log;
@@ -70,7 +70,7 @@ final class SnapshotInstaller {
    *
    * @param then runs when the installation has finished or been skipped
    */
-  void begin(PositionAndMembership at, Runnable then) {
+  void begin(LogPositionWithMembership at, Runnable then) {
     installing = at;
     applier.pause(
         () -> {
@@ -86,13 +86,13 @@ final class SnapshotInstaller {
         });
   }
 
-  private void replace(PositionAndMembership at, Runnable then) {
+  private void replace(LogPositionWithMembership at, Runnable then) {
     var clear = new WriteBatch();
     ranges.delete(clear);
     committer.commit(clear, Durability.OS, () -> copy(at, 0, then));
   }
 
-  private void copy(PositionAndMembership at, long number, Runnable then) {
+  private void copy(LogPositionWithMembership at, long number, Runnable then) {
     Snapshot now = store.snapshot();
     thread.read(
         () -> {
@@ -111,15 +111,15 @@ final class SnapshotInstaller {
         });
   }
 
-  private void installed(PositionAndMembership at, boolean keepSuffix, Runnable then) {
+  private void installed(LogPositionWithMembership at, boolean keepSuffix, Runnable then) {
     applier.installed(at);
     if (core.wantsSnapshot(at.position())) {
       if (!keepSuffix) {
         persist.discardEntries();
       }
-      inputs.accept(new LogInput.SnapshotInstalled(at.position(), at.membership()));
+      inputs.accept(new ReplicatedLogInput.SnapshotInstalled(at.position(), at.membership()));
     } else if (keepSuffix) {
-      inputs.accept(new LogInput.Compacted(at.index()));
+      inputs.accept(new ReplicatedLogInput.Compacted(at.index()));
     } else {
       throw new IllegalStateException(
           at.position() + " is installed and committed, but the log did not have it");
@@ -148,12 +148,12 @@ final class SnapshotInstaller {
 
   /** Finishes an interrupted installation. Blocks. */
   static void finish(
-      GroupStore store,
+      ReplicationGroupStore store,
       GroupLogStore log,
       SnapshotStagingArea staging,
       ResolvedKeyRanges ranges,
       LoadedLogState loaded) {
-    PositionAndMembership at = loaded.installing().orElseThrow();
+    LogPositionWithMembership at = loaded.installing().orElseThrow();
     var clear = new WriteBatch();
     ranges.delete(clear);
     store.commitAndWait(clear, Durability.OS);

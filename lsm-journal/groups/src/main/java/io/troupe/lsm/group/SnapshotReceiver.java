@@ -2,7 +2,7 @@ package io.troupe.lsm.group;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.lsm.replicated.ReplicatedLog;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -18,22 +18,22 @@ final class SnapshotReceiver {
   private static final int MAX_RETRIES = 10;
 
   private static final class IncomingTransfer {
-    final MemberId from;
-    final GroupMessage.Offer offer;
-    final TreeMap<Long, GroupMessage.Chunk> buffered = new TreeMap<>();
+    final GroupMemberId from;
+    final ReplicationGroupMessage.Offer offer;
+    final TreeMap<Long, ReplicationGroupMessage.Chunk> buffered = new TreeMap<>();
     long next;
     long bytes;
     long requestedAt;
     int unansweredPulls;
     boolean complete;
 
-    IncomingTransfer(MemberId from, GroupMessage.Offer offer) {
+    IncomingTransfer(GroupMemberId from, ReplicationGroupMessage.Offer offer) {
       this.from = from;
       this.offer = offer;
     }
 
-    PositionAndMembership at() {
-      return new PositionAndMembership(offer.position(), offer.membership());
+    LogPositionWithMembership at() {
+      return new LogPositionWithMembership(offer.position(), offer.membership());
     }
   }
 
@@ -76,7 +76,7 @@ final class SnapshotReceiver {
                 incoming.from, incoming.bytes, incoming.offer.bytes(), incoming.complete));
   }
 
-  void onOffer(MemberId from, GroupMessage.Offer offer, long now) {
+  void onOffer(GroupMemberId from, ReplicationGroupMessage.Offer offer, long now) {
     IncomingTransfer known = current;
     if (known != null && known.from.equals(from) && known.offer.transfer() == offer.transfer()) {
       return; // duplicate
@@ -86,7 +86,7 @@ final class SnapshotReceiver {
       return; // the offer will be repeated
     }
     if (core.isServing() || !core.wantsSnapshot(offer.position())) {
-      groupMemberEffects.send(from, new GroupMessage.Close(offer.transfer()));
+      groupMemberEffects.send(from, new ReplicationGroupMessage.Close(offer.transfer()));
       return;
     }
     var incoming = new IncomingTransfer(from, offer);
@@ -94,23 +94,23 @@ final class SnapshotReceiver {
     pull(incoming, false, now);
   }
 
-  void onChunk(MemberId from, GroupMessage.Chunk chunk, long now) {
+  void onChunk(GroupMemberId from, ReplicationGroupMessage.Chunk chunk, long now) {
     IncomingTransfer incoming = current;
     if (incoming == null
         || incoming.offer.transfer() != chunk.transfer()
         || !incoming.from.equals(from)) {
-      groupMemberEffects.send(from, new GroupMessage.Close(chunk.transfer()));
+      groupMemberEffects.send(from, new ReplicationGroupMessage.Close(chunk.transfer()));
     } else if (!incoming.complete
         && chunk.number() >= incoming.next
         && chunk.number() < incoming.next + SnapshotSender.WINDOW
-        && chunk.bytes().length <= GroupSettings.MAX_MESSAGE_BYTES) {
+        && chunk.bytes().length <= ReplicationGroupSettings.MAX_MESSAGE_BYTES) {
       incoming.buffered.put(chunk.number(), chunk);
       incoming.unansweredPulls = 0;
       write(incoming, now);
     }
   }
 
-  void onClose(MemberId from, long transfer) {
+  void onClose(GroupMemberId from, long transfer) {
     IncomingTransfer incoming = current;
     if (incoming != null
         && incoming.from.equals(from)
@@ -156,7 +156,7 @@ final class SnapshotReceiver {
     if (!committer.isIdle()) {
       return;
     }
-    GroupMessage.Chunk chunk = incoming.buffered.remove(incoming.next);
+    ReplicationGroupMessage.Chunk chunk = incoming.buffered.remove(incoming.next);
     if (chunk == null) {
       return;
     }
@@ -174,7 +174,7 @@ final class SnapshotReceiver {
     committer.commit(batch, Durability.OS, () -> written(incoming, chunk, now));
   }
 
-  private void written(IncomingTransfer incoming, GroupMessage.Chunk chunk, long now) {
+  private void written(IncomingTransfer incoming, ReplicationGroupMessage.Chunk chunk, long now) {
     if (current != incoming) {
       return;
     }
@@ -194,11 +194,13 @@ final class SnapshotReceiver {
   private void pull(IncomingTransfer incoming, boolean again, long now) {
     incoming.requestedAt = now;
     groupMemberEffects.send(
-        incoming.from, new GroupMessage.Pull(incoming.offer.transfer(), incoming.next, again));
+        incoming.from,
+        new ReplicationGroupMessage.Pull(incoming.offer.transfer(), incoming.next, again));
   }
 
   private void close(IncomingTransfer incoming) {
-    groupMemberEffects.send(incoming.from, new GroupMessage.Close(incoming.offer.transfer()));
+    groupMemberEffects.send(
+        incoming.from, new ReplicationGroupMessage.Close(incoming.offer.transfer()));
     end(incoming);
   }
 

@@ -1,6 +1,6 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.replicated.GroupMemberId;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
@@ -31,7 +31,7 @@ final class SnapshotSender {
     final long transfer;
     final SnapshotChunkReader source;
     final long retainAfter;
-    final TreeMap<Long, GroupMessage.Chunk> unacknowledged = new TreeMap<>();
+    final TreeMap<Long, ReplicationGroupMessage.Chunk> unacknowledged = new TreeMap<>();
     SnapshotChunkReader.@Nullable SnapshotInfo snapshotInfo;
     long nextChunk;
     long acknowledged;
@@ -47,21 +47,21 @@ final class SnapshotSender {
     }
   }
 
-  private final GroupStore store;
+  private final ReplicationGroupStore store;
   private final GroupMemberExecutor thread;
   private final GroupLogStore log;
   private final ResolvedKeyRanges ranges;
-  private final GroupSettings settings;
+  private final ReplicationGroupSettings settings;
   private final GroupMemberEffects groupMemberEffects;
   private final LongSupplier transferIds;
-  private final Map<MemberId, OutgoingTransfer> transfers = new HashMap<>();
+  private final Map<GroupMemberId, OutgoingTransfer> transfers = new HashMap<>();
 
   SnapshotSender(
-      GroupStore store,
+      ReplicationGroupStore store,
       GroupMemberExecutor thread,
       GroupLogStore log,
       ResolvedKeyRanges ranges,
-      GroupSettings settings,
+      ReplicationGroupSettings settings,
       GroupMemberEffects groupMemberEffects,
       LongSupplier transferIds) {
     this.store = store;
@@ -74,7 +74,7 @@ final class SnapshotSender {
   }
 
   /** Starts a transfer to a member, or repeats its offer. */
-  void ship(MemberId to, long applied, long now) {
+  void ship(GroupMemberId to, long applied, long now) {
     OutgoingTransfer known = transfers.get(to);
     if (known != null
         && now - known.lastPullAt > RESTART_AFTER_RETRIES * settings.log().retryNanos()) {
@@ -106,10 +106,10 @@ final class SnapshotSender {
     return retainAfter;
   }
 
-  void onPull(MemberId from, GroupMessage.Pull pull, long now) {
+  void onPull(GroupMemberId from, ReplicationGroupMessage.Pull pull, long now) {
     OutgoingTransfer outgoing = transfers.get(from);
     if (outgoing == null || outgoing.transfer != pull.transfer()) {
-      groupMemberEffects.send(from, new GroupMessage.Close(pull.transfer()));
+      groupMemberEffects.send(from, new ReplicationGroupMessage.Close(pull.transfer()));
       return;
     }
     if (pull.next() < outgoing.acknowledged || pull.next() > outgoing.nextChunk) {
@@ -124,7 +124,7 @@ final class SnapshotSender {
     sendNextChunk(from, outgoing);
   }
 
-  void onClose(MemberId from, long transfer) {
+  void onClose(GroupMemberId from, long transfer) {
     OutgoingTransfer outgoing = transfers.get(from);
     if (outgoing != null && outgoing.transfer == transfer) {
       transfers.remove(from);
@@ -150,7 +150,9 @@ final class SnapshotSender {
   }
 
   private void opened(
-      MemberId to, OutgoingTransfer outgoing, Optional<SnapshotChunkReader.SnapshotInfo> opened) {
+      GroupMemberId to,
+      OutgoingTransfer outgoing,
+      Optional<SnapshotChunkReader.SnapshotInfo> opened) {
     if (transfers.get(to) != outgoing) {
       return;
     }
@@ -162,12 +164,12 @@ final class SnapshotSender {
     offer(to, outgoing);
   }
 
-  private void offer(MemberId to, OutgoingTransfer outgoing) {
+  private void offer(GroupMemberId to, OutgoingTransfer outgoing) {
     SnapshotChunkReader.SnapshotInfo snapshotInfo = outgoing.snapshotInfo;
     if (snapshotInfo != null) {
       groupMemberEffects.send(
           to,
-          new GroupMessage.Offer(
+          new ReplicationGroupMessage.Offer(
               outgoing.transfer,
               snapshotInfo.at().position(),
               snapshotInfo.at().membership(),
@@ -175,7 +177,7 @@ final class SnapshotSender {
     }
   }
 
-  private void sendNextChunk(MemberId to, OutgoingTransfer outgoing) {
+  private void sendNextChunk(GroupMemberId to, OutgoingTransfer outgoing) {
     if (outgoing.snapshotInfo == null
         || outgoing.reading
         || outgoing.exhausted
@@ -189,7 +191,7 @@ final class SnapshotSender {
           outgoing.reading = false;
           if (transfers.get(to) == outgoing && part.isPresent()) {
             var chunk =
-                new GroupMessage.Chunk(
+                new ReplicationGroupMessage.Chunk(
                     outgoing.transfer, outgoing.nextChunk, part.get().bytes(), part.get().last());
             outgoing.unacknowledged.put(outgoing.nextChunk++, chunk);
             outgoing.exhausted = chunk.last();

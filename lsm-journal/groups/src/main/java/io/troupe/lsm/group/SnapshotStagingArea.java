@@ -20,10 +20,10 @@ final class SnapshotStagingArea {
 
   private static final String STAGING = GroupLogStore.RESERVED + "staging";
 
-  private final GroupId group;
+  private final ReplicationGroupId group;
   private final Index index;
 
-  SnapshotStagingArea(GroupStore store, GroupId group) {
+  SnapshotStagingArea(ReplicationGroupStore store, ReplicationGroupId group) {
     this.group = group;
     this.index = store.index(STAGING);
   }

@@ -1,6 +1,6 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.MemberId;
+import io.troupe.lsm.replicated.GroupMemberId;
 
 /**
  * The progress of an incoming snapshot.
@@ -11,4 +11,4 @@ import io.troupe.lsm.replicated.MemberId;
  * @param installing whether the snapshot is complete and being installed
  */
 public record SnapshotTransferProgress(
-    MemberId from, long bytes, long totalBytes, boolean installing) {}
+    GroupMemberId from, long bytes, long totalBytes, boolean installing) {}

@@ -1,9 +1,10 @@
 /**
  * Replication groups on a store. Each node has one store, in which groups own key ranges and share
- * the write-ahead log and its syncs. {@link io.troupe.lsm.group.GroupMember} is one member of one
- * group: it drives the {@link io.troupe.lsm.replicated.ReplicatedLog}, persists entries and
- * promises, applies committed entries, and sends and installs snapshots. The package has no actors
- * or network: the caller delivers messages, time and asynchronous results on one thread.
+ * the write-ahead log and its syncs. {@link io.troupe.lsm.group.ReplicationGroupMember} is one
+ * member of one group: it drives the {@link io.troupe.lsm.replicated.ReplicatedLog}, persists
+ * entries and promises, applies committed entries, and sends and installs snapshots. The package
+ * has no actors or network: the caller delivers messages, time and asynchronous results on one
+ * thread.
  *
  * <p>Invariants:
  *

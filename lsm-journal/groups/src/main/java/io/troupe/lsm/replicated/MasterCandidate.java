@@ -28,18 +28,18 @@ final class MasterCandidate {
   private final boolean leased;
   private final long beganAt;
   private boolean catchUpAnyway;
-  private final Map<MemberId, LogMessage.Promised> promises = new TreeMap<>();
+  private final Map<GroupMemberId, LogReplicationMessage.Promised> promises = new TreeMap<>();
 
   /** Members that did not send entries in time, because they are down or must send a snapshot. */
-  private final Set<MemberId> slow = new HashSet<>();
+  private final Set<GroupMemberId> slow = new HashSet<>();
 
   private int unanswered;
   private boolean released;
   private boolean ownOnDisk;
-  private @Nullable MemberId source;
-  private @Nullable MemberId matchedMember;
+  private @Nullable GroupMemberId source;
+  private @Nullable GroupMemberId matchedMember;
   private long matchIndex; // this log matches that member's up to here
-  private Membership preparedMembership;
+  private VoterConfiguration preparedMembership;
   private long fetchAfter;
   private long requestedAt;
 
@@ -70,11 +70,11 @@ final class MasterCandidate {
     ownOnDisk |= ticket >= ownTicket;
   }
 
-  void onPromised(MemberId from, LogMessage.Promised promised) {
+  void onPromised(GroupMemberId from, LogReplicationMessage.Promised promised) {
     promises.put(from, promised);
   }
 
-  void onFetched(MemberId from, LogMessage.Fetched fetched) {
+  void onFetched(GroupMemberId from, LogReplicationMessage.Fetched fetched) {
     if (from.equals(source) && state.logSummary.contains(fetched.after())) {
       state.appendFromPeer(fetched.entries());
       answered(from);
@@ -83,14 +83,14 @@ final class MasterCandidate {
     }
   }
 
-  void onMismatch(MemberId from, long tryAfter, long now) {
+  void onMismatch(GroupMemberId from, long tryAfter, long now) {
     if (from.equals(source) && tryAfter < fetchAfter) {
       answered(from);
       fetch(from, Math.max(tryAfter, state.logSummary.base().index()), now);
     }
   }
 
-  private void answered(MemberId from) {
+  private void answered(GroupMemberId from) {
     source = null;
     unanswered = 0;
     slow.remove(from);
@@ -106,7 +106,7 @@ final class MasterCandidate {
     catchUpAnyway &= now - beganAt < state.settings.timeoutNanos();
     if (now - requestedAt >= state.settings.retryNanos()) {
       requestedAt = now;
-      MemberId silent = source;
+      GroupMemberId silent = source;
       if (silent != null && ++unanswered >= MAX_UNANSWERED) {
         unanswered = 0;
         slow.add(silent);
@@ -117,7 +117,7 @@ final class MasterCandidate {
       prepare();
     }
     if (state.isDiskStalled() && !promises.isEmpty()) {
-      release(mostUpToDate(LogMessage.Promised::votes)); // only the local disk hangs
+      release(mostUpToDate(LogReplicationMessage.Promised::votes)); // only the local disk hangs
     }
   }
 
@@ -126,19 +126,20 @@ final class MasterCandidate {
    * may become master.
    */
   boolean isComplete(long now) {
-    Membership membership = state.logSummary.membership();
+    VoterConfiguration membership = state.logSummary.membership();
     // The candidate's own promise must be durable even if the majority does not need it. Otherwise
     // it could reuse the epoch after a crash.
     if (!ownOnDisk || !membership.majority(member -> hasPromised(member))) {
       prepareNew(membership);
       return false;
     }
-    Optional<MemberId> mostUpToDate = mostUpToDate(p -> true).filter(m -> isMoreUpToDate(last(m)));
+    Optional<GroupMemberId> mostUpToDate =
+        mostUpToDate(p -> true).filter(m -> isMoreUpToDate(last(m)));
     if (mostUpToDate.isEmpty()) {
       return true;
     }
     if (source == null && !tryHandOver()) {
-      MemberId from = mostUpToDate.get();
+      GroupMemberId from = mostUpToDate.get();
       long after =
           from.equals(matchedMember)
               ? matchIndex
@@ -155,8 +156,8 @@ final class MasterCandidate {
     if (catchUpAnyway) {
       return false;
     }
-    Optional<MemberId> complete =
-        mostUpToDate(LogMessage.Promised::votes)
+    Optional<GroupMemberId> complete =
+        mostUpToDate(LogReplicationMessage.Promised::votes)
             .filter(m -> isMoreUpToDate(last(m)))
             .filter(
                 m ->
@@ -167,53 +168,55 @@ final class MasterCandidate {
   }
 
   /** Releases the lease at most once. Returns whether this call did. */
-  private boolean release(Optional<MemberId> to) {
+  private boolean release(Optional<GroupMemberId> to) {
     boolean now = leased && !released;
     if (now) {
       released = true;
-      state.effect(new LogEffect.ReleaseLease(to));
+      state.effect(new ReplicatedLogAction.ReleaseLease(to));
     }
     return now;
   }
 
-  private Optional<MemberId> mostUpToDate(Predicate<LogMessage.Promised> eligible) {
+  private Optional<GroupMemberId> mostUpToDate(Predicate<LogReplicationMessage.Promised> eligible) {
     return promises.entrySet().stream()
         .filter(promise -> eligible.test(promise.getValue()))
         .max(Comparator.comparing(promise -> promise.getValue().last()))
         .map(Map.Entry::getKey);
   }
 
-  private Position last(MemberId member) {
+  private LogPosition last(GroupMemberId member) {
     return Objects.requireNonNull(promises.get(member)).last();
   }
 
-  private boolean isMoreUpToDate(Position last) {
+  private boolean isMoreUpToDate(LogPosition last) {
     return last.compareTo(state.logSummary.last()) > 0;
   }
 
-  private boolean hasPromised(MemberId member) {
+  private boolean hasPromised(GroupMemberId member) {
     return member.equals(state.self) ? ownOnDisk : promises.containsKey(member);
   }
 
-  private void fetch(MemberId from, long after, long now) {
+  private void fetch(GroupMemberId from, long after, long now) {
     source = from;
     fetchAfter = after;
     requestedAt = now;
     state.send(
-        from, new LogMessage.Fetch(epoch, new Position(state.logSummary.epochAt(after), after)));
+        from,
+        new LogReplicationMessage.Fetch(
+            epoch, new LogPosition(state.logSummary.epochAt(after), after)));
   }
 
   private void prepare() {
     preparedMembership = state.logSummary.membership();
-    for (MemberId member : preparedMembership.voters()) {
+    for (GroupMemberId member : preparedMembership.voters()) {
       if (!member.equals(state.self) && !promises.containsKey(member)) {
-        state.send(member, new LogMessage.Prepare(epoch));
+        state.send(member, new LogReplicationMessage.Prepare(epoch));
       }
     }
   }
 
   /** Repeats the prepare phase if the fetched entries changed the membership. */
-  private void prepareNew(Membership membership) {
+  private void prepareNew(VoterConfiguration membership) {
     if (!membership.equals(preparedMembership)) {
       prepare();
     }

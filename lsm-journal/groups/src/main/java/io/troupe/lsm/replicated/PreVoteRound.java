@@ -11,7 +11,7 @@ final class PreVoteRound {
 
   private final ReplicatedLogState state;
   private final long epoch;
-  private final Set<MemberId> granted = new HashSet<>();
+  private final Set<GroupMemberId> granted = new HashSet<>();
   private long requestedAt;
 
   PreVoteRound(ReplicatedLogState state, long epoch, long now) {
@@ -27,7 +27,7 @@ final class PreVoteRound {
     }
   }
 
-  void onNoMaster(MemberId from, LogMessage.NoMaster answer) {
+  void onNoMaster(GroupMemberId from, LogReplicationMessage.NoMaster answer) {
     if (answer.epoch() == epoch) {
       granted.add(from);
     }
@@ -40,9 +40,9 @@ final class PreVoteRound {
 
   private void sendRequests(long now) {
     requestedAt = now;
-    for (MemberId member : state.logSummary.membership().voters()) {
+    for (GroupMemberId member : state.logSummary.membership().voters()) {
       if (!granted.contains(member)) {
-        state.send(member, new LogMessage.AskMaster(epoch));
+        state.send(member, new LogReplicationMessage.AskMaster(epoch));
       }
     }
   }

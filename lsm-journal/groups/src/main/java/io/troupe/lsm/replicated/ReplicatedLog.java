@@ -6,14 +6,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member's side of a replicated log, as a pure, single-threaded state machine that turns
- * timestamped {@link LogInput inputs} into ordered {@link LogEffect effects}.
+ * timestamped {@link ReplicatedLogInput inputs} into ordered {@link ReplicatedLogAction effects}.
  *
  * <p><b>Protocol.</b> The holder of the group's lease becomes master. It picks an epoch above all
  * that it has seen, and asks the voters to promise to reject older ones; they persist the promise
  * before replying. With promises from a majority, it adopts the most up-to-date log among them, by
- * last {@link Position}, and appends a barrier entry in its own epoch. It serves once the barrier
- * is on a majority. From then on an entry is committed when it is durable on a majority, in one
- * round trip.
+ * last {@link LogPosition}, and appends a barrier entry in its own epoch. It serves once the
+ * barrier is on a majority. From then on an entry is committed when it is durable on a majority, in
+ * one round trip.
  *
  * <p><b>Safety</b> depends on promises, never on the lease or a clock; two lease holders only cost
  * time.
@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicatedLog {
 
   private final ReplicatedLogState state;
-  private final LogFollower follower;
+  private final ReplicatedLogFollower follower;
   private @Nullable MasterCandidate masterCandidate;
-  private @Nullable LogMaster master;
+  private @Nullable ReplicatedLogMaster master;
   private @Nullable PreVoteRound preVoteRound;
   private boolean leaseHeld;
   private boolean searching;
@@ -70,13 +70,13 @@ public final class ReplicatedLog {
    * @param applied the last applied index, at least the log's base
    */
   public ReplicatedLog(
-      MemberId self,
+      GroupMemberId self,
       LogReplicationSettings settings,
-      LogSummary logSummary,
+      LogEpochIndex logSummary,
       long promised,
       long applied) {
     this.state = new ReplicatedLogState(self, settings, logSummary, promised, applied);
-    this.follower = new LogFollower(state);
+    this.follower = new ReplicatedLogFollower(state);
   }
 
   /** Whether this member may serve reads from its state while it holds the lease. */
@@ -90,32 +90,32 @@ public final class ReplicatedLog {
   }
 
   /** Whether the position is that of an entry or of the log's base. */
-  public boolean contains(Position position) {
+  public boolean contains(LogPosition position) {
     return state.logSummary.contains(position);
   }
 
   /** The position of an entry that its log has, or of its base. */
-  public Position positionAt(long index) {
-    return new Position(state.logSummary.epochAt(index), index);
+  public LogPosition positionAt(long index) {
+    return new LogPosition(state.logSummary.epochAt(index), index);
   }
 
   /** The membership in effect at an entry or at the log's base. */
-  public Membership membershipAt(long index) {
+  public VoterConfiguration membershipAt(long index) {
     return state.logSummary.membershipAt(index);
   }
 
   /** The position before the first retained entry. */
-  public Position base() {
+  public LogPosition base() {
     return state.logSummary.base();
   }
 
   /** The position of the last entry. */
-  public Position last() {
+  public LogPosition last() {
     return state.logSummary.last();
   }
 
   /** The newest membership in the log, committed or not. */
-  public Membership membership() {
+  public VoterConfiguration membership() {
     return state.logSummary.membership();
   }
 
@@ -128,7 +128,7 @@ public final class ReplicatedLog {
   }
 
   /** The current master, as far as this member knows. */
-  public Optional<MemberId> masterHint() {
+  public Optional<GroupMemberId> masterHint() {
     return master != null ? Optional.of(state.self) : Optional.ofNullable(follower.master());
   }
 
@@ -171,7 +171,7 @@ public final class ReplicatedLog {
   }
 
   /** The member best suited to take over, if this member is master. */
-  public Optional<MemberId> successor() {
+  public Optional<GroupMemberId> successor() {
     return master == null ? Optional.empty() : master.successor();
   }
 
@@ -179,12 +179,12 @@ public final class ReplicatedLog {
    * The index up to which a member's log matches; empty unless this member is master and replicates
    * to it.
    */
-  public Optional<Long> matchIndex(MemberId member) {
+  public Optional<Long> matchIndex(GroupMemberId member) {
     return master == null ? Optional.empty() : master.matchIndex(member);
   }
 
   /** Whether a snapshot at the position is ahead of the commit index. */
-  public boolean wantsSnapshot(Position position) {
+  public boolean wantsSnapshot(LogPosition position) {
     return position.index() > state.committed();
   }
 
@@ -194,50 +194,53 @@ public final class ReplicatedLog {
    * @param nowNanos the time of a monotonic clock
    * @return the effects to execute, in order
    */
-  public List<LogEffect> on(LogInput input, long nowNanos) {
+  public List<ReplicatedLogAction> on(ReplicatedLogInput input, long nowNanos) {
     state.now(nowNanos);
     switch (input) {
-      case LogInput.Received(MemberId from, LogMessage message) -> receive(from, message, nowNanos);
-      case LogInput.Tick() -> tick(nowNanos);
-      case LogInput.LeaseGained() -> {
+      case ReplicatedLogInput.Received(GroupMemberId from, LogReplicationMessage message) ->
+          receive(from, message, nowNanos);
+      case ReplicatedLogInput.Tick() -> tick(nowNanos);
+      case ReplicatedLogInput.LeaseGained() -> {
         leaseHeld = true;
         preVoteRound = null;
         leasesSinceLastMaster++;
         recover(nowNanos);
       }
-      case LogInput.LeaseLost() -> {
+      case ReplicatedLogInput.LeaseLost() -> {
         leaseHeld = false;
         searching = false;
         stepDown();
       }
-      case LogInput.SearchForMaster() -> {
+      case ReplicatedLogInput.SearchForMaster() -> {
         searching = true;
         startPreVote(nowNanos);
       }
-      case LogInput.SnapshotActivity(MemberId by) -> follower.recordContact(by);
-      case LogInput.SpaceStatus(boolean has) -> state.setHasSpace(has);
-      case LogInput.Propose(LogEntry.Content content) -> {
+      case ReplicatedLogInput.SnapshotActivity(GroupMemberId by) -> follower.recordContact(by);
+      case ReplicatedLogInput.SpaceStatus(boolean has) -> state.setHasSpace(has);
+      case ReplicatedLogInput.Propose(ReplicatedLogEntry.Content content) -> {
         if (master == null) {
-          state.effect(new LogEffect.Rejected(content, "not the master"));
+          state.effect(new ReplicatedLogAction.Rejected(content, "not the master"));
         } else {
           master.onPropose(content, nowNanos);
         }
       }
-      case LogInput.Learner(MemberId member, boolean wanted) -> {
+      case ReplicatedLogInput.Learner(GroupMemberId member, boolean wanted) -> {
         if (master != null) {
           master.onLearner(member, wanted, nowNanos);
         }
       }
-      case LogInput.Persisted(long ticket) -> persisted(ticket, nowNanos);
-      case LogInput.SnapshotInstalled(Position position, Membership membership) ->
+      case ReplicatedLogInput.Persisted(long ticket) -> persisted(ticket, nowNanos);
+      case ReplicatedLogInput.SnapshotInstalled(
+              LogPosition position,
+              VoterConfiguration membership) ->
           installed(position, membership, nowNanos);
-      case LogInput.Compacted(long index) -> state.compact(index);
-      case LogInput.HandOver() -> {
+      case ReplicatedLogInput.Compacted(long index) -> state.compact(index);
+      case ReplicatedLogInput.HandOver() -> {
         if (master != null) {
           master.onHandOver(nowNanos);
         }
       }
-      case LogInput.Transfer(MemberId to) -> {
+      case ReplicatedLogInput.Transfer(GroupMemberId to) -> {
         if (master != null) {
           master.onTransfer(to);
         }
@@ -260,16 +263,16 @@ public final class ReplicatedLog {
         + membership();
   }
 
-  private void receive(MemberId from, LogMessage message, long now) {
+  private void receive(GroupMemberId from, LogReplicationMessage message, long now) {
     switch (message) {
-      case LogMessage.Prepare(long epoch) -> {
+      case LogReplicationMessage.Prepare(long epoch) -> {
         if (follower.onPrepare(from, epoch)) {
           stepDown();
         }
       }
-      case LogMessage.Append append -> {
+      case LogReplicationMessage.Append append -> {
         if (append.epoch() < state.promised()) {
-          state.send(from, new LogMessage.Refused(append.epoch(), state.promised()));
+          state.send(from, new LogReplicationMessage.Refused(append.epoch(), state.promised()));
         } else if (master != null && master.epoch() == append.epoch()) {
           throw new IllegalStateException("two masters of epoch " + append.epoch());
         } else {
@@ -278,49 +281,49 @@ public final class ReplicatedLog {
           follower.onAppend(from, append);
         }
       }
-      case LogMessage.AskMaster(long epoch) -> {
+      case LogReplicationMessage.AskMaster(long epoch) -> {
         if (master != null) {
           master.announceTo(from);
         } else if (masterCandidate == null || !leaseHeld) {
           follower.onAskMaster(from, epoch);
         }
       }
-      case LogMessage.NoMaster answer -> {
+      case LogReplicationMessage.NoMaster answer -> {
         if (preVoteRound != null) {
           seenEpoch = Math.max(seenEpoch, answer.promised());
           preVoteRound.onNoMaster(from, answer);
           recoverIfPreVoteWon(now);
         }
       }
-      case LogMessage.Needed needed -> follower.onNeeded(needed.epoch());
-      case LogMessage.Fetch fetch -> follower.onFetch(from, fetch);
-      case LogMessage.Refused refused -> {
+      case LogReplicationMessage.Needed needed -> follower.onNeeded(needed.epoch());
+      case LogReplicationMessage.Fetch fetch -> follower.onFetch(from, fetch);
+      case LogReplicationMessage.Refused refused -> {
         if (refused.epoch() == epoch()) {
           seenEpoch = Math.max(seenEpoch, refused.promised());
           recoverAt = now + state.settings.retryNanos();
           stepDown();
         }
       }
-      case LogMessage.Promised promised -> {
+      case LogReplicationMessage.Promised promised -> {
         if (masterCandidate != null && promised.epoch() == masterCandidate.epoch()) {
           masterCandidate.onPromised(from, promised);
           proceed(now);
         }
       }
-      case LogMessage.Fetched fetched -> {
+      case LogReplicationMessage.Fetched fetched -> {
         if (masterCandidate != null && fetched.epoch() == masterCandidate.epoch()) {
           masterCandidate.onFetched(from, fetched);
           proceed(now);
         }
       }
-      case LogMessage.Mismatch mismatch -> {
+      case LogReplicationMessage.Mismatch mismatch -> {
         if (masterCandidate != null && mismatch.epoch() == masterCandidate.epoch()) {
           masterCandidate.onMismatch(from, mismatch.tryAfter(), now);
         } else if (master != null && mismatch.epoch() == master.epoch()) {
           master.onMismatch(from, mismatch.tryAfter(), now);
         }
       }
-      case LogMessage.Appended appended -> {
+      case LogReplicationMessage.Appended appended -> {
         if (master != null && appended.epoch() == master.epoch()) {
           master.onAppended(from, appended, now);
         }
@@ -357,7 +360,7 @@ public final class ReplicatedLog {
     }
   }
 
-  private void installed(Position position, Membership membership, long now) {
+  private void installed(LogPosition position, VoterConfiguration membership, long now) {
     if (!wantsSnapshot(position)) {
       throw new IllegalArgumentException(
           "a snapshot of " + position + " is older than what is committed");
@@ -382,9 +385,9 @@ public final class ReplicatedLog {
    * what it missed.
    */
   private void probeForMaster() {
-    for (MemberId voter : membership().voters()) {
+    for (GroupMemberId voter : membership().voters()) {
       if (!voter.equals(state.self)) {
-        state.send(voter, new LogMessage.AskMaster(state.promised()));
+        state.send(voter, new LogReplicationMessage.AskMaster(state.promised()));
       }
     }
   }
@@ -415,20 +418,20 @@ public final class ReplicatedLog {
     masterCandidate = null;
     if (membership().voters().contains(state.self)) {
       leasesSinceLastMaster = 0;
-      master = new LogMaster(state, current.epoch(), now);
+      master = new ReplicatedLogMaster(state, current.epoch(), now);
     } else {
       recoverAt = now + state.settings.retryNanos();
-      state.effect(new LogEffect.ReleaseLease(Optional.empty()));
+      state.effect(new ReplicatedLogAction.ReleaseLease(Optional.empty()));
     }
   }
 
   private void stepDown() {
     preVoteRound = null;
     masterCandidate = null;
-    LogMaster current = master;
+    ReplicatedLogMaster current = master;
     master = null;
     if (current != null && current.isServing()) {
-      state.effect(new LogEffect.StopServing(current.epoch()));
+      state.effect(new ReplicatedLogAction.StopServing(current.epoch()));
     }
   }
 

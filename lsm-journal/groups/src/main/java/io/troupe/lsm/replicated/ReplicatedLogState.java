@@ -20,11 +20,11 @@ final class ReplicatedLogState {
     }
   }
 
-  final MemberId self;
+  final GroupMemberId self;
   final LogReplicationSettings settings;
-  final LogSummary logSummary;
+  final LogEpochIndex logSummary;
   private final ArrayDeque<PendingWrite> writes = new ArrayDeque<>();
-  private List<LogEffect> effects = new ArrayList<>();
+  private List<ReplicatedLogAction> effects = new ArrayList<>();
   private long promised;
   private long committed;
   private long durable;
@@ -39,9 +39,9 @@ final class ReplicatedLogState {
   private boolean hasSpace = true;
 
   ReplicatedLogState(
-      MemberId self,
+      GroupMemberId self,
       LogReplicationSettings settings,
-      LogSummary logSummary,
+      LogEpochIndex logSummary,
       long promised,
       long committed) {
     this.self = self;
@@ -100,16 +100,16 @@ final class ReplicatedLogState {
     return logSummary.membership().voters().contains(self);
   }
 
-  void effect(LogEffect effect) {
+  void effect(ReplicatedLogAction effect) {
     effects.add(effect);
   }
 
-  void send(MemberId to, LogMessage message) {
-    effects.add(new LogEffect.Send(to, message));
+  void send(GroupMemberId to, LogReplicationMessage message) {
+    effects.add(new ReplicatedLogAction.Send(to, message));
   }
 
-  List<LogEffect> takeEffects() {
-    List<LogEffect> taken = effects;
+  List<ReplicatedLogAction> takeEffects() {
+    List<ReplicatedLogAction> taken = effects;
     effects = new ArrayList<>();
     return taken;
   }
@@ -118,12 +118,12 @@ final class ReplicatedLogState {
   long promise(long epoch) {
     promised = epoch;
     promiseTicket = write(durable);
-    effects.add(new LogEffect.PersistPromise(promiseTicket, epoch));
+    effects.add(new ReplicatedLogAction.PersistPromise(promiseTicket, epoch));
     return promiseTicket;
   }
 
   /** Appends an entry that this member created. */
-  void append(LogEntry entry) {
+  void append(ReplicatedLogEntry entry) {
     logSummary.append(entry);
     persist(entry.index(), List.of(entry));
   }
@@ -132,14 +132,14 @@ final class ReplicatedLogState {
    * Appends a peer's entries after a matching position, skipping known entries and truncating
    * conflicting ones.
    */
-  void appendFromPeer(List<LogEntry> entries) {
+  void appendFromPeer(List<ReplicatedLogEntry> entries) {
     int known = 0;
     while (known < entries.size()
         && (entries.get(known).index() <= logSummary.base().index()
             || logSummary.contains(entries.get(known).position()))) {
       known++;
     }
-    List<LogEntry> fresh = entries.subList(known, entries.size());
+    List<ReplicatedLogEntry> fresh = entries.subList(known, entries.size());
     if (fresh.isEmpty()) {
       return;
     }
@@ -175,12 +175,12 @@ final class ReplicatedLogState {
     long upTo = Math.min(index, durable);
     if (upTo > committed) {
       committed = upTo;
-      effects.add(new LogEffect.Commit(upTo));
+      effects.add(new ReplicatedLogAction.Commit(upTo));
     }
   }
 
   /** Records that a snapshot was installed. */
-  void installed(Position position, Membership membership) {
+  void installed(LogPosition position, VoterConfiguration membership) {
     if (logSummary.contains(position)) {
       logSummary.compact(position.index());
     } else {
@@ -205,9 +205,9 @@ final class ReplicatedLogState {
     }
   }
 
-  private void persist(long truncateFrom, List<LogEntry> entries) {
+  private void persist(long truncateFrom, List<ReplicatedLogEntry> entries) {
     long ticket = write(logSummary.lastIndex());
-    effects.add(new LogEffect.PersistEntries(ticket, truncateFrom, entries));
+    effects.add(new ReplicatedLogAction.PersistEntries(ticket, truncateFrom, entries));
   }
 
   private long write(long entriesUpTo) {

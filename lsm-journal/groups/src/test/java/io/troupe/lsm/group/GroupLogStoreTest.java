@@ -9,10 +9,10 @@ import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -21,12 +21,13 @@ import org.junit.jupiter.api.Test;
 
 class GroupLogStoreTest {
 
-  private static final Membership FIRST = Membership.of(new MemberId("a"));
-  private static final Membership SECOND = Membership.of(new MemberId("a"), new MemberId("größe"));
+  private static final VoterConfiguration FIRST = VoterConfiguration.of(new GroupMemberId("a"));
+  private static final VoterConfiguration SECOND =
+      VoterConfiguration.of(new GroupMemberId("a"), new GroupMemberId("größe"));
 
   private final SimLsmDisk disk = new SimLsmDisk(1, 1 << 30);
   private SimLsmStore store = open(disk);
-  private GroupLogStore log = new GroupLogStore(store, new GroupId(5));
+  private GroupLogStore log = new GroupLogStore(store, new ReplicationGroupId(5));
 
   private static SimLsmStore open(SimLsmDisk disk) {
     try {
@@ -47,13 +48,14 @@ class GroupLogStoreTest {
     store.commitAndWait(batch, Durability.SYNC);
   }
 
-  private static LogEntry entry(long epoch, long index) {
-    return new LogEntry(epoch, index, new LogEntry.Batch(new byte[(int) index]));
+  private static ReplicatedLogEntry entry(long epoch, long index) {
+    return new ReplicatedLogEntry(
+        epoch, index, new ReplicatedLogEntry.Batch(new byte[(int) index]));
   }
 
   private LoadedLogState restart() {
     store = open(disk.afterPowerLoss());
-    log = new GroupLogStore(store, new GroupId(5));
+    log = new GroupLogStore(store, new ReplicationGroupId(5));
     return load();
   }
 
@@ -67,17 +69,19 @@ class GroupLogStoreTest {
         batch -> {
           log.promise(batch, 8);
           log.put(batch, entry(3, 1));
-          log.put(batch, new LogEntry(3, 2, new LogEntry.Members(SECOND)));
-          log.put(batch, new LogEntry(4, 3, new LogEntry.Barrier()));
+          log.put(batch, new ReplicatedLogEntry(3, 2, new ReplicatedLogEntry.Members(SECOND)));
+          log.put(batch, new ReplicatedLogEntry(4, 3, new ReplicatedLogEntry.Barrier()));
           log.put(batch, entry(4, 4));
         });
-    commit(batch -> log.applied(batch, new PositionAndMembership(new Position(3, 2), SECOND)));
+    commit(
+        batch -> log.applied(batch, new LogPositionWithMembership(new LogPosition(3, 2), SECOND)));
 
     LoadedLogState loaded = restart();
 
     assertThat(loaded.promised()).isEqualTo(8);
-    assertThat(loaded.applied()).isEqualTo(new PositionAndMembership(new Position(3, 2), SECOND));
-    assertThat(loaded.logSummary().last()).isEqualTo(new Position(4, 4));
+    assertThat(loaded.applied())
+        .isEqualTo(new LogPositionWithMembership(new LogPosition(3, 2), SECOND));
+    assertThat(loaded.logSummary().last()).isEqualTo(new LogPosition(4, 4));
     assertThat(loaded.logSummary().membership()).isEqualTo(SECOND);
     assertThat(loaded.installing()).isEmpty();
   }
@@ -92,14 +96,14 @@ class GroupLogStoreTest {
         });
     commit(
         batch -> {
-          log.applied(batch, new PositionAndMembership(new Position(2, 4), FIRST));
-          log.drop(batch, new PositionAndMembership(new Position(1, 2), FIRST));
+          log.applied(batch, new LogPositionWithMembership(new LogPosition(2, 4), FIRST));
+          log.drop(batch, new LogPositionWithMembership(new LogPosition(1, 2), FIRST));
         });
 
     LoadedLogState loaded = restart();
 
-    assertThat(loaded.logSummary().base()).isEqualTo(new Position(1, 2));
-    assertThat(loaded.logSummary().last()).isEqualTo(new Position(2, 4));
+    assertThat(loaded.logSummary().base()).isEqualTo(new LogPosition(1, 2));
+    assertThat(loaded.logSummary().last()).isEqualTo(new LogPosition(2, 4));
     try (Snapshot now = store.snapshot()) {
       assertThat(log.read(now, 3, 9, 1 << 20)).hasSize(2);
       assertThat(log.read(now, 3, 9, 1)).hasSize(1);
@@ -109,14 +113,14 @@ class GroupLogStoreTest {
 
   @Test
   void groupsOfAStoreDoNotSeeEachOther() {
-    var before = new GroupLogStore(store, new GroupId(4));
-    var after = new GroupLogStore(store, new GroupId(6));
+    var before = new GroupLogStore(store, new ReplicationGroupId(4));
+    var after = new GroupLogStore(store, new ReplicationGroupId(6));
     before.create(SECOND);
     after.create(SECOND);
     commit(batch -> before.put(batch, entry(1, 1)));
     commit(batch -> after.put(batch, entry(1, 1)));
     commit(batch -> log.truncate(batch, 0));
-    commit(batch -> log.drop(batch, new PositionAndMembership(Position.START, FIRST)));
+    commit(batch -> log.drop(batch, new LogPositionWithMembership(LogPosition.START, FIRST)));
 
     assertThat(
             before.load(new LogSizeTracker(new LogRetentionLimits(1, 1))).logSummary().lastIndex())
@@ -140,7 +144,7 @@ class GroupLogStoreTest {
         .hasMessageContaining("entry 3 follows 1");
     assertThatThrownBy(
             () ->
-                new GroupLogStore(store, new GroupId(77))
+                new GroupLogStore(store, new ReplicationGroupId(77))
                     .load(new LogSizeTracker(new LogRetentionLimits(1, 1))))
         .hasMessageContaining("not created");
   }

@@ -11,10 +11,10 @@ import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -26,12 +26,13 @@ import org.junit.jupiter.api.Test;
 /** Tests that removing a group deletes all its data, with a power failure at any point. */
 class GroupRemovalTest {
 
-  private static final GroupId GROUP = new GroupId(5);
-  private static final List<GroupId> OTHERS = List.of(new GroupId(4), new GroupId(6));
-  private static final MemberId SELF = new MemberId("a");
-  private static final Membership FIRST = Membership.of(SELF);
-  private static final GroupSettings SETTINGS =
-      GroupSettings.of(GROUP, SELF, GroupSimWorkload.RANGES);
+  private static final ReplicationGroupId GROUP = new ReplicationGroupId(5);
+  private static final List<ReplicationGroupId> OTHERS =
+      List.of(new ReplicationGroupId(4), new ReplicationGroupId(6));
+  private static final GroupMemberId SELF = new GroupMemberId("a");
+  private static final VoterConfiguration FIRST = VoterConfiguration.of(SELF);
+  private static final ReplicationGroupSettings SETTINGS =
+      ReplicationGroupSettings.of(GROUP, SELF, GroupSimWorkload.RANGES);
 
   /** Creates a store with a group that has every kind of record, between two other groups. */
   private static SimLsmDisk filled(long seed) throws IOException {
@@ -39,18 +40,19 @@ class GroupRemovalTest {
     try (SimLsmStore store = SimLsmStore.open(disk)) {
       var batch = new WriteBatch();
       GroupSimWorkload.neighbours(batch, store::index);
-      for (GroupId other : OTHERS) {
+      for (ReplicationGroupId other : OTHERS) {
         GroupMemberStorage.create(store, other, FIRST);
-        new GroupLogStore(store, other).put(batch, new LogEntry(1, 1, new LogEntry.Barrier()));
+        new GroupLogStore(store, other)
+            .put(batch, new ReplicatedLogEntry(1, 1, new ReplicatedLogEntry.Barrier()));
         new SnapshotStagingArea(store, other).put(batch, 0, new byte[] {1});
       }
       GroupMemberStorage.create(store, GROUP, FIRST);
       var log = new GroupLogStore(store, GROUP);
       log.promise(batch, 7);
       for (int i = 1; i <= 20; i++) {
-        log.put(batch, new LogEntry(3, i, new LogEntry.Batch(new byte[100])));
+        log.put(batch, new ReplicatedLogEntry(3, i, new ReplicatedLogEntry.Batch(new byte[100])));
       }
-      log.applied(batch, new PositionAndMembership(new Position(3, 20), FIRST));
+      log.applied(batch, new LogPositionWithMembership(new LogPosition(3, 20), FIRST));
       new SnapshotStagingArea(store, GROUP).put(batch, 0, new byte[100]);
       for (int i = 0; i < 20; i++) {
         batch.put(store.index("a"), new byte[] {0x20, (byte) i}, new byte[50]);
@@ -180,7 +182,7 @@ class GroupRemovalTest {
       GroupMemberStorage.create(store, GROUP, FIRST);
 
       LoadedLogState loaded = GroupMemberStorage.load(store, SETTINGS).loaded();
-      assertThat(loaded.logSummary().last()).isEqualTo(Position.START);
+      assertThat(loaded.logSummary().last()).isEqualTo(LogPosition.START);
       assertThat(loaded.promised()).isZero();
       assertThat(loaded.applied().index()).isZero();
     }
@@ -191,11 +193,11 @@ class GroupRemovalTest {
     SimLsmDisk disk = filled(1);
     try (SimLsmStore store = SimLsmStore.open(disk)) {
       assertThat(GroupMemberStorage.newestView(store, GROUP)).isEqualTo(1);
-      assertThat(GroupMemberStorage.newestView(store, new GroupId(77))).isEqualTo(-1);
+      assertThat(GroupMemberStorage.newestView(store, new ReplicationGroupId(77))).isEqualTo(-1);
 
       var batch = new WriteBatch();
-      var more = new LogEntry.Members(FIRST.with(new MemberId("b")));
-      new GroupLogStore(store, GROUP).put(batch, new LogEntry(3, 21, more));
+      var more = new ReplicatedLogEntry.Members(FIRST.with(new GroupMemberId("b")));
+      new GroupLogStore(store, GROUP).put(batch, new ReplicatedLogEntry(3, 21, more));
       store.commitAndWait(batch, Durability.SYNC);
 
       assertThat(GroupMemberStorage.newestView(store, GROUP)).isEqualTo(2);

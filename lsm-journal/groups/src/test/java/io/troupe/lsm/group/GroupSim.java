@@ -1,10 +1,10 @@
 package io.troupe.lsm.group;
 
 import io.troupe.lsm.WriteBatch;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogPosition;
 import io.troupe.lsm.replicated.LogReplicationSettings;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,19 +32,19 @@ final class GroupSim implements GroupSimNode.Environment {
   /** In steps; ten steps are one retry interval. */
   private static final int MAX_FAILOVER_STEPS = 3_000;
 
-  private record Envelope(MemberId from, MemberId to, GroupMessage message) {}
+  private record Envelope(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message) {}
 
   private final Random random;
   private final ReferenceLogModel model = new ReferenceLogModel();
   private final List<GroupSimNode> nodes = new ArrayList<>();
-  private final Map<MemberId, GroupSimNode> byId = new HashMap<>();
+  private final Map<GroupMemberId, GroupSimNode> byId = new HashMap<>();
   private final List<Envelope> network = new ArrayList<>();
-  private final Set<MemberId> cutOff = new HashSet<>();
+  private final Set<GroupMemberId> cutOff = new HashSet<>();
 
   /** Members whose disk hangs. */
-  private final Set<MemberId> hanging = new HashSet<>();
+  private final Set<GroupMemberId> hanging = new HashSet<>();
 
-  private @Nullable MemberId successor;
+  private @Nullable GroupMemberId successor;
   private final int crashes;
   private final int leases;
   private boolean faultPhase;
@@ -66,18 +66,19 @@ final class GroupSim implements GroupSimNode.Environment {
     int all = 3 + random.nextInt(3);
     crashes = random.nextInt(5);
     leases = 1 + random.nextInt(6);
-    List<MemberId> ids = new ArrayList<>();
+    List<GroupMemberId> ids = new ArrayList<>();
     for (int i = 0; i < all; i++) {
-      ids.add(new MemberId("m" + i));
+      ids.add(new GroupMemberId("m" + i));
     }
-    var first = new Membership(Set.copyOf(ids.subList(0, 1 + random.nextInt(Math.min(all, 4)))));
+    var first =
+        new VoterConfiguration(Set.copyOf(ids.subList(0, 1 + random.nextInt(Math.min(all, 4)))));
     var log = new LogReplicationSettings(100, 1 + random.nextInt(6));
     var limits = new LogRetentionLimits(1 + random.nextInt(10), 200 + random.nextInt(2000));
     int cache = random.nextInt(600);
     int message = 50 + random.nextInt(400);
-    for (MemberId id : ids) {
+    for (GroupMemberId id : ids) {
       var settings =
-          new GroupSettings(
+          new ReplicationGroupSettings(
               GroupSimNode.GROUP,
               id,
               GroupSimWorkload.RANGES,
@@ -110,7 +111,7 @@ final class GroupSim implements GroupSimNode.Environment {
   }
 
   @Override
-  public void send(MemberId from, MemberId to, GroupMessage message) {
+  public void send(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message) {
     if (network.size() >= MAX_MESSAGES) {
       network.remove(random.nextInt(network.size()));
     }
@@ -118,7 +119,7 @@ final class GroupSim implements GroupSimNode.Environment {
   }
 
   @Override
-  public void released(Optional<MemberId> to) {
+  public void released(Optional<GroupMemberId> to) {
     successor = to.orElse(null);
   }
 
@@ -336,8 +337,8 @@ final class GroupSim implements GroupSimNode.Environment {
     if (!node.member().isServing()) {
       return;
     }
-    MemberId other = randomNode().id;
-    Membership now = node.member().membership();
+    GroupMemberId other = randomNode().id;
+    VoterConfiguration now = node.member().membership();
     if (now.voters().contains(other)) {
       if (now.voters().size() > 1) {
         var unused = node.member().changeMembership(now.without(other));
@@ -407,7 +408,7 @@ final class GroupSim implements GroupSimNode.Environment {
       successor = null;
       lease(next, !cutOff.contains(next.id));
     }
-    network.removeIf(e -> e.message() instanceof GroupMessage.Chunk);
+    network.removeIf(e -> e.message() instanceof ReplicationGroupMessage.Chunk);
     faultFreeStep();
     // a hung disk goes unnoticed without writes
     hanging.forEach(id -> propose(Objects.requireNonNull(byId.get(id))));
@@ -433,13 +434,13 @@ final class GroupSim implements GroupSimNode.Environment {
    * Chooses the faulty members. Returns false if those that need no snapshot are not a majority.
    */
   private boolean chooseFaultyMinority() {
-    Set<Membership> memberships = new HashSet<>();
+    Set<VoterConfiguration> memberships = new HashSet<>();
     nodes.forEach(n -> memberships.add(n.member().membership()));
     nodes.forEach(n -> memberships.add(n.member().committedMembership()));
     // No member trims its log beyond its commit index.
-    Position cut =
-        nodes.stream().map(GroupSimNode::committed).max(Position::compareTo).orElseThrow();
-    Set<MemberId> available = new HashSet<>();
+    LogPosition cut =
+        nodes.stream().map(GroupSimNode::committed).max(LogPosition::compareTo).orElseThrow();
+    Set<GroupMemberId> available = new HashSet<>();
     nodes.stream().filter(n -> n.has(cut)).forEach(n -> available.add(n.id));
     if (!memberships.stream().allMatch(m -> m.majority(available::contains))) {
       return false;
@@ -518,7 +519,7 @@ final class GroupSim implements GroupSimNode.Environment {
   }
 
   private boolean hasConverged(GroupSimNode leader) {
-    for (MemberId voter : leader.member().membership().voters()) {
+    for (GroupMemberId voter : leader.member().membership().voters()) {
       GroupSimNode node = Objects.requireNonNull(byId.get(voter));
       if (node.member().applied() < model.size() || node.store().hasQueued()) {
         return false;

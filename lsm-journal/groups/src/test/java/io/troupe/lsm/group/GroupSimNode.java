@@ -9,11 +9,11 @@ import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogMessage;
-import io.troupe.lsm.replicated.MemberId;
-import io.troupe.lsm.replicated.Membership;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.LogReplicationMessage;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
+import io.troupe.lsm.replicated.VoterConfiguration;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -31,12 +31,12 @@ final class GroupSimNode implements GroupMemberEffects {
 
   /** The simulator, as a node sees it. */
   interface Environment {
-    void send(MemberId from, MemberId to, GroupMessage message);
+    void send(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message);
 
     long now();
 
     /** A member releases its lease, optionally to a named successor. */
-    void released(Optional<MemberId> to);
+    void released(Optional<GroupMemberId> to);
 
     long transferId();
 
@@ -47,32 +47,33 @@ final class GroupSimNode implements GroupMemberEffects {
     void installed(boolean afterStart);
   }
 
-  static final GroupId GROUP = new GroupId(5);
-  private static final List<GroupId> OTHERS = List.of(new GroupId(4), new GroupId(6));
+  static final ReplicationGroupId GROUP = new ReplicationGroupId(5);
+  private static final List<ReplicationGroupId> OTHERS =
+      List.of(new ReplicationGroupId(4), new ReplicationGroupId(6));
 
-  final MemberId id;
+  final GroupMemberId id;
   final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   final List<Runnable> reads = new ArrayList<>();
   boolean leaseHeld;
-  private final GroupSettings settings;
-  private final Membership first;
+  private final ReplicationGroupSettings settings;
+  private final VoterConfiguration first;
   private final Environment environment;
   private final ReferenceLogModel truth;
   private final Random random;
   private SimLsmDisk disk;
   private @Nullable SimLsmStore store;
-  private @Nullable GroupMember member;
-  private TreeMap<Long, Position> log = new TreeMap<>();
-  private Position base = Position.START;
+  private @Nullable ReplicationGroupMember member;
+  private TreeMap<Long, LogPosition> log = new TreeMap<>();
+  private LogPosition base = LogPosition.START;
   private long applied;
   private long announcedPromise;
   private boolean ended;
   private NavigableMap<String, String> neighbours = new TreeMap<>();
 
   GroupSimNode(
-      MemberId id,
-      GroupSettings settings,
-      Membership first,
+      GroupMemberId id,
+      ReplicationGroupSettings settings,
+      VoterConfiguration first,
       Environment environment,
       ReferenceLogModel truth,
       Random random) {
@@ -93,7 +94,7 @@ final class GroupSimNode implements GroupMemberEffects {
     return member != null;
   }
 
-  GroupMember member() {
+  ReplicationGroupMember member() {
     return Objects.requireNonNull(member);
   }
 
@@ -107,9 +108,10 @@ final class GroupSimNode implements GroupMemberEffects {
       GroupMemberStorage.create(made, GROUP, first);
       var batch = new WriteBatch();
       GroupSimWorkload.neighbours(batch, made::index);
-      for (GroupId other : OTHERS) {
+      for (ReplicationGroupId other : OTHERS) {
         GroupMemberStorage.create(made, other, first);
-        new GroupLogStore(made, other).put(batch, new LogEntry(1, 1, new LogEntry.Barrier()));
+        new GroupLogStore(made, other)
+            .put(batch, new ReplicatedLogEntry(1, 1, new ReplicatedLogEntry.Barrier()));
         new SnapshotStagingArea(made, other).put(batch, 0, new byte[] {1});
       }
       made.commitAndWait(batch, Durability.SYNC);
@@ -133,7 +135,7 @@ final class GroupSimNode implements GroupMemberEffects {
           .as("promise of %s", id)
           .isGreaterThanOrEqualTo(announcedPromise);
       member =
-          new GroupMember(
+          new ReplicationGroupMember(
               start, tasks::add, reads::add, environment::now, environment::transferId, this);
       check();
       return true;
@@ -154,7 +156,7 @@ final class GroupSimNode implements GroupMemberEffects {
     applied = loaded.applied().index();
     log = new TreeMap<>();
     try (Snapshot now = opened.snapshot()) {
-      for (LogEntry entry :
+      for (ReplicatedLogEntry entry :
           records.read(now, base.index() + 1, loaded.logSummary().lastIndex(), Long.MAX_VALUE)) {
         log.put(entry.index(), ReferenceLogModel.position(entry));
       }
@@ -180,12 +182,12 @@ final class GroupSimNode implements GroupMemberEffects {
   }
 
   /** The newest entry that it knows to be committed. */
-  Position committed() {
+  LogPosition committed() {
     return log.getOrDefault(member().committed(), base);
   }
 
   /** Whether the log contains the position, so that no snapshot is needed. */
-  boolean has(Position position) {
+  boolean has(LogPosition position) {
     return position.equals(base) || position.equals(log.get(position.index()));
   }
 
@@ -198,7 +200,7 @@ final class GroupSimNode implements GroupMemberEffects {
   private void watch(WriteBatch batch) {
     var records = new ArrayList<Runnable>();
     boolean[] installs = new boolean[1];
-    Position[] claim = new Position[] {Position.START};
+    LogPosition[] claim = new LogPosition[] {LogPosition.START};
     batch.visit(
         new WriteBatch.Visitor() {
           @Override
@@ -212,7 +214,7 @@ final class GroupSimNode implements GroupMemberEffects {
             } else if (index.name().equals("group.state") && key[8] == 'a') {
               claim[0] = GroupMetadataFormat.position(value).position();
             } else if (index.name().equals("group.state") && key[8] == 'b') {
-              Position newBase = GroupMetadataFormat.position(value).position();
+              LogPosition newBase = GroupMetadataFormat.position(value).position();
               records.add(() -> base = newBase);
             } else if (index.name().equals("group.state") && key[8] == 'i') {
               environment.installing(GroupSimNode.this);
@@ -246,21 +248,21 @@ final class GroupSimNode implements GroupMemberEffects {
     return key.length > 8 && ByteBuffer.wrap(key).getLong() == GROUP.value();
   }
 
-  private void written(LogEntry entry) {
-    Position previous = log.getOrDefault(entry.index() - 1, base);
+  private void written(ReplicatedLogEntry entry) {
+    LogPosition previous = log.getOrDefault(entry.index() - 1, base);
     assertThat(previous.index()).isEqualTo(entry.index() - 1);
     truth.written(entry, previous);
     log.put(entry.index(), ReferenceLogModel.position(entry));
   }
 
-  private void checkApplied(Position position, boolean installs) {
+  private void checkApplied(LogPosition position, boolean installs) {
     if (installs) {
       environment.installed(member == null);
       assertThat(position.index()).isLessThanOrEqualTo(truth.size());
       truth.applied(position);
     } else {
       for (long i = applied + 1; i <= position.index(); i++) {
-        Position own = log.get(i);
+        LogPosition own = log.get(i);
         if (own == null) {
           throw new AssertionError(id + " applies " + i + ", which it does not have");
         }
@@ -277,7 +279,7 @@ final class GroupSimNode implements GroupMemberEffects {
    */
   void check() {
     try (Snapshot now = store().snapshot()) {
-      Optional<PositionAndMembership> at = new GroupLogStore(store(), GROUP).applied(now);
+      Optional<LogPositionWithMembership> at = new GroupLogStore(store(), GROUP).applied(now);
       if (at.isPresent()) {
         assertThat(at.get().position()).isEqualTo(truth.position(at.get().index()));
         assertThat(GroupSimWorkload.inside(now, store()::index))
@@ -285,7 +287,7 @@ final class GroupSimNode implements GroupMemberEffects {
             .isEqualTo(truth.state(at.get().index()));
       }
       assertThat(GroupSimWorkload.outside(now, store()::index)).isEqualTo(neighbours);
-      for (GroupId other : OTHERS) {
+      for (ReplicationGroupId other : OTHERS) {
         assertThat(new GroupLogStore(store(), other).read(now, 1, 9, 100)).hasSize(1);
         assertThat(new SnapshotStagingArea(store(), other).isEmpty(now)).isFalse();
       }
@@ -293,10 +295,11 @@ final class GroupSimNode implements GroupMemberEffects {
   }
 
   @Override
-  public void send(MemberId to, GroupMessage message) {
-    if (message instanceof GroupMessage.OfLog(LogMessage ofLog)) {
+  public void send(GroupMemberId to, ReplicationGroupMessage message) {
+    if (message instanceof ReplicationGroupMessage.OfLog(LogReplicationMessage ofLog)) {
       truth.sent(ofLog);
-      if (ofLog instanceof LogMessage.Promised || ofLog instanceof LogMessage.Appended) {
+      if (ofLog instanceof LogReplicationMessage.Promised
+          || ofLog instanceof LogReplicationMessage.Appended) {
         announcedPromise = Math.max(announcedPromise, ofLog.epoch());
       }
     }
@@ -317,7 +320,7 @@ final class GroupSimNode implements GroupMemberEffects {
   public void stoppedServing(long epoch) {}
 
   @Override
-  public void releaseLease(Optional<MemberId> to) {
+  public void releaseLease(Optional<GroupMemberId> to) {
     environment.released(to);
     tasks.add(
         () -> {

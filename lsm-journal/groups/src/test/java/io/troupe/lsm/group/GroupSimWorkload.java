@@ -5,7 +5,7 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Reader;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogEntry;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -97,9 +97,10 @@ final class GroupSimWorkload {
   }
 
   /** The state after one more entry. */
-  static NavigableMap<String, String> after(NavigableMap<String, String> before, LogEntry entry) {
+  static NavigableMap<String, String> after(
+      NavigableMap<String, String> before, ReplicatedLogEntry entry) {
     var state = new TreeMap<>(before);
-    if (entry.content() instanceof LogEntry.Batch(byte[] bytes)) {
+    if (entry.content() instanceof ReplicatedLogEntry.Batch(byte[] bytes)) {
       PortableBatchCodec.decode(bytes, RANGES, name -> new Index(name, 0), new MapApplier(state));
     }
     return state;

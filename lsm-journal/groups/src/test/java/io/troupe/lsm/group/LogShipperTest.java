@@ -1,14 +1,14 @@
 package io.troupe.lsm.group;
 
-import static io.troupe.lsm.group.GroupMemberFixture.A;
-import static io.troupe.lsm.group.GroupMemberFixture.C;
-import static io.troupe.lsm.group.GroupMemberFixture.append;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.A;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.C;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.append;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogMessage;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.LogReplicationMessage;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,17 +20,17 @@ import org.junit.jupiter.api.Test;
  */
 class LogShipperTest {
 
-  private GroupMemberFixture member;
+  private ReplicationGroupMemberFixture member;
 
   /** Master of epoch 1, with a barrier that is committed and three entries that are not. */
   @BeforeEach
   void serve() throws IOException {
-    member = new GroupMemberFixture();
+    member = new ReplicationGroupMemberFixture();
     member.member().leaseGained();
     member.settle();
-    member.receive(A, new LogMessage.Promised(1, Position.START, true));
+    member.receive(A, new LogReplicationMessage.Promised(1, LogPosition.START, true));
     member.settle();
-    member.receive(A, new LogMessage.Appended(1, 1, 0, true));
+    member.receive(A, new LogReplicationMessage.Appended(1, 1, 0, true));
     member.settle();
     assertThat(member.member().isServing()).isTrue();
     for (byte i = 0; i < 3; i++) {
@@ -38,15 +38,16 @@ class LogShipperTest {
       var unused = member.member().propose(batch);
     }
     member.settle();
-    assertThat(member.loaded().logSummary().last()).isEqualTo(new Position(1, 4));
+    assertThat(member.loaded().logSummary().last()).isEqualTo(new LogPosition(1, 4));
     member.sent.clear();
   }
 
   /** The entries sent in the given epoch. */
-  private List<LogEntry> shipped(long epoch) {
-    List<LogEntry> entries = new ArrayList<>();
-    for (GroupMemberFixture.Sent sent : member.sent) {
-      if (sent.message() instanceof GroupMessage.OfLog(LogMessage.Append append)
+  private List<ReplicatedLogEntry> shipped(long epoch) {
+    List<ReplicatedLogEntry> entries = new ArrayList<>();
+    for (ReplicationGroupMemberFixture.Sent sent : member.sent) {
+      if (sent.message()
+              instanceof ReplicationGroupMessage.OfLog(LogReplicationMessage.Append append)
           && append.epoch() == epoch) {
         entries.addAll(append.entries());
       }
@@ -55,7 +56,7 @@ class LogShipperTest {
   }
 
   private void ship() {
-    member.receive(C, new LogMessage.Mismatch(1, 0));
+    member.receive(C, new LogReplicationMessage.Mismatch(1, 0));
     member.writeAll();
     assertThat(member.hasPendingReads()).isTrue();
     assertThat(shipped(1)).isEmpty();
@@ -67,40 +68,41 @@ class LogShipperTest {
 
     member.settle();
 
-    assertThat(shipped(1)).extracting(LogEntry::index).containsExactly(1L, 2L, 3L, 4L);
+    assertThat(shipped(1)).extracting(ReplicatedLogEntry::index).containsExactly(1L, 2L, 3L, 4L);
   }
 
   @Test
   void truncatedEntriesAreNotShipped() {
     ship();
 
-    member.receive(A, append(2, new Position(1, 1), 2, 1));
+    member.receive(A, append(2, new LogPosition(1, 1), 2, 1));
     member.settle();
 
-    assertThat(member.loaded().logSummary().last()).isEqualTo(new Position(2, 2));
+    assertThat(member.loaded().logSummary().last()).isEqualTo(new LogPosition(2, 2));
     assertThat(shipped(1)).isEmpty();
   }
 
   @Test
   void readStartedBeforeTruncationIsDiscarded() {
     ship();
-    member.receive(A, append(2, new Position(1, 1), 2, 1));
+    member.receive(A, append(2, new LogPosition(1, 1), 2, 1));
     member.writeAll();
-    member.receive(C, new LogMessage.Prepare(3));
+    member.receive(C, new LogReplicationMessage.Prepare(3));
     member.writeAll();
-    member.receive(C, new LogMessage.Fetch(3, Position.START));
+    member.receive(C, new LogReplicationMessage.Fetch(3, LogPosition.START));
 
     member.settle();
 
-    List<LogEntry> fetched = new ArrayList<>();
-    for (GroupMemberFixture.Sent sent : member.sent) {
-      if (sent.message() instanceof GroupMessage.OfLog(LogMessage.Fetched some)) {
+    List<ReplicatedLogEntry> fetched = new ArrayList<>();
+    for (ReplicationGroupMemberFixture.Sent sent : member.sent) {
+      if (sent.message()
+          instanceof ReplicationGroupMessage.OfLog(LogReplicationMessage.Fetched some)) {
         fetched.addAll(some.entries());
       }
     }
     assertThat(fetched)
         .extracting(ReferenceLogModel::position)
-        .containsExactly(new Position(1, 1), new Position(2, 2));
+        .containsExactly(new LogPosition(1, 1), new LogPosition(2, 2));
     assertThat(shipped(1)).isEmpty();
   }
 }

@@ -1,13 +1,13 @@
 package io.troupe.lsm.group;
 
-import static io.troupe.lsm.group.GroupMemberFixture.A;
-import static io.troupe.lsm.group.GroupMemberFixture.C;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.A;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogMessage;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.LogReplicationMessage;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -20,19 +20,19 @@ import org.junit.jupiter.api.Test;
 /** Tests that a group with nearly full disks still commits batches that free space. */
 class NearlyFullDiskTest {
 
-  private GroupMemberFixture member;
+  private ReplicationGroupMemberFixture member;
 
   @BeforeEach
   void start() throws IOException {
-    member = new GroupMemberFixture();
+    member = new ReplicationGroupMemberFixture();
   }
 
   private void serve() {
     member.member().leaseGained();
     member.settle();
-    member.receive(A, new LogMessage.Promised(1, Position.START, true));
+    member.receive(A, new LogReplicationMessage.Promised(1, LogPosition.START, true));
     member.settle();
-    member.receive(A, new LogMessage.Appended(1, 1, 0, true));
+    member.receive(A, new LogReplicationMessage.Appended(1, 1, 0, true));
     member.settle();
     assertThat(member.member().isServing()).isTrue();
   }
@@ -49,13 +49,17 @@ class NearlyFullDiskTest {
     return member.member().propose(batch).toCompletableFuture();
   }
 
-  private static LogEntry entry(long index, WriteBatch batch) {
-    return new LogEntry(
-        1, index, new LogEntry.Batch(PortableBatchCodec.encode(batch, GroupSimWorkload.RANGES)));
+  private static ReplicatedLogEntry entry(long index, WriteBatch batch) {
+    return new ReplicatedLogEntry(
+        1,
+        index,
+        new ReplicatedLogEntry.Batch(PortableBatchCodec.encode(batch, GroupSimWorkload.RANGES)));
   }
 
-  private void append(LogEntry... entries) {
-    member.receive(A, new LogMessage.Append(1, Position.START, List.of(entries), entries.length));
+  private void append(ReplicatedLogEntry... entries) {
+    member.receive(
+        A,
+        new LogReplicationMessage.Append(1, LogPosition.START, List.of(entries), entries.length));
     member.settle();
   }
 
@@ -68,7 +72,7 @@ class NearlyFullDiskTest {
     CompletableFuture<Long> deletes = propose(delete());
     CompletableFuture<Long> reclaims = propose(put().reclaiming());
     member.settle();
-    member.receive(A, new LogMessage.Appended(1, 3, 1, true));
+    member.receive(A, new LogReplicationMessage.Appended(1, 3, 1, true));
     member.settle();
 
     assertThat(grows)
@@ -89,7 +93,7 @@ class NearlyFullDiskTest {
     member.store().full(true);
     CompletableFuture<Long> deletes = propose(delete());
     member.settle();
-    member.receive(A, new LogMessage.Appended(1, 3, 1, true));
+    member.receive(A, new LogReplicationMessage.Appended(1, 3, 1, true));
     member.settle();
 
     assertThat(before).isCompletedWithValue(2L);
@@ -117,24 +121,26 @@ class NearlyFullDiskTest {
     assertThat(member.sent)
         .last()
         .isEqualTo(
-            new GroupMemberFixture.Sent(
-                A, new GroupMessage.OfLog(new LogMessage.Appended(1, 0, 0, false))));
+            new ReplicationGroupMemberFixture.Sent(
+                A,
+                new ReplicationGroupMessage.OfLog(
+                    new LogReplicationMessage.Appended(1, 0, 0, false))));
   }
 
   @Test
   void putIsRefusedIfMajorityIsFull() {
     serve();
-    member.receive(A, new LogMessage.Appended(1, 1, 1, false));
+    member.receive(A, new LogReplicationMessage.Appended(1, 1, 1, false));
     CompletableFuture<Long> withOneFull = propose(put());
     member.settle();
-    member.receive(C, new LogMessage.Appended(1, 2, 1, true));
+    member.receive(C, new LogReplicationMessage.Appended(1, 2, 1, true));
     member.settle();
-    member.receive(C, new LogMessage.Appended(1, 2, 2, false));
+    member.receive(C, new LogReplicationMessage.Appended(1, 2, 2, false));
 
     CompletableFuture<Long> withTwoFull = propose(put());
     CompletableFuture<Long> deletes = propose(delete());
     member.settle();
-    member.receive(C, new LogMessage.Appended(1, 3, 2, false));
+    member.receive(C, new LogReplicationMessage.Appended(1, 3, 2, false));
     member.settle();
 
     assertThat(withOneFull).isCompletedWithValue(2L);
@@ -147,15 +153,15 @@ class NearlyFullDiskTest {
     serve();
     CompletableFuture<Long> grows = propose(put());
     member.settle();
-    member.receive(A, new LogMessage.Appended(1, 1, 1, false));
-    member.receive(C, new LogMessage.Appended(1, 1, 1, false));
+    member.receive(A, new LogReplicationMessage.Appended(1, 1, 1, false));
+    member.receive(C, new LogReplicationMessage.Appended(1, 1, 1, false));
     member.sent.clear();
 
     member.member().tick();
     member.settle();
 
     assertThat(member.member().lastIndex()).isEqualTo(3);
-    member.receive(A, new LogMessage.Appended(1, 3, 1, false));
+    member.receive(A, new LogReplicationMessage.Appended(1, 3, 1, false));
     member.settle();
     assertThat(grows).isCompletedWithValue(2L);
   }
@@ -163,20 +169,30 @@ class NearlyFullDiskTest {
   /** The sender pins the partition's old state for the duration of the transfer. */
   @Test
   void snapshotTransferIsAbortedOnFullDisk() {
-    member.receive(A, new GroupMessage.Offer(7, new Position(1, 9), GroupMemberFixture.ALL, 100));
-    member.receive(A, new GroupMessage.Chunk(7, 0, GroupMemberFixture.chunk((byte) 1), false));
+    member.receive(
+        A,
+        new ReplicationGroupMessage.Offer(
+            7, new LogPosition(1, 9), ReplicationGroupMemberFixture.ALL, 100));
+    member.receive(
+        A,
+        new ReplicationGroupMessage.Chunk(
+            7, 0, ReplicationGroupMemberFixture.chunk((byte) 1), false));
     member.settle();
     assertThat(member.isStaged()).isTrue();
 
     member.store().full(true);
-    member.receive(A, new GroupMessage.Chunk(7, 1, GroupMemberFixture.chunk((byte) 2), false));
+    member.receive(
+        A,
+        new ReplicationGroupMessage.Chunk(
+            7, 1, ReplicationGroupMemberFixture.chunk((byte) 2), false));
     for (int i = 0; i < 20; i++) {
       member.now += 100;
       member.member().tick();
       member.settle();
     }
 
-    assertThat(member.sent).contains(new GroupMemberFixture.Sent(A, new GroupMessage.Close(7)));
+    assertThat(member.sent)
+        .contains(new ReplicationGroupMemberFixture.Sent(A, new ReplicationGroupMessage.Close(7)));
     assertThat(member.isStaged()).isFalse();
   }
 
@@ -186,12 +202,13 @@ class NearlyFullDiskTest {
     append(entry(1, put()));
     assertThat(member.loaded().logSummary().lastIndex()).isZero();
 
-    member.receive(A, new LogMessage.Needed(1));
+    member.receive(A, new LogReplicationMessage.Needed(1));
     append(entry(1, put()));
     assertThat(member.loaded().logSummary().lastIndex()).isEqualTo(1);
 
     member.store().exhausted(true);
-    member.receive(A, new LogMessage.Append(1, new Position(1, 1), List.of(entry(2, put())), 2));
+    member.receive(
+        A, new LogReplicationMessage.Append(1, new LogPosition(1, 1), List.of(entry(2, put())), 2));
     member.settle();
     assertThat(member.loaded().logSummary().lastIndex()).isEqualTo(1);
   }

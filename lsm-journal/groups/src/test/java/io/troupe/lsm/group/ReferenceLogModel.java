@@ -1,8 +1,8 @@
 package io.troupe.lsm.group;
 
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.LogMessage;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.LogReplicationMessage;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -18,9 +18,9 @@ import java.util.TreeMap;
  */
 final class ReferenceLogModel {
 
-  private final Map<Position, LogEntry> entries = new HashMap<>();
-  private final Map<Position, Position> before = new HashMap<>();
-  private final List<Position> applied = new ArrayList<>(List.of(Position.START));
+  private final Map<LogPosition, ReplicatedLogEntry> entries = new HashMap<>();
+  private final Map<LogPosition, LogPosition> before = new HashMap<>();
+  private final List<LogPosition> applied = new ArrayList<>(List.of(LogPosition.START));
   private final List<NavigableMap<String, String>> states =
       new ArrayList<>(List.of(new TreeMap<>()));
   private final Map<Long, byte[]> acknowledged = new TreeMap<>();
@@ -36,45 +36,45 @@ final class ReferenceLogModel {
     return newestAcknowledged;
   }
 
-  static Position position(LogEntry entry) {
-    return new Position(entry.epoch(), entry.index());
+  static LogPosition position(ReplicatedLogEntry entry) {
+    return new LogPosition(entry.epoch(), entry.index());
   }
 
-  private static boolean same(LogEntry one, LogEntry other) {
-    if (one.content() instanceof LogEntry.Batch(byte[] a)
-        && other.content() instanceof LogEntry.Batch(byte[] b)) {
+  private static boolean same(ReplicatedLogEntry one, ReplicatedLogEntry other) {
+    if (one.content() instanceof ReplicatedLogEntry.Batch(byte[] a)
+        && other.content() instanceof ReplicatedLogEntry.Batch(byte[] b)) {
       return Arrays.equals(a, b);
     }
     return one.content().equals(other.content());
   }
 
   /** Checks that the position of a written entry determines its content and its predecessor. */
-  void written(LogEntry entry, Position previous) {
-    Position position = position(entry);
-    LogEntry known = entries.putIfAbsent(position, entry);
+  void written(ReplicatedLogEntry entry, LogPosition previous) {
+    LogPosition position = position(entry);
+    ReplicatedLogEntry known = entries.putIfAbsent(position, entry);
     if (known != null && !same(known, entry)) {
       throw new AssertionError("two entries of " + position);
     }
-    Position other = before.putIfAbsent(position, previous);
+    LogPosition other = before.putIfAbsent(position, previous);
     if (other != null && !other.equals(previous)) {
       throw new AssertionError(position + " is behind " + other + " and " + previous);
     }
   }
 
   /** Checks that the sent entries are consecutive entries of one log. */
-  void sent(LogMessage message) {
+  void sent(LogReplicationMessage message) {
     switch (message) {
-      case LogMessage.Append append -> chain(append.after(), append.entries());
-      case LogMessage.Fetched fetched -> chain(fetched.after(), fetched.entries());
+      case LogReplicationMessage.Append append -> chain(append.after(), append.entries());
+      case LogReplicationMessage.Fetched fetched -> chain(fetched.after(), fetched.entries());
       default -> {}
     }
   }
 
-  private void chain(Position after, List<LogEntry> sent) {
-    Position last = after;
-    for (LogEntry entry : sent) {
-      Position position = position(entry);
-      Position known = before.get(position);
+  private void chain(LogPosition after, List<ReplicatedLogEntry> sent) {
+    LogPosition last = after;
+    for (ReplicatedLogEntry entry : sent) {
+      LogPosition position = position(entry);
+      LogPosition known = before.get(position);
       if (known != null && !known.equals(last)) {
         throw new AssertionError(position + " is sent behind " + last + ", it is behind " + known);
       }
@@ -83,7 +83,7 @@ final class ReferenceLogModel {
   }
 
   /** A member applies the entry of that position, or has a state that ends with it. */
-  void applied(Position position) {
+  void applied(LogPosition position) {
     long index = position.index();
     if (index < applied.size()) {
       if (!applied.get((int) index).equals(position)) {
@@ -94,7 +94,7 @@ final class ReferenceLogModel {
     if (index > applied.size()) {
       throw new AssertionError(position + " is applied after " + size());
     }
-    LogEntry entry = entries.get(position);
+    ReplicatedLogEntry entry = entries.get(position);
     if (entry == null) {
       throw new AssertionError(position + " is applied, but no entry");
     }
@@ -111,13 +111,13 @@ final class ReferenceLogModel {
     acknowledged.put(index, bytes);
     newestAcknowledged = Math.max(newestAcknowledged, index);
     if (index > size()
-        || !(contentAt(index) instanceof LogEntry.Batch(byte[] found)
+        || !(contentAt(index) instanceof ReplicatedLogEntry.Batch(byte[] found)
             && Arrays.equals(found, bytes))) {
       throw new AssertionError("entry " + index + " is not what was acknowledged");
     }
   }
 
-  private LogEntry.Content contentAt(long index) {
+  private ReplicatedLogEntry.Content contentAt(long index) {
     return Objects.requireNonNull(entries.get(position(index))).content();
   }
 
@@ -141,7 +141,7 @@ final class ReferenceLogModel {
     return states.get((int) index);
   }
 
-  Position position(long index) {
+  LogPosition position(long index) {
     return applied.get((int) index);
   }
 }

@@ -1,10 +1,10 @@
 package io.troupe.lsm.group;
 
-import static io.troupe.lsm.group.GroupMemberFixture.A;
-import static io.troupe.lsm.group.GroupMemberFixture.ALL;
-import static io.troupe.lsm.group.GroupMemberFixture.C;
-import static io.troupe.lsm.group.GroupMemberFixture.GROUP;
-import static io.troupe.lsm.group.GroupMemberFixture.append;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.A;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.ALL;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.C;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.GROUP;
+import static io.troupe.lsm.group.ReplicationGroupMemberFixture.append;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.Durability;
@@ -12,8 +12,8 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.SimLsmStore;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.replicated.LogEntry;
-import io.troupe.lsm.replicated.Position;
+import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,79 +24,83 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the effect of a snapshot installation on a member's log and staged chunks. */
 class SnapshotInstallerTest {
 
-  private GroupMemberFixture member;
+  private ReplicationGroupMemberFixture member;
 
   @BeforeEach
   void start() throws IOException {
-    member = new GroupMemberFixture();
+    member = new ReplicationGroupMemberFixture();
   }
 
-  private void offer(long transfer, Position position) {
-    member.receive(C, new GroupMessage.Offer(transfer, position, ALL, 10));
+  private void offer(long transfer, LogPosition position) {
+    member.receive(C, new ReplicationGroupMessage.Offer(transfer, position, ALL, 10));
     member.settle();
     assertThat(member.sent.getLast())
-        .isEqualTo(new GroupMemberFixture.Sent(C, new GroupMessage.Pull(transfer, 0, false)));
+        .isEqualTo(
+            new ReplicationGroupMemberFixture.Sent(
+                C, new ReplicationGroupMessage.Pull(transfer, 0, false)));
   }
 
   private void chunk(long transfer, long number, int key, boolean last) {
     member.receive(
-        C, new GroupMessage.Chunk(transfer, number, GroupMemberFixture.chunk((byte) key), last));
+        C,
+        new ReplicationGroupMessage.Chunk(
+            transfer, number, ReplicationGroupMemberFixture.chunk((byte) key), last));
     member.settle();
   }
 
   @Test
   void conflictingLogIsDiscardedAfterSnapshot() throws IOException {
-    member.receive(A, append(1, Position.START, 8, 0));
+    member.receive(A, append(1, LogPosition.START, 8, 0));
     member.settle();
-    assertThat(member.loaded().logSummary().last()).isEqualTo(new Position(1, 8));
+    assertThat(member.loaded().logSummary().last()).isEqualTo(new LogPosition(1, 8));
 
-    offer(7, new Position(2, 5));
+    offer(7, new LogPosition(2, 5));
     chunk(7, 0, 1, true);
 
     assertThat(member.member().applied()).isEqualTo(5);
-    assertThat(member.loaded().logSummary().last()).isEqualTo(new Position(2, 5));
+    assertThat(member.loaded().logSummary().last()).isEqualTo(new LogPosition(2, 5));
     try (Snapshot now = member.store().snapshot()) {
       assertThat(new GroupLogStore(member.store(), GROUP).read(now, 6, 9, 1000)).isEmpty();
     }
     assertThat(member.isStaged()).isFalse();
 
-    member.receive(A, append(2, new Position(2, 5), 6, 6));
+    member.receive(A, append(2, new LogPosition(2, 5), 6, 6));
     member.settle();
     member.restart();
 
-    assertThat(member.loaded().logSummary().last()).isEqualTo(new Position(2, 6));
-    assertThat(member.loaded().logSummary().base()).isEqualTo(new Position(2, 5));
+    assertThat(member.loaded().logSummary().last()).isEqualTo(new LogPosition(2, 6));
+    assertThat(member.loaded().logSummary().base()).isEqualTo(new LogPosition(2, 5));
     assertThat(member.state()).containsOnlyKeys("a2001");
   }
 
   @Test
   void closedMemberReportsWhenWritesComplete() {
-    member.receive(A, append(1, Position.START, 4, 0));
+    member.receive(A, append(1, LogPosition.START, 4, 0));
     member.settle();
-    member.receive(A, append(1, new Position(1, 4), 8, 0));
+    member.receive(A, append(1, new LogPosition(1, 4), 8, 0));
 
     member.member().close();
 
     assertThat(member.member().pendingWritesDone()).isNotDone();
     member.writeAll();
     assertThat(member.member().pendingWritesDone()).isDone();
-    assertThat(member.loaded().logSummary().last()).isEqualTo(new Position(1, 8));
+    assertThat(member.loaded().logSummary().last()).isEqualTo(new LogPosition(1, 8));
   }
 
   @Test
   void matchingLogSuffixIsKeptAfterSnapshot() throws IOException {
-    member.receive(A, append(1, Position.START, 8, 0));
+    member.receive(A, append(1, LogPosition.START, 8, 0));
     member.settle();
 
-    offer(7, new Position(1, 5));
+    offer(7, new LogPosition(1, 5));
     chunk(7, 0, 1, true);
-    member.receive(A, append(1, new Position(1, 8), 9, 9));
+    member.receive(A, append(1, new LogPosition(1, 8), 9, 9));
     member.settle();
     assertThat(member.member().applied()).isEqualTo(9);
     member.restart();
 
-    assertThat(member.loaded().logSummary().base()).isEqualTo(new Position(1, 5));
-    assertThat(member.loaded().logSummary().last()).isEqualTo(new Position(1, 9));
+    assertThat(member.loaded().logSummary().base()).isEqualTo(new LogPosition(1, 5));
+    assertThat(member.loaded().logSummary().last()).isEqualTo(new LogPosition(1, 9));
   }
 
   /** A busy store refuses a trim, and a snapshot arrives before the retry. */
@@ -104,13 +108,13 @@ class SnapshotInstallerTest {
   void delayedTrimDoesNotMoveBaseBeforeSnapshot() throws IOException {
     SimLsmStore store = member.store();
     store.watch(batch -> store.busy(writesMetadata(batch, 'a')));
-    member.receive(A, append(1, Position.START, 1100, 1100));
+    member.receive(A, append(1, LogPosition.START, 1100, 1100));
     member.settle();
     assertThat(member.member().applied()).isEqualTo(1100);
     store.watch(batch -> {});
     store.busy(false);
 
-    offer(7, new Position(2, 2000));
+    offer(7, new LogPosition(2, 2000));
     chunk(7, 0, 1, true);
     assertThat(member.member().applied()).isEqualTo(2000);
     member.now += 100;
@@ -118,7 +122,7 @@ class SnapshotInstallerTest {
     member.settle();
     member.restart();
 
-    assertThat(member.loaded().logSummary().base()).isEqualTo(new Position(2, 2000));
+    assertThat(member.loaded().logSummary().base()).isEqualTo(new LogPosition(2, 2000));
   }
 
   private static boolean writesMetadata(WriteBatch batch, char what) {
@@ -150,11 +154,12 @@ class SnapshotInstallerTest {
     SimLsmStore store = member.store();
     var log = new GroupLogStore(store, GROUP);
     var batch = new WriteBatch();
-    for (LogEntry entry : GroupMemberFixture.entries(1, 1, 8)) {
+    for (ReplicatedLogEntry entry : ReplicationGroupMemberFixture.entries(1, 1, 8)) {
       log.put(batch, entry);
     }
-    log.markInstalling(batch, new PositionAndMembership(new Position(at, 5), ALL));
-    new SnapshotStagingArea(store, GROUP).put(batch, 0, GroupMemberFixture.chunk((byte) 1));
+    log.markInstalling(batch, new LogPositionWithMembership(new LogPosition(at, 5), ALL));
+    new SnapshotStagingArea(store, GROUP)
+        .put(batch, 0, ReplicationGroupMemberFixture.chunk((byte) 1));
     batch.put(store.index("a"), new byte[] {0x20, 9}, new byte[0]); // old state
     store.commitAndWait(batch, Durability.SYNC);
 
@@ -162,20 +167,20 @@ class SnapshotInstallerTest {
 
     LoadedLogState loaded = member.loaded();
     assertThat(loaded.installing()).isEmpty();
-    assertThat(loaded.applied().position()).isEqualTo(new Position(at, 5));
-    assertThat(loaded.logSummary().base()).isEqualTo(new Position(at, 5));
-    assertThat(loaded.logSummary().last()).isEqualTo(new Position(lastEpoch, lastIndex));
+    assertThat(loaded.applied().position()).isEqualTo(new LogPosition(at, 5));
+    assertThat(loaded.logSummary().base()).isEqualTo(new LogPosition(at, 5));
+    assertThat(loaded.logSummary().last()).isEqualTo(new LogPosition(lastEpoch, lastIndex));
     assertThat(member.state()).containsOnlyKeys("a2001");
     assertThat(member.isStaged()).isFalse();
   }
 
   @Test
   void chunksOfAbandonedTransferAreNotInstalled() {
-    offer(7, new Position(2, 5));
+    offer(7, new LogPosition(2, 5));
     chunk(7, 0, 1, false);
     chunk(7, 1, 2, false);
-    member.receive(C, new GroupMessage.Close(7));
-    offer(8, new Position(2, 6));
+    member.receive(C, new ReplicationGroupMessage.Close(7));
+    offer(8, new LogPosition(2, 6));
     chunk(8, 0, 3, true);
 
     assertThat(member.member().applied()).isEqualTo(6);
@@ -185,7 +190,7 @@ class SnapshotInstallerTest {
 
   @Test
   void restartDiscardsStagedChunks() throws IOException {
-    offer(7, new Position(2, 5));
+    offer(7, new LogPosition(2, 5));
     chunk(7, 0, 1, false);
     var sync = new WriteBatch().put(member.store().index("a"), new byte[] {0x70}, new byte[0]);
     member.store().commitAndWait(sync, Durability.SYNC);

@@ -8,31 +8,38 @@ import org.junit.jupiter.api.Test;
 
 /** A candidate whose own disk is slower than those of the others. */
 final class CandidatePromiseDurabilityTest {
-  private static final MemberId SELF = new MemberId("a");
-  private static final List<MemberId> OTHERS = List.of(new MemberId("b"), new MemberId("c"));
-  private static final Membership ALL = Membership.of(SELF, OTHERS.get(0), OTHERS.get(1));
+  private static final GroupMemberId SELF = new GroupMemberId("a");
+  private static final List<GroupMemberId> OTHERS =
+      List.of(new GroupMemberId("b"), new GroupMemberId("c"));
+  private static final VoterConfiguration ALL =
+      VoterConfiguration.of(SELF, OTHERS.get(0), OTHERS.get(1));
 
   private final ReplicatedLog log =
       new ReplicatedLog(
-          SELF, new LogReplicationSettings(100, 64), new LogSummary(Position.START, ALL), 0, 0);
+          SELF,
+          new LogReplicationSettings(100, 64),
+          new LogEpochIndex(LogPosition.START, ALL),
+          0,
+          0);
 
   /** After a crash the candidate would otherwise reuse the epoch for different entries. */
   @Test
   void writesNothingInAnEpochThatIsNotOnItsDisk() {
-    List<LogEffect> first = log.on(new LogInput.LeaseGained(), 0);
-    var promise = (LogEffect.PersistPromise) first.getFirst();
-    List<LogEffect> early = new ArrayList<>();
-    for (MemberId other : OTHERS) {
+    List<ReplicatedLogAction> first = log.on(new ReplicatedLogInput.LeaseGained(), 0);
+    var promise = (ReplicatedLogAction.PersistPromise) first.getFirst();
+    List<ReplicatedLogAction> early = new ArrayList<>();
+    for (GroupMemberId other : OTHERS) {
       early.addAll(
           log.on(
-              new LogInput.Received(
-                  other, new LogMessage.Promised(promise.epoch(), Position.START, true)),
+              new ReplicatedLogInput.Received(
+                  other,
+                  new LogReplicationMessage.Promised(promise.epoch(), LogPosition.START, true)),
               1));
     }
 
-    List<LogEffect> then = log.on(new LogInput.Persisted(promise.ticket()), 2);
+    List<ReplicatedLogAction> then = log.on(new ReplicatedLogInput.Persisted(promise.ticket()), 2);
 
-    assertThat(early).noneMatch(LogEffect.Ship.class::isInstance);
-    assertThat(then).anyMatch(LogEffect.Ship.class::isInstance);
+    assertThat(early).noneMatch(ReplicatedLogAction.Ship.class::isInstance);
+    assertThat(then).anyMatch(ReplicatedLogAction.Ship.class::isInstance);
   }
 }

@@ -25,37 +25,37 @@ final class FullDisksTest {
 
   private static final long SEEDS = 60;
 
-  private record Envelope(MemberId from, MemberId to, LogMessage message) {}
+  private record Envelope(GroupMemberId from, GroupMemberId to, LogReplicationMessage message) {}
 
-  private final Map<MemberId, SimulatedLogMember> members = new HashMap<>();
+  private final Map<GroupMemberId, SimulatedLogMember> members = new HashMap<>();
   private final ArrayDeque<Envelope> network = new ArrayDeque<>();
-  private final Set<MemberId> full = new HashSet<>();
-  private final Set<MemberId> hanging = new HashSet<>();
-  private final Set<MemberId> slow = new HashSet<>();
-  private MemberId holder = id(0);
-  private Optional<MemberId> next = Optional.empty();
+  private final Set<GroupMemberId> full = new HashSet<>();
+  private final Set<GroupMemberId> hanging = new HashSet<>();
+  private final Set<GroupMemberId> slow = new HashSet<>();
+  private GroupMemberId holder = id(0);
+  private Optional<GroupMemberId> next = Optional.empty();
   private long now;
   private int rejected;
 
-  private static MemberId id(int number) {
-    return new MemberId("m" + number);
+  private static GroupMemberId id(int number) {
+    return new GroupMemberId("m" + number);
   }
 
-  private SimulatedLogMember member(MemberId id) {
+  private SimulatedLogMember member(GroupMemberId id) {
     return Objects.requireNonNull(members.get(id));
   }
 
   private void begin(int count) {
-    Set<MemberId> all = new HashSet<>();
+    Set<GroupMemberId> all = new HashSet<>();
     for (int i = 0; i < count; i++) {
       all.add(id(i));
     }
-    for (MemberId id : all) {
+    for (GroupMemberId id : all) {
       SimulatedLogMember member =
           new SimulatedLogMember(
               id,
               new LogReplicationSettings(200 * MILLI, 64),
-              new Membership(all),
+              new VoterConfiguration(all),
               LogProtocolMutant.NONE);
       members.put(id, member);
       member.start();
@@ -65,40 +65,42 @@ final class FullDisksTest {
     assertThat(member(id(0)).core().isServing()).isTrue();
   }
 
-  private void lease(MemberId to) {
-    input(holder, new LogInput.LeaseLost());
+  private void lease(GroupMemberId to) {
+    input(holder, new ReplicatedLogInput.LeaseLost());
     holder = to;
-    input(to, new LogInput.LeaseGained());
+    input(to, new ReplicatedLogInput.LeaseGained());
   }
 
-  private void input(MemberId id, LogInput input) {
+  private void input(GroupMemberId id, ReplicatedLogInput input) {
     SimulatedLogMember member = member(id);
-    for (LogEffect effect : member.core().on(input, now)) {
+    for (ReplicatedLogAction effect : member.core().on(input, now)) {
       switch (effect) {
-        case LogEffect.PersistPromise p -> member.persistPromise(p);
-        case LogEffect.PersistEntries p -> member.persistEntries(p);
-        case LogEffect.Send(MemberId to, LogMessage message) ->
+        case ReplicatedLogAction.PersistPromise p -> member.persistPromise(p);
+        case ReplicatedLogAction.PersistEntries p -> member.persistEntries(p);
+        case ReplicatedLogAction.Send(GroupMemberId to, LogReplicationMessage message) ->
             network.add(new Envelope(id, to, message));
-        case LogEffect.Ship ship -> network.add(new Envelope(id, ship.to(), message(member, ship)));
-        case LogEffect.Rejected r -> rejected++;
-        case LogEffect.ReleaseLease(Optional<MemberId> to) -> {
+        case ReplicatedLogAction.Ship ship ->
+            network.add(new Envelope(id, ship.to(), message(member, ship)));
+        case ReplicatedLogAction.Rejected r -> rejected++;
+        case ReplicatedLogAction.ReleaseLease(Optional<GroupMemberId> to) -> {
           if (id.equals(holder)) {
             next = Optional.of(to.orElse(id(new Random(now).nextInt(members.size()))));
           }
         }
-        case LogEffect.ShipSnapshot s -> throw new AssertionError(s);
-        case LogEffect.Commit c -> {}
-        case LogEffect.Serve s -> {}
-        case LogEffect.StopServing s -> {}
+        case ReplicatedLogAction.ShipSnapshot s -> throw new AssertionError(s);
+        case ReplicatedLogAction.Commit c -> {}
+        case ReplicatedLogAction.Serve s -> {}
+        case ReplicatedLogAction.StopServing s -> {}
       }
     }
   }
 
-  private static LogMessage message(SimulatedLogMember member, LogEffect.Ship ship) {
-    List<LogEntry> entries = member.entries(ship.after(), ship.upTo());
+  private static LogReplicationMessage message(
+      SimulatedLogMember member, ReplicatedLogAction.Ship ship) {
+    List<ReplicatedLogEntry> entries = member.entries(ship.after(), ship.upTo());
     return ship.fetched()
-        ? new LogMessage.Fetched(ship.epoch(), ship.after(), entries)
-        : new LogMessage.Append(ship.epoch(), ship.after(), entries, ship.committed());
+        ? new LogReplicationMessage.Fetched(ship.epoch(), ship.after(), entries)
+        : new LogReplicationMessage.Append(ship.epoch(), ship.after(), entries, ship.committed());
   }
 
   /**
@@ -110,16 +112,16 @@ final class FullDisksTest {
       now += STEP;
       for (int left = network.size(); left > 0; left--) {
         Envelope e = network.remove();
-        input(e.to(), new LogInput.Received(e.from(), e.message()));
+        input(e.to(), new ReplicatedLogInput.Received(e.from(), e.message()));
       }
       for (SimulatedLogMember member : members.values()) {
         boolean writes = !slow.contains(member.id) || now % SYNC < STEP;
         while (member.hasWrites() && writes && !hanging.contains(member.id)) {
-          input(member.id, new LogInput.Persisted(member.finishWrite()));
+          input(member.id, new ReplicatedLogInput.Persisted(member.finishWrite()));
         }
         if (i % 20 == 0) {
-          input(member.id, new LogInput.SpaceStatus(!full.contains(member.id)));
-          input(member.id, new LogInput.Tick());
+          input(member.id, new ReplicatedLogInput.SpaceStatus(!full.contains(member.id)));
+          input(member.id, new ReplicatedLogInput.Tick());
         }
       }
       next.ifPresent(this::lease);
@@ -127,7 +129,9 @@ final class FullDisksTest {
       if (deletes) {
         asked++;
         if (member(holder).core().isServing()) {
-          input(holder, new LogInput.Propose(new LogEntry.Batch(new byte[] {(byte) i})));
+          input(
+              holder,
+              new ReplicatedLogInput.Propose(new ReplicatedLogEntry.Batch(new byte[] {(byte) i})));
         } else {
           rejected++;
         }

@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Test;
 /** Tests that a master with a nearly full disk hands over if that helps. */
 final class FullMasterHandOverTest {
 
-  private static final MemberId SELF = new MemberId("a");
-  private static final MemberId B = new MemberId("b");
-  private static final MemberId C = new MemberId("c");
+  private static final GroupMemberId SELF = new GroupMemberId("a");
+  private static final GroupMemberId B = new GroupMemberId("b");
+  private static final GroupMemberId C = new GroupMemberId("c");
   private static final long EPOCH = 3;
   private static final long RETRY = 100;
 
@@ -20,11 +20,11 @@ final class FullMasterHandOverTest {
       new ReplicatedLogState(
           SELF,
           new LogReplicationSettings(RETRY, 64),
-          new LogSummary(Position.START, Membership.of(SELF, B, C)),
+          new LogEpochIndex(LogPosition.START, VoterConfiguration.of(SELF, B, C)),
           EPOCH,
           0);
-  private final LogMaster master = new LogMaster(state, EPOCH, 0);
-  private final List<LogEffect> released = new ArrayList<>();
+  private final ReplicatedLogMaster master = new ReplicatedLogMaster(state, EPOCH, 0);
+  private final List<ReplicatedLogAction> released = new ArrayList<>();
   private long now;
 
   /** Advances time while the followers acknowledge every message. */
@@ -33,22 +33,22 @@ final class FullMasterHandOverTest {
       now += RETRY;
       state.now(now);
       master.onTick(now++);
-      for (LogEffect effect : state.takeEffects()) {
+      for (ReplicatedLogAction effect : state.takeEffects()) {
         switch (effect) {
-          case LogEffect.PersistEntries entries -> {
+          case ReplicatedLogAction.PersistEntries entries -> {
             state.persisted(entries.ticket());
             master.onPersisted();
           }
-          case LogEffect.Ship ship ->
+          case ReplicatedLogAction.Ship ship ->
               master.onAppended(
                   ship.to(),
-                  new LogMessage.Appended(
+                  new LogReplicationMessage.Appended(
                       EPOCH,
                       ship.upTo(),
                       state.committed(),
                       ship.to().equals(B) ? spaceAtB : spaceAtC),
                   now);
-          case LogEffect.ReleaseLease release -> released.add(release);
+          case ReplicatedLogAction.ReleaseLease release -> released.add(release);
           default -> {}
         }
       }
@@ -87,6 +87,6 @@ final class FullMasterHandOverTest {
     assertThat(master.quorumHasSpace(false)).isFalse();
 
     advance(true, true); // the master notices the freed space
-    assertThat(released).contains(new LogEffect.ReleaseLease(Optional.of(B)));
+    assertThat(released).contains(new ReplicatedLogAction.ReleaseLease(Optional.of(B)));
   }
 }

@@ -25,27 +25,27 @@ final class ReplicatedLogSim {
   /** In steps; ten steps are one retry interval. */
   private static final int MAX_FAILOVER_STEPS = 1_000;
 
-  private record Envelope(MemberId from, MemberId to, LogMessage message) {}
+  private record Envelope(GroupMemberId from, GroupMemberId to, LogReplicationMessage message) {}
 
-  private record Shipment(MemberId from, MemberId to, SimSnapshot snapshot) {}
+  private record Shipment(GroupMemberId from, GroupMemberId to, SimSnapshot snapshot) {}
 
   private final Random random;
   private final LogProtocolMutant mutant;
-  private final Map<MemberId, SimulatedLogMember> members = new HashMap<>();
-  private final List<MemberId> ids = new ArrayList<>();
+  private final Map<GroupMemberId, SimulatedLogMember> members = new HashMap<>();
+  private final List<GroupMemberId> ids = new ArrayList<>();
   private final List<Envelope> network = new ArrayList<>();
   private final List<Shipment> shipments = new ArrayList<>();
-  private final Set<MemberId> cutOff = new HashSet<>();
+  private final Set<GroupMemberId> cutOff = new HashSet<>();
 
   /** Members whose disk hangs. */
-  private final Set<MemberId> hanging = new HashSet<>();
+  private final Set<GroupMemberId> hanging = new HashSet<>();
 
-  private @Nullable MemberId successor;
+  private @Nullable GroupMemberId successor;
 
   /** All entries that any member has reported as committed. */
-  private final List<LogEntry> committedLog = new ArrayList<>();
+  private final List<ReplicatedLogEntry> committedLog = new ArrayList<>();
 
-  private final Map<MemberId, Long> reportedCommit = new HashMap<>();
+  private final Map<GroupMemberId, Long> reportedCommit = new HashMap<>();
   private long now;
   private int proposed;
   private final int crashes;
@@ -61,10 +61,11 @@ final class ReplicatedLogSim {
     crashes = random.nextInt(20);
     leases = 2 + random.nextInt(30);
     for (int i = 0; i < all; i++) {
-      ids.add(new MemberId("m" + i));
+      ids.add(new GroupMemberId("m" + i));
     }
-    var first = new Membership(Set.copyOf(ids.subList(0, 1 + random.nextInt(Math.min(all, 4)))));
-    for (MemberId id : ids) {
+    var first =
+        new VoterConfiguration(Set.copyOf(ids.subList(0, 1 + random.nextInt(Math.min(all, 4)))));
+    for (GroupMemberId id : ids) {
       var member = new SimulatedLogMember(id, settings, first, mutant);
       members.put(id, member);
       member.start();
@@ -74,7 +75,7 @@ final class ReplicatedLogSim {
 
   private String members() {
     var text = new StringBuilder();
-    for (MemberId id : ids) {
+    for (GroupMemberId id : ids) {
       SimulatedLogMember member = member(id);
       text.append(id).append(member.leaseHeld ? " holds the lease, " : " ");
       text.append(member.isUp() ? member.core().toString() : "down").append("; ");
@@ -82,7 +83,7 @@ final class ReplicatedLogSim {
     return text.toString();
   }
 
-  private SimulatedLogMember member(MemberId id) {
+  private SimulatedLogMember member(GroupMemberId id) {
     return Objects.requireNonNull(members.get(id));
   }
 
@@ -106,7 +107,7 @@ final class ReplicatedLogSim {
    */
   void checkMajority() {
     cutOff.clear();
-    for (MemberId id : ids) {
+    for (GroupMemberId id : ids) {
       if (!member(id).isUp()) {
         crashOrStart(member(id));
       }
@@ -115,7 +116,7 @@ final class ReplicatedLogSim {
       return;
     }
     int holders = 0;
-    for (MemberId id : ids) {
+    for (GroupMemberId id : ids) {
       SimulatedLogMember member = member(id);
       if (member.isUp() && member.leaseHeld && (cutOff.contains(id) || holders++ > 0)) {
         lease(member, false);
@@ -124,10 +125,10 @@ final class ReplicatedLogSim {
     for (int i = 0; i < MAX_FAILOVER_STEPS && !isServedByMajority(); i++) {
       giveLease();
       faultFreeStep(false);
-      for (MemberId id : hanging) {
+      for (GroupMemberId id : hanging) {
         if (i % 10 == 0 && member(id).core().isServing()) {
           // a hung disk goes unnoticed without writes
-          propose(member(id), new LogEntry.Batch(new byte[] {2}));
+          propose(member(id), new ReplicatedLogEntry.Batch(new byte[] {2}));
         }
       }
     }
@@ -144,12 +145,13 @@ final class ReplicatedLogSim {
    * @return false if there is no such majority even without failures
    */
   private boolean chooseFaultyMinority() {
-    Set<Membership> memberships = new HashSet<>();
+    Set<VoterConfiguration> memberships = new HashSet<>();
     long base = ids.stream().mapToLong(id -> member(id).core().base().index()).max().orElseThrow();
-    Position newest = base == 0 ? Position.START : committedLog.get((int) base - 1).position();
-    Set<MemberId> complete = new HashSet<>(ids);
+    LogPosition newest =
+        base == 0 ? LogPosition.START : committedLog.get((int) base - 1).position();
+    Set<GroupMemberId> complete = new HashSet<>(ids);
     complete.removeIf(id -> !member(id).core().contains(newest));
-    for (MemberId id : ids) {
+    for (GroupMemberId id : ids) {
       ReplicatedLog core = member(id).core();
       for (long i = core.committed(); i <= core.last().index(); i++) {
         memberships.add(core.membershipAt(i));
@@ -158,10 +160,10 @@ final class ReplicatedLogSim {
     if (!memberships.stream().allMatch(m -> m.majority(complete::contains))) {
       return false;
     }
-    List<MemberId> shuffled = new ArrayList<>(ids);
+    List<GroupMemberId> shuffled = new ArrayList<>(ids);
     Collections.shuffle(shuffled, random);
-    for (MemberId id : shuffled) {
-      Set<MemberId> rest = new HashSet<>(complete);
+    for (GroupMemberId id : shuffled) {
+      Set<GroupMemberId> rest = new HashSet<>(complete);
       rest.removeAll(unavailable());
       rest.remove(id);
       if (memberships.stream().allMatch(m -> m.majority(rest::contains))) {
@@ -178,8 +180,8 @@ final class ReplicatedLogSim {
     return true;
   }
 
-  private Set<MemberId> unavailable() {
-    Set<MemberId> unavailable = new HashSet<>(cutOff);
+  private Set<GroupMemberId> unavailable() {
+    Set<GroupMemberId> unavailable = new HashSet<>(cutOff);
     unavailable.addAll(hanging);
     return unavailable;
   }
@@ -196,7 +198,7 @@ final class ReplicatedLogSim {
   /** Grants a free lease, preferring the named successor if it is available. */
   private void giveLease() {
     if (ids.stream().noneMatch(id -> member(id).leaseHeld)) {
-      MemberId next = successor == null ? ids.get(random.nextInt(ids.size())) : successor;
+      GroupMemberId next = successor == null ? ids.get(random.nextInt(ids.size())) : successor;
       successor = null;
       if (member(next).isUp() && !cutOff.contains(next)) {
         lease(member(next), true); // a non-voter releases it
@@ -211,7 +213,7 @@ final class ReplicatedLogSim {
   void healAndCheck() {
     cutOff.clear();
     hanging.clear();
-    for (MemberId id : ids) {
+    for (GroupMemberId id : ids) {
       SimulatedLogMember member = member(id);
       if (!member.isUp()) {
         member.start();
@@ -224,7 +226,7 @@ final class ReplicatedLogSim {
     for (int i = 0; i < 20_000 && leader == null; i++) {
       giveLease();
       faultFreeStep(true);
-      for (MemberId id : ids) {
+      for (GroupMemberId id : ids) {
         if (member(id).leaseHeld && member(id).core().isServing()) {
           leader = member(id);
         }
@@ -234,9 +236,9 @@ final class ReplicatedLogSim {
       throw new AssertionError("nobody serves after the faults ended: " + members());
     }
     int before = committedLog.size();
-    propose(leader, new LogEntry.Batch(new byte[] {1}));
+    propose(leader, new ReplicatedLogEntry.Batch(new byte[] {1}));
     long end = leader.core().last().index();
-    Set<MemberId> voters = leader.core().membership().voters();
+    Set<GroupMemberId> voters = leader.core().membership().voters();
     SimulatedLogMember last = leader;
     for (int i = 0;
         i < 20_000
@@ -245,7 +247,7 @@ final class ReplicatedLogSim {
         i++) {
       faultFreeStep(true);
     }
-    for (MemberId voter : voters) {
+    for (GroupMemberId voter : voters) {
       if (member(voter).core().committed() < end) {
         throw new AssertionError(voter + " did not catch up to " + end);
       }
@@ -263,16 +265,16 @@ final class ReplicatedLogSim {
     if (snapshotsArrive && !shipments.isEmpty()) {
       deliverSnapshot(shipments.removeFirst());
     }
-    for (MemberId id : ids) {
+    for (GroupMemberId id : ids) {
       SimulatedLogMember member = member(id);
       if (!member.isUp()) {
         continue;
       }
       while (member.hasWrites() && !hanging.contains(id)) {
-        input(member, new LogInput.Persisted(member.finishWrite()));
+        input(member, new ReplicatedLogInput.Persisted(member.finishWrite()));
       }
       if (random.nextInt(10) == 0) {
-        input(member, new LogInput.Tick());
+        input(member, new ReplicatedLogInput.Tick());
       }
     }
   }
@@ -301,13 +303,13 @@ final class ReplicatedLogSim {
     }
     if (dice < 720) {
       if (member.hasWrites()) {
-        input(member, new LogInput.Persisted(member.finishWrite()));
+        input(member, new ReplicatedLogInput.Persisted(member.finishWrite()));
       }
     } else if (dice < 820) {
-      input(member, new LogInput.Tick());
+      input(member, new ReplicatedLogInput.Tick());
     } else if (dice < 920) {
       if (member.core().isServing()) {
-        propose(member, new LogEntry.Batch(new byte[] {(byte) proposed++}));
+        propose(member, new ReplicatedLogEntry.Batch(new byte[] {(byte) proposed++}));
       }
     } else if (dice < 920 + leases) {
       lease(member, !member.leaseHeld);
@@ -339,30 +341,31 @@ final class ReplicatedLogSim {
 
   private void lease(SimulatedLogMember member, boolean gained) {
     member.leaseHeld = gained;
-    input(member, gained ? new LogInput.LeaseGained() : new LogInput.LeaseLost());
+    input(
+        member, gained ? new ReplicatedLogInput.LeaseGained() : new ReplicatedLogInput.LeaseLost());
   }
 
-  private void propose(SimulatedLogMember member, LogEntry.Content content) {
-    input(member, new LogInput.Propose(content));
+  private void propose(SimulatedLogMember member, ReplicatedLogEntry.Content content) {
+    input(member, new ReplicatedLogInput.Propose(content));
   }
 
   private void changeMembership(SimulatedLogMember member) {
     if (!member.core().isServing()) {
       return;
     }
-    MemberId other = ids.get(random.nextInt(ids.size()));
-    Membership now = member.core().membership();
+    GroupMemberId other = ids.get(random.nextInt(ids.size()));
+    VoterConfiguration now = member.core().membership();
     if (now.voters().contains(other)) {
       if (now.voters().size() > 1) {
-        propose(member, new LogEntry.Members(now.without(other)));
+        propose(member, new ReplicatedLogEntry.Members(now.without(other)));
       }
     } else if (random.nextBoolean()) {
-      input(member, new LogInput.Learner(other, true));
+      input(member, new ReplicatedLogInput.Learner(other, true));
     } else {
-      propose(member, new LogEntry.Members(now.with(other)));
+      propose(member, new ReplicatedLogEntry.Members(now.with(other)));
     }
     if (random.nextInt(4) == 0) {
-      input(member, new LogInput.Transfer(other));
+      input(member, new ReplicatedLogInput.Transfer(other));
     }
   }
 
@@ -371,7 +374,7 @@ final class ReplicatedLogSim {
     if (committed > 0) {
       long upTo = 1 + random.nextLong(committed);
       if (upTo > member.snapshot().position().index() && member.compact(upTo)) {
-        input(member, new LogInput.Compacted(upTo));
+        input(member, new ReplicatedLogInput.Compacted(upTo));
       }
     }
   }
@@ -388,7 +391,7 @@ final class ReplicatedLogSim {
       reportedCommit.merge(member.id, index, Math::max);
       input(
           member,
-          new LogInput.SnapshotInstalled(
+          new ReplicatedLogInput.SnapshotInstalled(
               shipment.snapshot().position(), shipment.snapshot().membership()));
     }
   }
@@ -396,80 +399,87 @@ final class ReplicatedLogSim {
   private void deliver(Envelope envelope) {
     SimulatedLogMember to = member(envelope.to());
     if (to.isUp() && !cutOff.contains(envelope.to()) && !cutOff.contains(envelope.from())) {
-      LogMessage message = mutated(to, envelope.message());
-      input(to, new LogInput.Received(envelope.from(), message));
-      if (mutant == LogProtocolMutant.MINORITY_COMMITS && message instanceof LogMessage.Appended) {
-        for (MemberId id : ids) {
-          input(to, new LogInput.Received(id, message));
+      LogReplicationMessage message = mutated(to, envelope.message());
+      input(to, new ReplicatedLogInput.Received(envelope.from(), message));
+      if (mutant == LogProtocolMutant.MINORITY_COMMITS
+          && message instanceof LogReplicationMessage.Appended) {
+        for (GroupMemberId id : ids) {
+          input(to, new ReplicatedLogInput.Received(id, message));
         }
       }
     }
   }
 
-  private LogMessage mutated(SimulatedLogMember to, LogMessage message) {
+  private LogReplicationMessage mutated(SimulatedLogMember to, LogReplicationMessage message) {
     if (mutant == LogProtocolMutant.LONGEST_LOG_IGNORED
-        && message instanceof LogMessage.Promised promised) {
-      return new LogMessage.Promised(promised.epoch(), Position.START, promised.votes());
+        && message instanceof LogReplicationMessage.Promised promised) {
+      return new LogReplicationMessage.Promised(
+          promised.epoch(), LogPosition.START, promised.votes());
     }
-    if (message instanceof LogMessage.Append append) {
+    if (message instanceof LogReplicationMessage.Append append) {
       if (mutant == LogProtocolMutant.OLD_EPOCHS_TAKEN && !to.core().isServing()) {
-        return new LogMessage.Append(
+        return new LogReplicationMessage.Append(
             append.epoch() + 1000, append.after(), append.entries(), append.committed());
       }
       if (mutant == LogProtocolMutant.POSITION_NOT_CHECKED
           && append.after().index() <= to.core().last().index()
           && append.after().index() >= to.snapshot().position().index()
           && append.after().index() > 0) {
-        Position own = to.entry(append.after().index()).position();
+        LogPosition own = to.entry(append.after().index()).position();
         boolean ordered =
             append.entries().isEmpty() || append.entries().getFirst().epoch() >= own.epoch();
         return ordered
-            ? new LogMessage.Append(append.epoch(), own, append.entries(), append.committed())
+            ? new LogReplicationMessage.Append(
+                append.epoch(), own, append.entries(), append.committed())
             : append;
       }
     }
     return message;
   }
 
-  private void input(SimulatedLogMember member, LogInput input) {
-    var inputs = new ArrayDeque<LogInput>(List.of(input));
+  private void input(SimulatedLogMember member, ReplicatedLogInput input) {
+    var inputs = new ArrayDeque<ReplicatedLogInput>(List.of(input));
     while (!inputs.isEmpty()) {
-      for (LogEffect effect : member.core().on(inputs.remove(), now)) {
+      for (ReplicatedLogAction effect : member.core().on(inputs.remove(), now)) {
         execute(member, effect, inputs);
       }
     }
   }
 
-  private void execute(SimulatedLogMember member, LogEffect effect, ArrayDeque<LogInput> inputs) {
+  private void execute(
+      SimulatedLogMember member,
+      ReplicatedLogAction effect,
+      ArrayDeque<ReplicatedLogInput> inputs) {
     switch (effect) {
-      case LogEffect.PersistPromise promise -> {
+      case ReplicatedLogAction.PersistPromise promise -> {
         member.persistPromise(promise);
         acknowledgeEarlyIfMutant(promise.ticket(), inputs);
       }
-      case LogEffect.PersistEntries entries -> {
+      case ReplicatedLogAction.PersistEntries entries -> {
         member.persistEntries(entries);
         acknowledgeEarlyIfMutant(entries.ticket(), inputs);
       }
-      case LogEffect.Send(MemberId to, LogMessage message) -> {
+      case ReplicatedLogAction.Send(GroupMemberId to, LogReplicationMessage message) -> {
         checkPromiseDurable(member, message);
         send(member.id, to, message);
       }
-      case LogEffect.Ship ship -> {
-        List<LogEntry> entries = member.entries(ship.after(), ship.upTo());
+      case ReplicatedLogAction.Ship ship -> {
+        List<ReplicatedLogEntry> entries = member.entries(ship.after(), ship.upTo());
         send(
             member.id,
             ship.to(),
             ship.fetched()
-                ? new LogMessage.Fetched(ship.epoch(), ship.after(), entries)
-                : new LogMessage.Append(ship.epoch(), ship.after(), entries, ship.committed()));
+                ? new LogReplicationMessage.Fetched(ship.epoch(), ship.after(), entries)
+                : new LogReplicationMessage.Append(
+                    ship.epoch(), ship.after(), entries, ship.committed()));
       }
-      case LogEffect.ShipSnapshot(MemberId to, long epoch) -> {
+      case ReplicatedLogAction.ShipSnapshot(GroupMemberId to, long epoch) -> {
         if (shipments.size() < 10) {
           shipments.add(new Shipment(member.id, to, member.snapshot()));
         }
       }
-      case LogEffect.Commit(long index) -> commit(member, index);
-      case LogEffect.Serve serve -> {
+      case ReplicatedLogAction.Commit(long index) -> commit(member, index);
+      case ReplicatedLogAction.Serve serve -> {
         served++;
         // A stale master does not know yet that it is deposed; the lease prevents it from serving
         // reads.
@@ -484,13 +494,13 @@ final class ReplicatedLogSim {
                   + committedLog.size());
         }
       }
-      case LogEffect.StopServing stop -> {}
-      case LogEffect.Rejected rejected -> {}
-      case LogEffect.ReleaseLease(var to)
+      case ReplicatedLogAction.StopServing stop -> {}
+      case ReplicatedLogAction.Rejected rejected -> {}
+      case ReplicatedLogAction.ReleaseLease(var to)
           when to.isPresent() && mutant == LogProtocolMutant.LEASE_KEPT -> {}
-      case LogEffect.ReleaseLease(var to) -> {
+      case ReplicatedLogAction.ReleaseLease(var to) -> {
         successor = to.orElse(null);
-        inputs.add(new LogInput.LeaseLost());
+        inputs.add(new ReplicatedLogInput.LeaseLost());
         member.leaseHeld = false;
       }
     }
@@ -500,22 +510,23 @@ final class ReplicatedLogSim {
    * Checks that a reply's epoch is durably promised. Skipped for mutants, which must be detected by
    * their consequences.
    */
-  private void checkPromiseDurable(SimulatedLogMember member, LogMessage message) {
+  private void checkPromiseDurable(SimulatedLogMember member, LogReplicationMessage message) {
     boolean binding =
-        message instanceof LogMessage.Promised || message instanceof LogMessage.Appended;
+        message instanceof LogReplicationMessage.Promised
+            || message instanceof LogReplicationMessage.Appended;
     if (binding && mutant == LogProtocolMutant.NONE && member.promisedOnDisk() < message.epoch()) {
       throw new AssertionError(
           member.id + " says " + message + ", but keeps only " + member.promisedOnDisk());
     }
   }
 
-  private void acknowledgeEarlyIfMutant(long ticket, ArrayDeque<LogInput> inputs) {
+  private void acknowledgeEarlyIfMutant(long ticket, ArrayDeque<ReplicatedLogInput> inputs) {
     if (mutant == LogProtocolMutant.ANSWER_BEFORE_DISK) {
-      inputs.add(new LogInput.Persisted(ticket));
+      inputs.add(new ReplicatedLogInput.Persisted(ticket));
     }
   }
 
-  private void send(MemberId from, MemberId to, LogMessage message) {
+  private void send(GroupMemberId from, GroupMemberId to, LogReplicationMessage message) {
     if (network.size() >= MAX_MESSAGES) {
       network.remove(random.nextInt(network.size()));
     }
@@ -524,7 +535,7 @@ final class ReplicatedLogSim {
 
   private void commit(SimulatedLogMember member, long index) {
     for (long i = reportedCommit.getOrDefault(member.id, 0L) + 1; i <= index; i++) {
-      LogEntry entry = member.entry(i);
+      ReplicatedLogEntry entry = member.entry(i);
       if (i <= committedLog.size()) {
         assertSameEntry(committedLog.get((int) i - 1), entry, member.id);
       } else if (i == committedLog.size() + 1) {
@@ -536,13 +547,14 @@ final class ReplicatedLogSim {
     reportedCommit.put(member.id, index);
   }
 
-  private void checkPrefix(List<LogEntry> entries) {
+  private void checkPrefix(List<ReplicatedLogEntry> entries) {
     for (int i = 0; i < entries.size(); i++) {
-      assertSameEntry(committedLog.get(i), entries.get(i), new MemberId("snapshot"));
+      assertSameEntry(committedLog.get(i), entries.get(i), new GroupMemberId("snapshot"));
     }
   }
 
-  private static void assertSameEntry(LogEntry committed, LogEntry other, MemberId by) {
+  private static void assertSameEntry(
+      ReplicatedLogEntry committed, ReplicatedLogEntry other, GroupMemberId by) {
     if (!committed.equals(other)) {
       throw new AssertionError("committed " + committed + ", but " + by + " has " + other);
     }

@@ -17,39 +17,42 @@ final class SimulatedLogMember {
 
   private record PromiseWrite(long ticket, long epoch) implements Write {}
 
-  private record EntriesWrite(long ticket, long truncateFrom, List<LogEntry> entries)
+  private record EntriesWrite(long ticket, long truncateFrom, List<ReplicatedLogEntry> entries)
       implements Write {}
 
   /** State and log on disk. The state is the list of the entries that made it. */
   private static final class Disk {
     long promised;
-    List<LogEntry> state = new ArrayList<>();
-    Membership stateMembership;
-    TreeMap<Long, LogEntry> log = new TreeMap<>();
+    List<ReplicatedLogEntry> state = new ArrayList<>();
+    VoterConfiguration stateMembership;
+    TreeMap<Long, ReplicatedLogEntry> log = new TreeMap<>();
 
-    Disk(Membership first) {
+    Disk(VoterConfiguration first) {
       stateMembership = first;
     }
 
-    Position base() {
-      return state.isEmpty() ? Position.START : state.getLast().position();
+    LogPosition base() {
+      return state.isEmpty() ? LogPosition.START : state.getLast().position();
     }
   }
 
-  final MemberId id;
+  final GroupMemberId id;
   private final LogReplicationSettings settings;
   private final LogProtocolMutant mutant;
   private final Disk disk;
   private final ArrayDeque<Write> writes = new ArrayDeque<>();
 
   /** The log as the process sees it, including pending writes. */
-  private TreeMap<Long, LogEntry> log = new TreeMap<>();
+  private TreeMap<Long, ReplicatedLogEntry> log = new TreeMap<>();
 
   private @Nullable ReplicatedLog core;
   boolean leaseHeld;
 
   SimulatedLogMember(
-      MemberId id, LogReplicationSettings settings, Membership first, LogProtocolMutant mutant) {
+      GroupMemberId id,
+      LogReplicationSettings settings,
+      VoterConfiguration first,
+      LogProtocolMutant mutant) {
     this.id = id;
     this.settings = settings;
     this.mutant = mutant;
@@ -68,7 +71,7 @@ final class SimulatedLogMember {
   }
 
   void start() {
-    var logSummary = new LogSummary(disk.base(), disk.stateMembership);
+    var logSummary = new LogEpochIndex(disk.base(), disk.stateMembership);
     disk.log.values().forEach(logSummary::append);
     log = new TreeMap<>(disk.log);
     core = new ReplicatedLog(id, settings, logSummary, disk.promised, disk.base().index());
@@ -123,28 +126,29 @@ final class SimulatedLogMember {
     }
   }
 
-  void persistPromise(LogEffect.PersistPromise effect) {
+  void persistPromise(ReplicatedLogAction.PersistPromise effect) {
     writes.add(new PromiseWrite(effect.ticket(), effect.epoch()));
   }
 
-  void persistEntries(LogEffect.PersistEntries effect) {
+  void persistEntries(ReplicatedLogAction.PersistEntries effect) {
     log.tailMap(effect.truncateFrom(), true).clear();
     effect.entries().forEach(entry -> log.put(entry.index(), entry));
     writes.add(new EntriesWrite(effect.ticket(), effect.truncateFrom(), effect.entries()));
   }
 
-  LogEntry entry(long index) {
-    LogEntry entry = index <= disk.state.size() ? disk.state.get((int) index - 1) : log.get(index);
+  ReplicatedLogEntry entry(long index) {
+    ReplicatedLogEntry entry =
+        index <= disk.state.size() ? disk.state.get((int) index - 1) : log.get(index);
     if (entry == null) {
       throw new AssertionError(id + " has no entry " + index);
     }
     return entry;
   }
 
-  List<LogEntry> entries(Position after, long upTo) {
-    var found = new ArrayList<LogEntry>();
+  List<ReplicatedLogEntry> entries(LogPosition after, long upTo) {
+    var found = new ArrayList<ReplicatedLogEntry>();
     for (long index = after.index() + 1; index <= upTo; index++) {
-      LogEntry entry = log.get(index);
+      ReplicatedLogEntry entry = log.get(index);
       if (entry == null) {
         throw new AssertionError(id + " is to send entry " + index + ", which it dropped");
       }
@@ -159,8 +163,8 @@ final class SimulatedLogMember {
       return false; // not yet on disk
     }
     for (long index = disk.base().index() + 1; index <= upTo; index++) {
-      LogEntry entry = entry(index);
-      if (entry.content() instanceof LogEntry.Members(Membership membership)) {
+      ReplicatedLogEntry entry = entry(index);
+      if (entry.content() instanceof ReplicatedLogEntry.Members(VoterConfiguration membership)) {
         disk.stateMembership = membership;
       }
       disk.state.add(entry);
@@ -183,9 +187,9 @@ final class SimulatedLogMember {
     }
     disk.state = new ArrayList<>(snapshot.entries());
     disk.stateMembership = snapshot.membership();
-    LogEntry at = log.get(snapshot.position().index());
+    ReplicatedLogEntry at = log.get(snapshot.position().index());
     boolean keepSuffix = at != null && at.position().equals(snapshot.position());
-    for (TreeMap<Long, LogEntry> entries : List.of(disk.log, log)) {
+    for (TreeMap<Long, ReplicatedLogEntry> entries : List.of(disk.log, log)) {
       if (keepSuffix) {
         entries.headMap(snapshot.position().index(), true).clear();
       } else {

@@ -76,13 +76,13 @@ final class DurableStateQueryReader {
     return PersistenceKeyCodec.namesAfter(store, indices.states(), after, limit);
   }
 
-  private Optional<SizedElement<DurableStateChange<Object>>> change(
+  private Optional<SizedQueryResult<DurableStateChange<Object>>> change(
       Snapshot snapshot, byte[] key, byte[] plain) {
     return snapshot
         .get(indices.states(), plain)
         .map(
             record ->
-                new SizedElement<>(
+                new SizedQueryResult<>(
                     change(PersistenceKeyCodec.name(plain, plain.length), record), record.length));
   }
 

@@ -87,7 +87,8 @@ public final class EventLog {
         PersistenceKeyCodec::ordinals,
         (snapshot, key, value) ->
             Optional.of(
-                new SizedElement<>(PersistenceKeyCodec.name(value, value.length), value.length)),
+                new SizedQueryResult<>(
+                    PersistenceKeyCodec.name(value, value.length), value.length)),
         pageSize,
         live);
   }
@@ -109,10 +110,10 @@ public final class EventLog {
     return store.get(indices.events(), key).map(record -> format.decode(key, record));
   }
 
-  private Optional<SizedElement<StoredEvent>> event(Snapshot snapshot, byte[] key) {
+  private Optional<SizedQueryResult<StoredEvent>> event(Snapshot snapshot, byte[] key) {
     return snapshot
         .get(indices.events(), key)
-        .map(record -> new SizedElement<>(format.decode(key, record), record.length));
+        .map(record -> new SizedQueryResult<>(format.decode(key, record), record.length));
   }
 
   private <T> Pages<T> pages(

@@ -1,9 +1,9 @@
 package io.troupe.lsm.pekko;
 
-import io.troupe.lsm.pekko.follow.FollowSettings;
-import io.troupe.lsm.pekko.follow.Positions;
+import io.troupe.lsm.pekko.follow.CompletionExceptionUnwrapper;
+import io.troupe.lsm.pekko.follow.QueryOffsetConverter;
+import io.troupe.lsm.pekko.follow.QueryStreamSettings;
 import io.troupe.lsm.pekko.follow.Topic;
-import io.troupe.lsm.pekko.follow.Unwrapped;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -36,10 +36,10 @@ public final class LsmDurableStateStore
   private final ExtendedActorSystem system;
   private final DurableStateStorage durableStateStorage;
   private final DurableStateQueryReader log;
-  private final FollowSettings streams;
+  private final QueryStreamSettings streams;
 
   LsmDurableStateStore(
-      ExtendedActorSystem system, SharedPluginStore shared, FollowSettings streams) {
+      ExtendedActorSystem system, SharedPluginStore shared, QueryStreamSettings streams) {
     this.system = system;
     this.durableStateStorage = shared.durableStateStorage();
     this.log = shared.durableStateQueryReader();
@@ -48,7 +48,7 @@ public final class LsmDurableStateStore
 
   @Override
   public CompletionStage<GetObjectResult<Object>> getObject(String id) {
-    return Unwrapped.stage(
+    return CompletionExceptionUnwrapper.stage(
         durableStateStorage
             .get(id)
             .thenApply(s -> new GetObjectResult<>(s.value(), s.head().revision())));
@@ -86,19 +86,20 @@ public final class LsmDurableStateStore
   }
 
   private static CompletionStage<Done> done(CompletionStage<Void> stage) {
-    return Unwrapped.stage(stage.thenApply(x -> Done.getInstance()));
+    return CompletionExceptionUnwrapper.stage(stage.thenApply(x -> Done.getInstance()));
   }
 
   @Override
   public Source<DurableStateChange<Object>, NotUsed> currentChanges(String tag, Offset offset) {
-    return streams.current(() -> log.byTag(tag, streams.pageSize(), false), Positions.of(offset));
+    return streams.current(
+        () -> log.byTag(tag, streams.pageSize(), false), QueryOffsetConverter.of(offset));
   }
 
   @Override
   public Source<DurableStateChange<Object>, NotUsed> changes(String tag, Offset offset) {
     return streams.live(
         () -> log.byTag(tag, streams.pageSize(), true),
-        Positions.of(offset),
+        QueryOffsetConverter.of(offset),
         log.signals(),
         new Topic.OfTag(tag));
   }
@@ -107,7 +108,8 @@ public final class LsmDurableStateStore
   public Source<DurableStateChange<Object>, NotUsed> currentChangesBySlices(
       String entityType, int min, int max, Offset offset) {
     return streams.current(
-        () -> log.bySlices(entityType, min, max, streams.pageSize(), false), Positions.of(offset));
+        () -> log.bySlices(entityType, min, max, streams.pageSize(), false),
+        QueryOffsetConverter.of(offset));
   }
 
   @Override
@@ -115,7 +117,7 @@ public final class LsmDurableStateStore
       String entityType, int min, int max, Offset offset) {
     return streams.live(
         () -> log.bySlices(entityType, min, max, streams.pageSize(), true),
-        Positions.of(offset),
+        QueryOffsetConverter.of(offset),
         log.signals(),
         new Topic.Anything());
   }

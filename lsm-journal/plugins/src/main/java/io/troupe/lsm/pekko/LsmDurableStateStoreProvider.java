@@ -1,7 +1,7 @@
 package io.troupe.lsm.pekko;
 
 import com.typesafe.config.Config;
-import io.troupe.lsm.pekko.follow.FollowSettings;
+import io.troupe.lsm.pekko.follow.QueryStreamSettings;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.state.DurableStateStoreProvider;
 
@@ -17,7 +17,7 @@ public final class LsmDurableStateStoreProvider implements DurableStateStoreProv
         new LsmDurableStateStore(
             system,
             shared,
-            FollowSettings.of(common.getConfig("query"), common.getString("read-dispatcher")));
+            QueryStreamSettings.of(common.getConfig("query"), common.getString("read-dispatcher")));
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.troupe.lsm.pekko;
 
 import com.typesafe.config.Config;
-import io.troupe.lsm.pekko.follow.Unwrapped;
+import io.troupe.lsm.pekko.follow.CompletionExceptionUnwrapper;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -45,6 +45,6 @@ public final class LsmJournal extends AsyncWriteJournal {
   }
 
   private static <T> Future<T> asScala(CompletionStage<T> stage) {
-    return FutureConverters.asScala(Unwrapped.stage(stage));
+    return FutureConverters.asScala(CompletionExceptionUnwrapper.stage(stage));
   }
 }

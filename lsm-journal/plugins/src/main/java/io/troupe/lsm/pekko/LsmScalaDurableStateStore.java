@@ -2,8 +2,8 @@ package io.troupe.lsm.pekko;
 
 import static scala.jdk.javaapi.FutureConverters.asScala;
 
-import io.troupe.lsm.pekko.follow.ScalaRanges;
-import io.troupe.lsm.pekko.follow.Unwrapped;
+import io.troupe.lsm.pekko.follow.CompletionExceptionUnwrapper;
+import io.troupe.lsm.pekko.follow.ScalaRangeConverter;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.persistence.query.DurableStateChange;
@@ -35,7 +35,7 @@ public final class LsmScalaDurableStateStore
   @Override
   public Future<GetObjectResult<Object>> getObject(String id) {
     return asScala(
-        Unwrapped.stage(
+        CompletionExceptionUnwrapper.stage(
             java.getObject(id)
                 .thenApply(
                     r ->
@@ -87,7 +87,7 @@ public final class LsmScalaDurableStateStore
 
   @Override
   public Seq<Range> sliceRanges(int ranges) {
-    return ScalaRanges.of(java.sliceRanges(ranges));
+    return ScalaRangeConverter.of(java.sliceRanges(ranges));
   }
 
   @Override

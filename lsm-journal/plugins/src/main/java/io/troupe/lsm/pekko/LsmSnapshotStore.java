@@ -1,7 +1,7 @@
 package io.troupe.lsm.pekko;
 
 import com.typesafe.config.Config;
-import io.troupe.lsm.pekko.follow.Unwrapped;
+import io.troupe.lsm.pekko.follow.CompletionExceptionUnwrapper;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -46,6 +46,6 @@ public final class LsmSnapshotStore extends SnapshotStore {
   }
 
   private static <T> Future<T> asScala(CompletionStage<T> stage) {
-    return FutureConverters.asScala(Unwrapped.stage(stage));
+    return FutureConverters.asScala(CompletionExceptionUnwrapper.stage(stage));
   }
 }

@@ -23,7 +23,7 @@ final class QueryIndexPageReader<T> implements Pages<T> {
   /** Resolves an index entry to a stream element. */
   interface EntryResolver<T> {
     /** Returns empty if the entry does not match or its target was deleted. */
-    Optional<SizedElement<T>> read(Snapshot snapshot, byte[] key, byte[] value);
+    Optional<SizedQueryResult<T>> read(Snapshot snapshot, byte[] key, byte[] value);
   }
 
   interface KeyRangeFactory {
@@ -71,7 +71,7 @@ final class QueryIndexPageReader<T> implements Pages<T> {
     try (Snapshot snapshot = store.snapshot();
         Cursor c = snapshot.cursor(index, range.between(position + 1, last))) {
       while (c.next()) {
-        Optional<SizedElement<T>> read = entry.read(snapshot, c.key(), c.value());
+        Optional<SizedQueryResult<T>> read = entry.read(snapshot, c.key(), c.value());
         if (read.isPresent()) {
           found.add(read.get().element());
           bytes += read.get().bytes();

@@ -3,10 +3,10 @@ package io.troupe.lsm.pekko.query;
 import com.typesafe.config.Config;
 import io.troupe.lsm.pekko.EventLog;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.lsm.pekko.follow.FollowSettings;
-import io.troupe.lsm.pekko.follow.Positions;
+import io.troupe.lsm.pekko.follow.CompletionExceptionUnwrapper;
+import io.troupe.lsm.pekko.follow.QueryOffsetConverter;
+import io.troupe.lsm.pekko.follow.QueryStreamSettings;
 import io.troupe.lsm.pekko.follow.Topic;
-import io.troupe.lsm.pekko.follow.Unwrapped;
 import java.time.Instant;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -62,7 +62,7 @@ public final class LsmReadJournal
   private final Persistence persistence;
   private final EventLog log;
   private final EventEnvelopeFactory eventEnvelopeFactory;
-  private final FollowSettings streams;
+  private final QueryStreamSettings streams;
   private final Executor blocking;
 
   LsmReadJournal(ExtendedActorSystem system, Config config) {
@@ -72,7 +72,7 @@ public final class LsmReadJournal
     this.persistence = Persistence.get(system);
     this.log = LsmStores.get(system).eventLog(all.getConfig(journal));
     this.eventEnvelopeFactory = new EventEnvelopeFactory(persistence.adaptersFor(journal));
-    this.streams = FollowSettings.of(config, dispatcher);
+    this.streams = QueryStreamSettings.of(config, dispatcher);
     this.blocking = system.dispatchers().lookup(dispatcher);
   }
 
@@ -140,7 +140,7 @@ public final class LsmReadJournal
     return streams
         .live(
             () -> log.byTag(tag, streams.pageSize(), true),
-            Positions.of(offset),
+            QueryOffsetConverter.of(offset),
             log.signals(),
             new Topic.OfTag(tag))
         .mapConcat(e -> eventEnvelopeFactory.of(e, Offset.sequence(e.ordinal())));
@@ -149,7 +149,7 @@ public final class LsmReadJournal
   @Override
   public Source<EventEnvelope, NotUsed> currentEventsByTag(String tag, Offset offset) {
     return streams
-        .current(() -> log.byTag(tag, streams.pageSize(), false), Positions.of(offset))
+        .current(() -> log.byTag(tag, streams.pageSize(), false), QueryOffsetConverter.of(offset))
         .mapConcat(e -> eventEnvelopeFactory.of(e, Offset.sequence(e.ordinal())));
   }
 
@@ -165,7 +165,7 @@ public final class LsmReadJournal
     return streams
         .live(
             () -> log.bySlices(entityType, min, max, streams.pageSize(), true),
-            Positions.of(offset),
+            QueryOffsetConverter.of(offset),
             log.signals(),
             new Topic.Anything())
         .mapConcat(eventEnvelopeFactory::typed);
@@ -178,7 +178,7 @@ public final class LsmReadJournal
     return streams
         .current(
             () -> log.bySlices(entityType, min, max, streams.pageSize(), false),
-            Positions.of(offset))
+            QueryOffsetConverter.of(offset))
         .mapConcat(eventEnvelopeFactory::typed);
   }
 
@@ -211,6 +211,6 @@ public final class LsmReadJournal
   }
 
   private <T> CompletionStage<T> read(Supplier<T> read) {
-    return Unwrapped.stage(CompletableFuture.supplyAsync(read, blocking));
+    return CompletionExceptionUnwrapper.stage(CompletableFuture.supplyAsync(read, blocking));
   }
 }

@@ -2,8 +2,8 @@ package io.troupe.lsm.pekko.query;
 
 import static scala.jdk.javaapi.FutureConverters.asScala;
 
-import io.troupe.lsm.pekko.follow.ScalaRanges;
-import io.troupe.lsm.pekko.follow.Unwrapped;
+import io.troupe.lsm.pekko.follow.CompletionExceptionUnwrapper;
+import io.troupe.lsm.pekko.follow.ScalaRangeConverter;
 import java.time.Instant;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.persistence.query.EventEnvelope;
@@ -61,7 +61,7 @@ public final class LsmScalaReadJournal
   @Override
   public Future<Option<Object>> currentLastSequenceNumberByPersistenceId(String id) {
     return asScala(
-        Unwrapped.stage(
+        CompletionExceptionUnwrapper.stage(
             java.currentLastSequenceNumberByPersistenceId(id)
                 .thenApply(nr -> OptionConverters.toScala(nr.<Object>map(n -> n)))));
   }
@@ -112,13 +112,14 @@ public final class LsmScalaReadJournal
 
   @Override
   public Seq<Range> sliceRanges(int ranges) {
-    return ScalaRanges.of(java.sliceRanges(ranges));
+    return ScalaRangeConverter.of(java.sliceRanges(ranges));
   }
 
   @Override
   public Future<Option<Instant>> timestampOf(String id, long sequenceNr) {
     return asScala(
-        Unwrapped.stage(java.timestampOf(id, sequenceNr).thenApply(OptionConverters::toScala)));
+        CompletionExceptionUnwrapper.stage(
+            java.timestampOf(id, sequenceNr).thenApply(OptionConverters::toScala)));
   }
 
   @Override

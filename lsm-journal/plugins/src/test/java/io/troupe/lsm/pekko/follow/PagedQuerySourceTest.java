@@ -54,8 +54,11 @@ final class PagedQuerySourceTest {
   }
 
   private Source<Long, NotUsed> live(Pages<Long> pages, Duration refresh) {
-    return Follow.source(
-        () -> pages, 0, Optional.of(new Follow.Watch(signals, TOPIC, refresh)), DISPATCHER);
+    return PagedQuerySource.source(
+        () -> pages,
+        0,
+        Optional.of(new PagedQuerySource.Watch(signals, TOPIC, refresh)),
+        DISPATCHER);
   }
 
   @Test
@@ -132,11 +135,13 @@ final class PagedQuerySourceTest {
 
     assertThat(
             StreamProbe.all(
-                Follow.source(() -> this::read, 0, Optional.empty(), DISPATCHER), node().system()))
+                PagedQuerySource.source(() -> this::read, 0, Optional.empty(), DISPATCHER),
+                node().system()))
         .containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L);
     assertThat(
             StreamProbe.all(
-                Follow.source(() -> this::read, 7, Optional.empty(), DISPATCHER), node().system()))
+                PagedQuerySource.source(() -> this::read, 7, Optional.empty(), DISPATCHER),
+                node().system()))
         .isEmpty();
   }
 

@@ -1,0 +1,25 @@
+package io.troupe.actors.delegation;
+
+import io.troupe.actors.schema.Added;
+import java.util.List;
+
+/**
+ * The MRC's acknowledgement of a batch of {@link io.troupe.actors.volume.BufferedMetadataChange}
+ * changes.
+ *
+ * @param upTo the sequence number of the last change that need not be resent
+ * @param conflicts why changes were refused, for the log
+ * @param isWelcome false if the MRC has no space for more
+ * @param refusedFrom the sequence number from which the batch was refused; 0 if nothing was, or if
+ *     an older MRC replies
+ */
+public record WriteBackBatchAck(
+    long upTo, List<String> conflicts, boolean isWelcome, @Added long refusedFrom) {
+  public WriteBackBatchAck {
+    conflicts = List.copyOf(conflicts);
+  }
+
+  public WriteBackBatchAck(long upTo, List<String> conflicts, boolean acceptsMore) {
+    this(upTo, conflicts, acceptsMore, 0);
+  }
+}

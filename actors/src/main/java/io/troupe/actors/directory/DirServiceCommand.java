@@ -1,0 +1,159 @@
+package io.troupe.actors.directory;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.schema.Added;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.actors.volume.VolumePolicy;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** Requests to the DIR, the registry of services and volumes. */
+public sealed interface DirServiceCommand {
+  /**
+   * Registers the node or renews its registration; sent every second.
+   *
+   * @param known the node's newest view; the reply contains the changes since then
+   * @param clock the node's current time
+   */
+  record Heartbeat(
+      ServiceRecord service,
+      ViewVersion known,
+      ActorRef<DirectoryNews> replyTo,
+      @Added Optional<Instant> clock)
+      implements DirServiceCommand {
+    /** Creates a heartbeat without the node's time. */
+    public Heartbeat(ServiceRecord service, ViewVersion known, ActorRef<DirectoryNews> replyTo) {
+      this(service, known, replyTo, Optional.empty());
+    }
+  }
+
+  /** Requests the changes since the given view. */
+  record GetNews(ViewVersion known, ActorRef<DirectoryNews> replyTo) implements DirServiceCommand {}
+
+  /**
+   * Creates a volume and replies when it is usable. Fails with EEXIST if the name is taken, ENOENT
+   * if the volume was removed before it became usable, and EAGAIN if too few OSDs or MRCs are
+   * online or too many requests are pending.
+   *
+   * @param name 1..255 bytes of UTF-8 without slash, control characters or '@'
+   * @param metadataReplicas how many MRCs store its metadata, 1..7; EINVAL if there are fewer
+   * @param partitions over how many partitions its directories are spread, 1..64
+   * @param requestId random, or 0. From {@link ProtocolVersions#RESILIENCE} on, a request that
+   *     repeats it gets the same volume instead of EEXIST
+   */
+  record CreateVolume(
+      String name,
+      VolumePolicy policy,
+      int metadataReplicas,
+      int partitions,
+      ActorRef<Result<VolumeRecord>> replyTo,
+      @Added long requestId)
+      implements DirServiceCommand {
+    /** A request that must not be repeated. */
+    public CreateVolume(
+        String name,
+        VolumePolicy policy,
+        int metadataReplicas,
+        int partitions,
+        ActorRef<Result<VolumeRecord>> replyTo) {
+      this(name, policy, metadataReplicas, partitions, replyTo, 0);
+    }
+
+    /** Requests a volume with a single partition. */
+    public CreateVolume(
+        String name,
+        VolumePolicy policy,
+        int metadataReplicas,
+        ActorRef<Result<VolumeRecord>> replyTo) {
+      this(name, policy, metadataReplicas, 1, replyTo);
+    }
+  }
+
+  /**
+   * Removes a volume and all its files. Fails with ENOENT if it does not exist, and EAGAIN if too
+   * many requests are already waiting.
+   */
+  record RemoveVolume(String name, ActorRef<Result<Done>> replyTo) implements DirServiceCommand {}
+
+  /**
+   * Changes a volume's metadata durability. The DIR replies once it has recorded the setting; nodes
+   * and clients apply it when they learn of it. Fails with ENOENT if the volume does not exist, and
+   * EAGAIN while a node runs an older release.
+   */
+  record ChangeDurability(
+      String volume, MetadataDurability durability, ActorRef<Result<Done>> replyTo)
+      implements DirServiceCommand {}
+
+  /** Enables or disables a volume feature; otherwise like {@link ChangeDurability}. */
+  record ChangeFeature(
+      String volume, VolumeFeature feature, boolean isOn, ActorRef<Result<Done>> replyTo)
+      implements DirServiceCommand {}
+
+  /**
+   * Decommissions a permanently lost node, so that deletions stop waiting for it. Fails with ENOENT
+   * if the node is unknown, and EBUSY if it is online. If the node does return, it registers again.
+   */
+  record GiveUpNode(NodeId node, ActorRef<Result<Done>> replyTo) implements DirServiceCommand {}
+
+  /**
+   * Starts or cancels the drain of an OSD. The DIR replies once it has recorded the request. New
+   * files then go to other OSDs, and the OSD is replaced in its replica sets one by one. Fails with
+   * ENOENT if the OSD is unknown, and EAGAIN while a node runs an older release.
+   *
+   * @param drains true to start, false to cancel
+   */
+  record DrainOsd(NodeId node, boolean drains, ActorRef<Result<Done>> replyTo)
+      implements DirServiceCommand {}
+
+  /**
+   * Changes the members or the master of a partition. The DIR replies once it has recorded the
+   * request. The partition's master then carries it out, even across failures, and {@link
+   * GetPartitions} reports the progress. Requesting the current state is not an error. Fails with
+   * ENOENT if the volume or partition does not exist, EINVAL if the nodes are not eligible, and
+   * EAGAIN if they are temporarily not eligible.
+   */
+  record ChangePartition(
+      String volume, int partition, PartitionChange change, ActorRef<Result<Done>> replyTo)
+      implements DirServiceCommand {}
+
+  /** Requests the status of all replicated partitions, as last reported by their masters. */
+  record GetPartitions(ActorRef<Result<List<PartitionStatus>>> replyTo)
+      implements DirServiceCommand {}
+
+  /**
+   * Changes the members or the master of the DIR; otherwise like {@link ChangePartition}. Fails
+   * with EINVAL if the DIR is not replicated.
+   */
+  record ChangeKeepers(PartitionChange change, ActorRef<Result<Done>> replyTo)
+      implements DirServiceCommand {}
+
+  /**
+   * Creates any missing replica sets for files with the given replica count, as creating such a
+   * volume does. Fails with EINVAL if there are too few OSDs, and EAGAIN if too few are online.
+   *
+   * @param replicas 1..7
+   * @param width over how many sets a file is striped
+   */
+  record MakeSets(int replicas, int width, ActorRef<Result<Done>> replyTo)
+      implements DirServiceCommand {}
+
+  /** Requests the DIR's members and their replication progress. */
+  record GetKeepers(ActorRef<Result<KeepersStatus>> replyTo) implements DirServiceCommand {}
+
+  /** Reports the partitions that a node is master of; sent every second. */
+  record ReportPartitions(
+      NodeId master, List<PartitionStatus> partitions, ActorRef<PendingLeadershipTransfers> replyTo)
+      implements DirServiceCommand {
+    public ReportPartitions {
+      partitions = List.copyOf(partitions);
+    }
+  }
+
+  /** Messages of the entity to itself; they never leave its node. */
+  non-sealed interface Local extends DirServiceCommand {}
+}

@@ -1,4 +1,0 @@
-package io.troupe.actors.serialization;
-
-/** Binds a type to {@code KryoSerializer} if it is not part of one of this module's protocols. */
-public interface KryoSerializable {}

@@ -1,0 +1,37 @@
+package io.troupe.actors.stream;
+
+/**
+ * The result of a successful object read or write.
+ *
+ * @param incarnation the replica's incarnation; a write is durable once a sync of the same
+ *     incarnation has succeeded
+ * @param end for an {@linkplain ObjectRequest.Append append}, the previous end of the file; the
+ *     data was written only if it starts there. For a read, the file's truncate epoch at the OSD,
+ *     or 0 if not reported
+ * @param sequence a write's sequence number across all incarnations of the OSD, used to {@linkplain
+ *     ObjectRequest.Rewrite replay} it. Arbitrary for a read; 0 if the OSD does not support replay
+ */
+public record ObjectIoResult(int bytes, long incarnation, long end, long sequence) {
+  /** The {@code end} of a write that the OSD has synced before its reply. */
+  static final long SYNCED = 1;
+
+  /**
+   * Whether a write is on stable storage: it was part of a {@link SmallIoBatchCodec}, or it asked
+   * for a sync, which release 0.2 ignores.
+   */
+  public boolean isSynced(ObjectRequest request) {
+    return request.kind() == ObjectRequest.Kind.WRITE
+        && request.append().isEmpty()
+        && end == SYNCED;
+  }
+
+  /** Creates the result of an OSD without write replay. */
+  public ObjectIoResult(int bytes, long incarnation, long end) {
+    this(bytes, incarnation, end, 0);
+  }
+
+  /** An ordinary read or write. */
+  public ObjectIoResult(int bytes, long incarnation) {
+    this(bytes, incarnation, 0);
+  }
+}

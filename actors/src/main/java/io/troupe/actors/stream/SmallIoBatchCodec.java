@@ -1,0 +1,240 @@
+package io.troupe.actors.stream;
+
+import io.troupe.actors.id.FileId;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * The payloads of a {@link ObjectRequest.Kind#BATCH} request and of its reply: reads and writes of
+ * the first bytes of many files of one volume, on one OSD or replica set. Little endian.
+ *
+ * <pre>
+ *   request | bytes of the whole request i32 | members i32 |
+ *     each: | is a write u8 | inode i64 | length i32 | truncate epoch i32 | view i32 | written bytes |
+ *   reply, in the order of the request
+ *     each: | served u8 | incarnation i64 | sequence i64 | truncate epoch i32 | read bytes, if served |
+ * </pre>
+ *
+ * <p>The OSD either serves a member or declines it. A reply carries no error codes: the client
+ * sends a declined member again as a request of its own, and that request reports the error. A
+ * served write is on stable storage.
+ *
+ * <p>Batches are sent only in clusters that have reached {@code Protocol.BULK_TRANSFERS}.
+ */
+public final class SmallIoBatchCodec {
+  /** Above this size the bytes cost more than the request that carries them. */
+  public static final int MAX_MEMBER_BYTES = 64 << 10;
+
+  /** Bounds the files that one batch keeps locked on the OSD. */
+  public static final int MAX_MEMBERS = 256;
+
+  private static final int HEAD_BYTES = 8;
+
+  /** The header size of a member, in both request and reply. */
+  private static final int ENTRY_BYTES = 21;
+
+  /**
+   * One read or write.
+   *
+   * @param memory the bytes of a write; on the client also the destination of a read
+   */
+  public record Member(ObjectRequest request, MemorySegment memory) {
+    public boolean isWrite() {
+      return request.kind() == ObjectRequest.Kind.WRITE;
+    }
+  }
+
+  /**
+   * The OSD's reply for a member that it has served.
+   *
+   * @param bytes the data read; empty for a write
+   */
+  public record MemberResult(
+      long incarnation, long sequence, int truncateEpoch, MemorySegment bytes) {}
+
+  private final List<Member> members = new ArrayList<>();
+  private int requestBytes = HEAD_BYTES;
+  private int replyBytes;
+
+  /** Whether a request can be a member of a batch. */
+  public static boolean accepts(ObjectRequest r) {
+    return (r.kind() == ObjectRequest.Kind.READ || r.kind() == ObjectRequest.Kind.WRITE)
+        && r.object() == 0
+        && r.offsetInObject() == 0
+        && r.lengthBytes() > 0
+        && r.lengthBytes() <= MAX_MEMBER_BYTES
+        && r.truncateEpoch() >= 0
+        && r.viewVersion() >= 0
+        && r.viewVersion() < ObjectRequest.COPIES
+        && r.append().isEmpty()
+        && r.mtime().isEmpty()
+        && r.rewrite().isEmpty();
+  }
+
+  /**
+   * Adds a member that is {@linkplain #accepts accepted} and belongs to the volume of the others.
+   *
+   * @return false if the batch is full
+   */
+  public boolean add(Member member) {
+    int length = member.request().lengthBytes();
+    int request = requestBytes + ENTRY_BYTES + (member.isWrite() ? length : 0);
+    int reply = replyBytes + ENTRY_BYTES + (member.isWrite() ? 0 : length);
+    if (members.size() == MAX_MEMBERS || Math.max(request, reply) > FrameHeader.MAX_PAYLOAD) {
+      return false;
+    }
+    members.add(member);
+    requestBytes = request;
+    replyBytes = reply;
+    return true;
+  }
+
+  public List<Member> members() {
+    return Collections.unmodifiableList(members);
+  }
+
+  /**
+   * Returns the request that carries the batch. Its length is the larger of the two payload sizes.
+   */
+  public ObjectRequest request() {
+    FileId root = new FileId(members.getFirst().request().file().volume(), FileId.ROOT_INODE);
+    return new ObjectRequest(
+        ObjectRequest.Kind.BATCH, root, 0, 0, Math.max(requestBytes, replyBytes), 0, 0);
+  }
+
+  /** The memory for {@link #request}. It starts with the members; the reply overwrites them. */
+  public MemorySegment encode() {
+    ByteBuffer out = allocate(Math.max(requestBytes, replyBytes));
+    MemorySegment memory = MemorySegment.ofBuffer(out);
+    out.putInt(requestBytes).putInt(members.size());
+    for (Member m : members) {
+      ObjectRequest r = m.request();
+      out.put((byte) (m.isWrite() ? 1 : 0)).putLong(r.file().inode());
+      out.putInt(r.lengthBytes()).putInt(r.truncateEpoch()).putInt(r.viewVersion());
+      if (m.isWrite()) {
+        take(out, memory, r.lengthBytes()).copyFrom(m.memory());
+      }
+    }
+    return memory;
+  }
+
+  /** The part of encoded memory that is sent. */
+  public static MemorySegment payloadOf(MemorySegment encoded) {
+    return encoded.asSlice(0, view(encoded).getInt());
+  }
+
+  /**
+   * Reads a request. The members of the result refer to the payload.
+   *
+   * @throws IllegalArgumentException if the payload is malformed
+   */
+  public static SmallIoBatchCodec decode(ObjectRequest carrier, MemorySegment payload) {
+    SmallIoBatchCodec batch = new SmallIoBatchCodec();
+    ByteBuffer in = view(payload);
+    require(in.remaining() >= HEAD_BYTES && in.getInt() == payload.byteSize(), "wrong size");
+    for (int left = in.getInt(); left > 0; left--) {
+      require(in.remaining() >= ENTRY_BYTES, "truncated member");
+      boolean isWrite = in.get() != 0;
+      ObjectRequest r =
+          new ObjectRequest(
+                  isWrite ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.READ,
+                  new FileId(carrier.file().volume(), in.getLong()),
+                  0,
+                  0,
+                  in.getInt(),
+                  in.getInt(),
+                  in.getInt())
+              .of(carrier.set());
+      require(accepts(r), "invalid member");
+      MemorySegment bytes = take(in, payload, isWrite ? r.lengthBytes() : 0);
+      require(batch.add(new Member(r, bytes)), "too large");
+    }
+    require(!in.hasRemaining(), "trailing bytes");
+    require(batch.replyBytes <= carrier.lengthBytes(), "no room for the reply");
+    return batch;
+  }
+
+  /** Encodes a reply; an empty outcome declines its member. */
+  public static MemorySegment encodeReply(List<Optional<MemberResult>> outcomes) {
+    long read =
+        outcomes.stream().flatMap(Optional::stream).mapToLong(s -> s.bytes.byteSize()).sum();
+    ByteBuffer out = allocate(Math.toIntExact((long) outcomes.size() * ENTRY_BYTES + read));
+    for (Optional<MemberResult> outcome : outcomes) {
+      MemberResult s = outcome.orElseGet(() -> new MemberResult(0, 0, 0, MemorySegment.NULL));
+      out.put((byte) (outcome.isPresent() ? 1 : 0));
+      out.putLong(s.incarnation).putLong(s.sequence).putInt(s.truncateEpoch);
+      out.put(s.bytes.asByteBuffer());
+    }
+    return MemorySegment.ofBuffer(out.clear());
+  }
+
+  /** Visits the members that a well-formed reply has not declined. */
+  public void forEachServed(MemorySegment reply, Consumer<ObjectRequest> action) {
+    ByteBuffer in = view(reply);
+    int at = 0;
+    for (Member m : members) {
+      if (in.get(at) != 0) {
+        action.accept(m.request());
+        at += m.isWrite() ? 0 : m.request().lengthBytes();
+      }
+      at += ENTRY_BYTES;
+    }
+  }
+
+  /**
+   * Reads the reply, and copies what was read to the memory of its members.
+   *
+   * @return for each member its result, or nothing if the OSD has declined it
+   * @throws IllegalArgumentException if the reply is malformed
+   */
+  public List<Optional<ObjectIoResult>> decodeReply(MemorySegment reply) {
+    List<Optional<ObjectIoResult>> results = new ArrayList<>(members.size());
+    ByteBuffer in = view(reply);
+    for (Member m : members) {
+      require(in.remaining() >= ENTRY_BYTES, "truncated outcome");
+      boolean isServed = in.get() != 0;
+      long incarnation = in.getLong();
+      long sequence = in.getLong();
+      int epoch = in.getInt();
+      int length = m.request().lengthBytes();
+      if (isServed && !m.isWrite()) {
+        m.memory().copyFrom(take(in, reply, length));
+      }
+      results.add(
+          isServed
+              ? Optional.of(
+                  new ObjectIoResult(
+                      length, incarnation, m.isWrite() ? ObjectIoResult.SYNCED : epoch, sequence))
+              : Optional.empty());
+    }
+    require(!in.hasRemaining(), "trailing bytes");
+    return results;
+  }
+
+  private static MemorySegment take(ByteBuffer in, MemorySegment of, int length) {
+    require(in.remaining() >= length, "truncated content");
+    MemorySegment bytes = of.asSlice(in.position(), length);
+    in.position(in.position() + length);
+    return bytes;
+  }
+
+  private static ByteBuffer allocate(int bytes) {
+    return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
+  }
+
+  private static ByteBuffer view(MemorySegment bytes) {
+    return bytes.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
+  }
+
+  private static void require(boolean condition, String flaw) {
+    if (!condition) {
+      throw new IllegalArgumentException("malformed batch: " + flaw);
+    }
+  }
+}

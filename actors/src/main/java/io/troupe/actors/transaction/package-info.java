@@ -1,0 +1,8 @@
+/**
+ * Messages of the two-phase commit between the partitions of a volume. Start with {@link
+ * io.troupe.actors.transaction.ParticipantOperation}.
+ */
+@NullMarked
+package io.troupe.actors.transaction;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,23 @@
+package io.troupe.actors.volume;
+
+import io.troupe.actors.schema.Added;
+
+/**
+ * The number of a session's opens of a file.
+ *
+ * @param opens at least 1
+ * @param locks whether the session manages the file's locks locally, as after {@link
+ *     VolumeCommand.ClaimLocks}, and may hold some
+ * @param shares whether it hands lock management to the Volume when other clients request locks
+ */
+public record SessionOpenCount(long inode, int opens, boolean locks, @Added boolean shares) {
+  /** Creates the count of a client that supports locks across clients. */
+  public SessionOpenCount(long inode, int opens, boolean locks) {
+    this(inode, opens, locks, locks);
+  }
+
+  /** Creates a count without locks. */
+  public SessionOpenCount(long inode, int opens) {
+    this(inode, opens, false);
+  }
+}

@@ -1,0 +1,56 @@
+package io.troupe.bench;
+
+import io.troupe.bench.datareplication.DataReplicationBench;
+import io.troupe.bench.engine.CommitBench;
+import io.troupe.bench.engine.LookupBench;
+import io.troupe.bench.engines.EngineComparisonBench;
+import io.troupe.bench.faults.FaultInjectionBench;
+import io.troupe.bench.leases.LeasesBench;
+import io.troupe.bench.metadata.MetadataBench;
+import io.troupe.bench.metadatareplication.MetadataReplicationBench;
+import io.troupe.bench.mount.FileCountScalingBench;
+import io.troupe.bench.mount.MountBench;
+import io.troupe.bench.objects.ObjectStoreBench;
+import io.troupe.bench.stream.StreamBench;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/**
+ * {@code bin/bench}: exit codes are 0 for success, 1 for a failure or a wrong result, 2 for wrong
+ * usage.
+ */
+@Command(
+    name = "bench",
+    description = "Benchmarks of Troupe, each compared with a baseline in the same run.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      CommitBench.class,
+      LookupBench.class,
+      EngineComparisonBench.class,
+      StreamBench.class,
+      ObjectStoreBench.class,
+      MetadataBench.class,
+      MetadataReplicationBench.class,
+      LeasesBench.class,
+      MountBench.class,
+      FileCountScalingBench.class,
+      DataReplicationBench.class,
+      FaultInjectionBench.class
+    })
+public final class BenchMain implements Runnable {
+  private BenchMain() {}
+
+  public static void main(String[] args) {
+    System.exit(run(args));
+  }
+
+  /** Runs one benchmark; the exit code is returned. */
+  public static int run(String... args) {
+    return new CommandLine(new BenchMain()).execute(args);
+  }
+
+  @Override
+  public void run() {
+    CommandLine.usage(this, System.out);
+  }
+}

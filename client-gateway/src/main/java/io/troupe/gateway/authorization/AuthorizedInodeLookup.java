@@ -1,0 +1,151 @@
+package io.troupe.gateway.authorization;
+
+import io.troupe.actors.access.InodePermissions;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.PermissionBits;
+import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.permission.NamespaceChangeAuthorizer;
+import io.troupe.actors.permission.PosixPermissions;
+import io.troupe.actors.permission.UserIdentity;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Looks up inodes for an untrusted client. Inode numbers are easy to guess, so it returns only
+ * those that the client could reach by a path.
+ *
+ * @param requiresParents whether all MRCs backfill the parents of old files
+ */
+record AuthorizedInodeLookup(
+    CertificateSubject client,
+    VolumeId volume,
+    ProtectionSource source,
+    SearchPermissionCache searchPermissions,
+    boolean requiresParents)
+    implements NamespaceChangeAuthorizer.InodeLookup {
+  /**
+   * The depth that PATH_MAX allows. A longer chain is an apparent cycle caused by concurrent
+   * renames.
+   */
+  private static final int MAX_DEPTH = 2_048;
+
+  /** See {@link VolumeCommand.GetProtection}. */
+  interface ProtectionSource {
+    CompletionStage<Result<InodePermissions>> of(FileId file, Name name);
+  }
+
+  KeyPermissions grant() {
+    return client.grant().orElseThrow();
+  }
+
+  @Override
+  public CompletionStage<Result<InodePermissions>> findUnchecked(long inode) {
+    return source.of(new FileId(volume, inode), Name.NONE);
+  }
+
+  /** Fails with EACCES outside the client's subtree. */
+  CompletionStage<Result<InodePermissions>> findInSubtree(long inode, Name name) {
+    return AsyncResults.then(
+        source.of(new FileId(volume, inode), name),
+        found ->
+            grant().root() == FileId.ROOT_INODE
+                    || found.attributes().trees().contains(grant().root())
+                ? AsyncResults.ok(found)
+                : AsyncResults.denied(
+                    "inode "
+                        + inode
+                        + " lies outside of "
+                        + grant().place().orElseThrow().label()));
+  }
+
+  /**
+   * Fails with EACCES outside the client's subtree, and below a directory that it may not search.
+   */
+  @Override
+  public CompletionStage<Result<InodePermissions>> find(
+      UserIdentity identity, long inode, Name name) {
+    return AsyncResults.then(
+        findInSubtree(inode, name),
+        found -> {
+          // The caller may have inherited its working directory from another user of the same key.
+          UserIdentity walker =
+              identity.isNobody() ? identity : UserIdentity.of(grant(), OptionalInt.empty());
+          return walker.isRoot()
+              ? AsyncResults.ok(found)
+              : checkAncestors(walker, found, 0).thenApply(checked -> checked.map(since -> found));
+        });
+  }
+
+  /** Checks search permission on all ancestors, and returns the time of the oldest check used. */
+  private CompletionStage<Result<Long>> checkAncestors(
+      UserIdentity identity, InodePermissions child, int depth) {
+    if (requiresParents && child.lacksParent()) {
+      return AsyncResults.failed(
+          Errno.EAGAIN,
+          "the directory of inode "
+              + child.attributes().inode()
+              + " is still being recorded after the upgrade; try again later");
+    }
+    if (requiresParents
+        && child.parent() == 0
+        && child.attributes().nlink() == 0
+        && !identity.users().test(child.attributes().uid())) {
+      return AsyncResults.denied(
+          "the directory of the deleted inode " + child.attributes().inode() + " is unknown");
+    }
+    long now = searchPermissions.now();
+    if (child.attributes().inode() == grant().root()
+        || child.attributes().inode() == FileId.ROOT_INODE
+        || child.parent() == 0) {
+      return AsyncResults.ok(now);
+    }
+    SearchPermissionCache.Key key =
+        new SearchPermissionCache.Key(
+            client.id(), identity.name(), new FileId(volume, child.parent()));
+    OptionalLong known = searchPermissions.verifiedAt(key);
+    if (known.isPresent()) {
+      return AsyncResults.ok(known.getAsLong());
+    }
+    return findUnchecked(child.parent())
+        .thenCompose(
+            found -> {
+              if (depth == MAX_DEPTH || found instanceof Result.Failed<InodePermissions>) {
+                return onMissingParent(child, found, now);
+              }
+              if (!PosixPermissions.may(identity, found.orThrow(), PermissionBits.SEARCH)) {
+                return AsyncResults.denied("directory " + child.parent() + " may not be searched");
+              }
+              return checkAncestors(identity, found.orThrow(), depth + 1)
+                  .thenApply(
+                      since ->
+                          since.map(
+                              at -> {
+                                searchPermissions.add(key, at);
+                                return at;
+                              }));
+            });
+  }
+
+  /**
+   * Handles a failed parent lookup. Access to a file is allowed if its parent is gone, as can
+   * happen to an open unlinked file. All other cases, such as a directory that has just been moved,
+   * give EAGAIN.
+   */
+  private static CompletionStage<Result<Long>> onMissingParent(
+      InodePermissions child, Result<InodePermissions> parent, long now) {
+    boolean isGone =
+        parent instanceof Result.Failed<InodePermissions> f && f.errno() == Errno.ENOENT;
+    return isGone && !child.attributes().isDirectory()
+        ? AsyncResults.ok(now)
+        : AsyncResults.failed(
+            Errno.EAGAIN, "the path to inode " + child.attributes().inode() + " is not known now");
+  }
+}

@@ -1,0 +1,160 @@
+package io.troupe.gateway.authorization;
+
+import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.relay.ClientRequestEnvelope;
+
+/**
+ * Lists the requests that an untrusted client may send, and those that need an unrestricted key.
+ */
+final class RequestAllowList {
+  /**
+   * The least privileged sender of a request: any untrusted client ("guest"), one with an
+   * unrestricted key, or a node.
+   */
+  enum RequiredPrivilege {
+    ANY_GUEST,
+    UNLIMITED_GUEST,
+    NODE
+  }
+
+  private RequestAllowList() {}
+
+  static RequiredPrivilege requiredFor(ClientRequestEnvelope command) {
+    return switch (command) {
+      case ClientRequestEnvelope.ToGate c -> RequiredPrivilege.ANY_GUEST;
+      case ClientRequestEnvelope.ToVolume c -> requiredFor(c.command());
+      case ClientRequestEnvelope.ToMember c -> requiredFor(c.command());
+      case ClientRequestEnvelope.ToFile c -> requiredFor(c.command());
+      case ClientRequestEnvelope.ToReplica c ->
+          new OsdId(c.file().volume().uuid()).isSet()
+              ? RequiredPrivilege.NODE
+              : requiredFor(c.command());
+      case ClientRequestEnvelope.ToDirectory c -> requiredFor(c.command());
+    };
+  }
+
+  private static RequiredPrivilege requiredFor(VolumeCommand command) {
+    return switch (command) {
+      case VolumeCommand.Once c -> requiredFor(c.command());
+      case VolumeCommand.Durable c -> requiredFor(c.change());
+      case VolumeCommand.Held c -> requiredFor(c.read());
+      case VolumeCommand.Relaxed c -> requiredFor(c.read());
+      case VolumeCommand.Follow _,
+          VolumeCommand.FollowAll _,
+          VolumeCommand.GetProtection _,
+          VolumeCommand.GetReservation _ ->
+          RequiredPrivilege.NODE;
+      case VolumeCommand.Retire _,
+          VolumeCommand.Enclose _,
+          VolumeCommand.CountLinks _,
+          VolumeCommand.OpenFiles _,
+          VolumeCommand.SetQuota _,
+          VolumeCommand.ListQuotas _,
+          VolumeCommand.ReadAudit _ ->
+          RequiredPrivilege.UNLIMITED_GUEST;
+      case VolumeCommand.Lookup _,
+          VolumeCommand.GetAttributes _,
+          VolumeCommand.Describe _,
+          VolumeCommand.ReadDirectory _,
+          VolumeCommand.ReadLink _,
+          VolumeCommand.GetXattr _,
+          VolumeCommand.ListXattrs _,
+          VolumeCommand.GetUsage _,
+          VolumeCommand.GetQuotas _,
+          VolumeCommand.Change _,
+          VolumeCommand.RenewTerm _,
+          VolumeCommand.EndTerm _,
+          VolumeCommand.Claim _,
+          VolumeCommand.Reserve _,
+          VolumeCommand.HandOver _,
+          VolumeCommand.Allow _,
+          VolumeCommand.ReturnAllowances _,
+          VolumeCommand.Watch _,
+          VolumeCommand.OpenFile _,
+          VolumeCommand.CloseFiles _,
+          VolumeCommand.GetIncarnation _,
+          VolumeCommand.Reopen _,
+          VolumeCommand.RenewSession _,
+          VolumeCommand.EndSession _,
+          VolumeCommand.ClaimLocks _,
+          VolumeCommand.TellLocks _,
+          VolumeCommand.FindLock _,
+          VolumeCommand.Sync _,
+          VolumeCommand.Vouch _,
+          VolumeCommand.ReturnVoucher _ ->
+          RequiredPrivilege.ANY_GUEST;
+      default -> RequiredPrivilege.NODE;
+    };
+  }
+
+  private static RequiredPrivilege requiredFor(FileCommand command) {
+    return switch (command) {
+      case FileCommand.Truncate _, FileCommand.FinishCut _ -> RequiredPrivilege.ANY_GUEST;
+      case FileCommand.SetReplicas c -> RequiredPrivilege.UNLIMITED_GUEST;
+      default -> RequiredPrivilege.NODE;
+    };
+  }
+
+  private static RequiredPrivilege requiredFor(ReplicaCommand command) {
+    return switch (command) {
+      case ReplicaCommand.Sync _, ReplicaCommand.SyncOf _, ReplicaCommand.Describe _ ->
+          RequiredPrivilege.ANY_GUEST;
+      case ReplicaCommand.FindExtents c ->
+          c.checks() ? RequiredPrivilege.UNLIMITED_GUEST : RequiredPrivilege.ANY_GUEST;
+      case ReplicaCommand.CopyRange c -> RequiredPrivilege.UNLIMITED_GUEST;
+      default -> RequiredPrivilege.NODE;
+    };
+  }
+
+  private static RequiredPrivilege requiredFor(DirServiceCommand command) {
+    return switch (command) {
+      case DirServiceCommand.GetNews _, DirServiceCommand.GetKeepers _ ->
+          RequiredPrivilege.ANY_GUEST;
+      case DirServiceCommand.CreateVolume _,
+          DirServiceCommand.RemoveVolume _,
+          DirServiceCommand.ChangeDurability _,
+          DirServiceCommand.ChangeFeature _,
+          DirServiceCommand.GiveUpNode _,
+          DirServiceCommand.DrainOsd _,
+          DirServiceCommand.ChangePartition _,
+          DirServiceCommand.GetPartitions _,
+          DirServiceCommand.ChangeKeepers _,
+          DirServiceCommand.MakeSets _ ->
+          RequiredPrivilege.UNLIMITED_GUEST;
+      default -> RequiredPrivilege.NODE;
+    };
+  }
+
+  /** Whether a request is part of metadata write-back. */
+  static boolean isWriteBack(ClientRequestEnvelope command) {
+    return switch (innermost(command)) {
+      case VolumeCommand.Claim _,
+          VolumeCommand.Reserve _,
+          VolumeCommand.HandOver _,
+          VolumeCommand.Allow _,
+          VolumeCommand.ReturnAllowances _ ->
+          true;
+      default -> false;
+    };
+  }
+
+  /** Returns the command without its envelopes. */
+  static Object innermost(Object command) {
+    return switch (command) {
+      case ClientRequestEnvelope.ToVolume c -> innermost(c.command());
+      case ClientRequestEnvelope.ToMember c -> innermost(c.command());
+      case ClientRequestEnvelope.ToFile c -> c.command();
+      case ClientRequestEnvelope.ToReplica c -> c.command();
+      case ClientRequestEnvelope.ToDirectory c -> c.command();
+      case VolumeCommand.Once c -> innermost(c.command());
+      case VolumeCommand.Durable c -> c.change();
+      case VolumeCommand.Held c -> c.read();
+      case VolumeCommand.Relaxed c -> c.read();
+      default -> command;
+    };
+  }
+}

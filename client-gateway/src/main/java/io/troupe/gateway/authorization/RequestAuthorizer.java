@@ -1,0 +1,359 @@
+package io.troupe.gateway.authorization;
+
+import io.troupe.actors.access.InodePermissions;
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.PermissionBits;
+import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Acl;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.permission.NamespaceChangeAuthorizer;
+import io.troupe.actors.permission.PosixPermissions;
+import io.troupe.actors.permission.UserIdTranslator;
+import io.troupe.actors.permission.UserIdentity;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.DentryPrecondition;
+import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.Requester;
+import io.troupe.actors.volume.SessionOpenCount;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.relay.ClientRequestEnvelope;
+import io.troupe.gateway.session.SessionLeaseRenewer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+
+/**
+ * Authorizes an untrusted client's request to one volume, after it has passed the {@link
+ * RequestAllowList}. The request is accepted, possibly rewritten, or refused. Pure, apart from the
+ * reads of its {@link AuthorizedInodeLookup}.
+ */
+record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
+  private static final Name DOT = Name.of(".");
+
+  private KeyPermissions grant() {
+    return inodeLookup.grant();
+  }
+
+  private UserIdentity anyUserOfKey() {
+    return UserIdentity.of(grant(), OptionalInt.empty());
+  }
+
+  /** Whether each inode of the volume may be read. */
+  private boolean seesAll() {
+    return grant().seesAll();
+  }
+
+  private WriteBackAuthorizer batches() {
+    return new WriteBackAuthorizer(inodeLookup);
+  }
+
+  /** Returns the requester for the audit log. */
+  Requester requester(OptionalInt uid) {
+    return new Requester(inodeLookup.client().name(), grant().userInCluster(uid));
+  }
+
+  static OptionalInt uidOf(RequestAttemptContext attempt) {
+    return attempt.requester().map(Requester::uid).orElse(OptionalInt.empty());
+  }
+
+  CompletionStage<Result<VolumeCommand>> authorize(VolumeCommand command) {
+    return switch (command) {
+      case VolumeCommand.Once c -> authorizeOnce(c.attempt(), c.command());
+      case VolumeCommand.Change _, VolumeCommand.Durable _, VolumeCommand.HandOver _ ->
+          AsyncResults.failed(
+              Errno.EINVAL, "a change from an untrusted client needs an operation id");
+      case VolumeCommand.Held c ->
+          AsyncResults.then(
+              read(c.read()), read -> AsyncResults.ok(new VolumeCommand.Held(c.holder(), read)));
+      case VolumeCommand.Relaxed c ->
+          AsyncResults.then(
+              read(c.read()), read -> AsyncResults.ok(new VolumeCommand.Relaxed(c.maxAge(), read)));
+      case VolumeCommand.Read c -> AsyncResults.then(read(c), AsyncResults::ok);
+      case VolumeCommand.Claim c when grant().isLimited() -> batches().authorize(c);
+      case VolumeCommand.Reserve c when grant().isLimited() -> batches().authorize(c);
+      case VolumeCommand.Allow c when grant().isLimited() -> batches().authorize(c);
+      case VolumeCommand.Watch c ->
+          seesAll()
+              ? AsyncResults.ok(c)
+              : AsyncResults.denied(
+                  "watching changes needs a key for the whole volume and all users");
+      case VolumeCommand.OpenFile c -> checkAccess(c.inode(), c, found -> true);
+      case VolumeCommand.Reopen c when !seesAll() -> reopen(c);
+      case VolumeCommand.RenewSession c when grant().isLimited() ->
+          AsyncResults.ok(
+              new VolumeCommand.RenewSession(
+                  scopedSessionId(c.id().toString()),
+                  c.session(),
+                  Optional.empty(),
+                  c.verify(),
+                  c.reportedEpoch(),
+                  c.replyTo()));
+      case VolumeCommand.EndSession c
+          when grant().isLimited() && SessionLeaseRenewer.isUuid(c.session()) ->
+          AsyncResults.ok(
+              new VolumeCommand.EndSession(scopedSessionId(c.session()).toString(), c.replyTo()));
+      case VolumeCommand.ClaimLocks c -> checkAccess(c.inode(), c, this::mayLock);
+      case VolumeCommand.TellLocks c -> checkAccess(c.inode(), c, this::mayLock);
+      case VolumeCommand.FindLock c -> checkAccess(c.inode(), c, this::mayLock);
+      case VolumeCommand.Vouch c ->
+          grant().writes()
+              ? checkAccess(
+                  c.writer().inode(),
+                  c,
+                  found -> PosixPermissions.may(anyUserOfKey(), found, PermissionBits.WRITE))
+              : NamespaceChangeAuthorizer.readOnly();
+      default -> AsyncResults.ok(command);
+    };
+  }
+
+  /**
+   * The id under which the MRC stores a session of this key, so that the key cannot name another
+   * client's session. It depends on the key's name, which survives a replacement of the key.
+   */
+  private UUID scopedSessionId(String session) {
+    return UUID.nameUUIDFromBytes(
+        (inodeLookup.client().name() + "/" + session).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Removes the files that the client may not access. Ancestors are not checked, because they may
+   * be in unavailable partitions.
+   */
+  private CompletionStage<Result<VolumeCommand>> reopen(VolumeCommand.Reopen c) {
+    if (c.files().size() > VolumeCommand.MAX_REOPENED) {
+      return AsyncResults.failed(
+          Errno.EINVAL, c.files().size() + " files are too many for one request");
+    }
+    List<CompletableFuture<Result<SessionOpenCount>>> lookups =
+        c.files().stream()
+            .map(
+                open ->
+                    AsyncResults.then(
+                            inodeLookup.findInSubtree(open.inode(), Name.NONE),
+                            found ->
+                                AsyncResults.okIf(
+                                    !open.locks() || mayLock(found), open, Errno.EACCES))
+                        .toCompletableFuture())
+            .toList();
+    return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            over -> {
+              List<Result<SessionOpenCount>> all =
+                  lookups.stream().map(CompletableFuture::join).toList();
+              return all.stream()
+                      .anyMatch(
+                          r ->
+                              r instanceof Result.Failed<SessionOpenCount> f
+                                  && (f.errno() == Errno.EAGAIN || f.errno() == Errno.ETIMEDOUT))
+                  ? Result.failed(Errno.EAGAIN, "not all files could be checked")
+                  : Result.ok(
+                      new VolumeCommand.Reopen(
+                          c.incarnation(),
+                          c.round(),
+                          c.session(),
+                          all.stream()
+                              .filter(r -> r instanceof Result.Ok<SessionOpenCount>)
+                              .map(Result::orThrow)
+                              .toList(),
+                          c.replyTo(),
+                          c.epoch()));
+            });
+  }
+
+  /** Always allows a sync, which reveals nothing and must work without an MRC. */
+  CompletionStage<Result<ReplicaCommand>> authorize(long inode, ReplicaCommand command) {
+    return command instanceof ReplicaCommand.Sync || command instanceof ReplicaCommand.SyncOf
+        ? AsyncResults.ok(command)
+        : checkAccess(inode, command, found -> true);
+  }
+
+  private boolean mayLock(InodePermissions file) {
+    return PosixPermissions.may(anyUserOfKey(), file, PermissionBits.READ)
+        || PosixPermissions.may(anyUserOfKey(), file, PermissionBits.WRITE);
+  }
+
+  private <C> CompletionStage<Result<C>> checkAccess(
+      long inode, C command, Predicate<InodePermissions> rule) {
+    return seesAll()
+        ? AsyncResults.ok(command)
+        : AsyncResults.then(
+            inodeLookup.find(anyUserOfKey(), inode, Name.NONE),
+            found -> AsyncResults.okIf(rule.test(found), command, Errno.EACCES));
+  }
+
+  private CompletionStage<Result<VolumeCommand.Read>> read(VolumeCommand.Read read) {
+    return switch (read) {
+      case VolumeCommand.Lookup c -> lookup(c);
+      case VolumeCommand.ReadDirectory c ->
+          checkAccess(
+              c.inode(),
+              c,
+              found -> PosixPermissions.may(anyUserOfKey(), found, PermissionBits.READ));
+      case VolumeCommand.GetXattr c ->
+          checkAccess(
+              c.inode(),
+              c,
+              found -> PosixPermissions.mayReadXattr(anyUserOfKey(), found, c.name()));
+      case VolumeCommand.GetAttributes c -> checkAccess(c.inode(), c, found -> true);
+      case VolumeCommand.Describe c -> checkAccess(c.inode(), c, found -> true);
+      case VolumeCommand.ReadLink c -> checkAccess(c.inode(), c, found -> true);
+      case VolumeCommand.ListXattrs c -> checkAccess(c.inode(), c, found -> true);
+      case VolumeCommand.GetQuotas c ->
+          AsyncResults.okIf(
+              seesAll()
+                  || c.accounts().stream()
+                      .allMatch(
+                          a -> a.equals(Account.VOLUME) || a.kind() == Account.Kind.DIRECTORY),
+              c,
+              Errno.EACCES);
+      case VolumeCommand.GetUsage _, VolumeCommand.ListQuotas _, VolumeCommand.ReadAudit _ ->
+          AsyncResults.ok(read);
+      case VolumeCommand.Follow _,
+          VolumeCommand.FollowAll _,
+          VolumeCommand.GetProtection _,
+          VolumeCommand.GetReservation _ ->
+          AsyncResults.denied("");
+    };
+  }
+
+  /**
+   * Treats the client's root as its own parent. A missing directory gives ESTALE, as it does at the
+   * MRC.
+   */
+  private CompletionStage<Result<VolumeCommand.Read>> lookup(VolumeCommand.Lookup c) {
+    VolumeCommand.Read within =
+        c.parent() == grant().root() && c.name().isDots()
+            ? new VolumeCommand.Lookup(c.parent(), DOT, c.replyTo())
+            : c;
+    return checkAccess(
+            c.parent(),
+            within,
+            found ->
+                !found.attributes().isDirectory()
+                    || PosixPermissions.may(anyUserOfKey(), found, PermissionBits.SEARCH))
+        .thenApply(
+            result ->
+                result instanceof Result.Failed<VolumeCommand.Read> f && f.errno() == Errno.ENOENT
+                    ? Result.failed(Errno.ESTALE, "no directory " + c.parent())
+                    : result);
+  }
+
+  private CompletionStage<Result<VolumeCommand>> authorizeOnce(
+      RequestAttemptContext attempt, VolumeCommand.Repeatable command) {
+    OptionalInt uid = uidOf(attempt);
+    BiFunction<
+            VolumeCommand.Repeatable,
+            List<DentryPrecondition>,
+            CompletionStage<Result<VolumeCommand>>>
+        pass =
+            (passed, preconditions) ->
+                AsyncResults.ok(
+                    new VolumeCommand.Once(attempt.by(requester(uid), preconditions), passed));
+    boolean mayChangeAll = seesAll() && grant().writes() && grant().users().isEmpty();
+    if (!grant().isLimited() || (mayChangeAll && !(command instanceof VolumeCommand.HandOver))) {
+      return pass.apply(command, List.of());
+    }
+    NamespaceChangeAuthorizer changes = new NamespaceChangeAuthorizer(grant(), uid, inodeLookup);
+    return switch (command) {
+      case VolumeCommand.Change c ->
+          AsyncResults.then(changes.authorize(c), p -> pass.apply(p.change(), p.preconditions()));
+      case VolumeCommand.Durable c ->
+          AsyncResults.then(
+              changes.authorize(c.change()),
+              p -> pass.apply(new VolumeCommand.Durable(p.change()), p.preconditions()));
+      case VolumeCommand.OpenFile c ->
+          AsyncResults.then(
+              checkAccess(c.inode(), c, found -> true), open -> pass.apply(open, List.of()));
+      case VolumeCommand.HandOver c ->
+          AsyncResults.then(batches().authorize(c), passed -> pass.apply(passed, List.of()));
+      case VolumeCommand.OpenFiles _, VolumeCommand.BeginTruncate _ -> AsyncResults.denied("");
+    };
+  }
+
+  CompletionStage<Result<FileCommand>> authorize(long inode, FileCommand command) {
+    if (!(command instanceof FileCommand.Truncate c)) {
+      return checkAccess(inode, command, found -> true);
+    }
+    FileCommand named =
+        new FileCommand.Truncate(
+            c.attempt().by(requester(uidOf(c.attempt())), List.of()),
+            c.sizeBytes(),
+            c.session(),
+            c.writtenBytes(),
+            c.replyTo());
+    // An open file may have been opened by another user.
+    UserIdentity identity =
+        c.session().isPresent() ? anyUserOfKey() : UserIdentity.of(grant(), uidOf(c.attempt()));
+    return grant().writes()
+        ? AsyncResults.then(
+            inodeLookup.find(identity, inode, Name.NONE),
+            found ->
+                AsyncResults.okIf(
+                    PosixPermissions.may(identity, found, PermissionBits.WRITE),
+                    named,
+                    Errno.EACCES))
+        : NamespaceChangeAuthorizer.readOnly();
+  }
+
+  /** Authorizes an open, and returns the file's data locations if a capability is to be issued. */
+  CompletionStage<Result<Optional<ReplicaLocationList>>> authorize(ClientRequestEnvelope.Use use) {
+    boolean writes = (use.rights() & PermissionBits.WRITE) != 0;
+    if (use.rights() == 0 || (use.rights() & ~(PermissionBits.READ | PermissionBits.WRITE)) != 0) {
+      return AsyncResults.failed(Errno.EINVAL, "rights " + use.rights());
+    }
+    if (writes && !grant().writes()) {
+      return NamespaceChangeAuthorizer.readOnly();
+    }
+    UserIdentity identity = UserIdentity.of(grant(), use.uid());
+    return AsyncResults.then(
+        inodeLookup.find(identity, use.file().inode(), Name.NONE),
+        found ->
+            AsyncResults.okIf(
+                PosixPermissions.mayOpen(identity, found, use.rights()),
+                found
+                    .xlocs()
+                    .filter(
+                        x ->
+                            !writes
+                                || !PosixPermissions.isPrivilegedFor(identity, found.attributes())),
+                Errno.EACCES));
+  }
+
+  /** Returns the reply as the client may see it. */
+  static Object filterReply(KeyPermissions grant, ClientRequestEnvelope command, Object reply) {
+    if (reply instanceof DirectoryNews n && grant.place().isPresent()) {
+      return new DirectoryNews(
+          n.since(),
+          n.version(),
+          n.services(),
+          n.goneServices(),
+          n.volumes().stream().filter(v -> grant.has(v.id())).toList(),
+          n.goneVolumes(),
+          n.keepers(),
+          n.protocol(),
+          n.sets());
+    }
+    Optional<UserIdTranslator> numbers = UserIdTranslator.of(grant);
+    if (numbers.isEmpty() || !(reply instanceof Result.Ok<?>(Object value))) {
+      return reply;
+    }
+    return Result.ok(
+        value instanceof byte[] acl
+                && RequestAllowList.innermost(command) instanceof VolumeCommand.GetXattr c
+                && Acl.isAclXattr(c.name())
+            ? numbers.get().aclToClient(acl)
+            : numbers.get().toClient(value));
+  }
+}

@@ -1,0 +1,12 @@
+/**
+ * Authorizes the requests of untrusted clients, whose keys have a grant. Apart from object
+ * requests, they reach a node only through its {@link
+ * io.troupe.gateway.authorization.ClientAuthorizationGate}. {@link
+ * io.troupe.gateway.authorization.RequestAuthorizer} checks and rewrites each request, and {@link
+ * io.troupe.actors.permission.PosixPermissions} has the POSIX rules. Anything that is not
+ * explicitly allowed is refused.
+ */
+@NullMarked
+package io.troupe.gateway.authorization;
+
+import org.jspecify.annotations.NullMarked;

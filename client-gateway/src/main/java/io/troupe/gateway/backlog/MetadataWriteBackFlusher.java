@@ -1,0 +1,353 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.delegation.WriteBackBatchAck;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.PredictedMetadataChange;
+import io.troupe.gateway.succession.IdempotencyRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Flushes one {@link MetadataWriteBackQueue} to the MRC when a batch is full, when a caller waits,
+ * or after a short delay. Unanswered batches are resent for as long as the client lives. Confined
+ * to the gateway actor.
+ */
+final class MetadataWriteBackFlusher {
+  private static final Logger LOG = LoggerFactory.getLogger(MetadataWriteBackFlusher.class);
+
+  /**
+   * A batch of small files costs each replica set a commit, however few it has. A timer may take
+   * 150 ms more.
+   */
+  private static final Duration DELAY = Duration.ofMillis(150);
+
+  private record Waiter(long number, CompletableFuture<Result<Done>> done) {}
+
+  /** Asks that the batch with a certain change be synced. */
+  private static final class SyncRequest {
+    final long number;
+
+    /** The batch in flight contains the change, and requests a sync. */
+    boolean isSent;
+
+    boolean isSynced;
+
+    SyncRequest(long number) {
+      this.number = number;
+    }
+  }
+
+  private final MetadataWriteBack.WriteBackContext context;
+  private final PartitionId partition;
+  private final BacklogShelf.Entry entry;
+  private final MetadataWriteBackQueue backlog;
+  private final List<Waiter> waiters = new ArrayList<>();
+  private final List<SyncRequest> syncRequests = new ArrayList<>();
+  private boolean isScheduled;
+  private boolean isClosed;
+  private long pausedUntilNanos;
+  private boolean isDirty;
+  private final WriteBackErrorTracker refused;
+
+  /**
+   * Starts with the changes that are in the file.
+   *
+   * @param refused receives the changes that the MRC refuses
+   */
+  MetadataWriteBackFlusher(
+      MetadataWriteBack.WriteBackContext context,
+      BacklogShelf.Entry entry,
+      WriteBackErrorTracker refused) {
+    this.refused = refused;
+    this.context = context;
+    this.partition = new PartitionId(context.volume(), entry.partition());
+    this.entry = entry;
+    this.pausedUntilNanos = context.timer().nanos();
+    this.backlog = new MetadataWriteBackQueue(entry.file(), pausedUntilNanos);
+    this.isDirty = backlog.size() > 0;
+  }
+
+  /** Whether the MRC may lack some changes. */
+  boolean isDirty() {
+    return isDirty;
+  }
+
+  boolean isAccepting() {
+    return !isClosed && context.timer().nanos() - pausedUntilNanos >= 0;
+  }
+
+  /** Stops accepting changes for a second. */
+  void pause() {
+    pausedUntilNanos = context.timer().nanos() + Duration.ofSeconds(1).toNanos();
+  }
+
+  /**
+   * Keeps the timestamps in a backlog monotonic if the clock goes back. Otherwise a later timestamp
+   * would be mistaken for another client's change.
+   */
+  FileTime notBeforeLast(FileTime now) {
+    return backlog.lastTime().filter(last -> last.compareTo(now) > 0).orElse(now);
+  }
+
+  /**
+   * Appends a change; returns false if the backlog rejects it. On success, call {@link
+   * #sendOrSchedule}.
+   */
+  boolean add(PredictedMetadataChange change, boolean opens, IdempotencyRecord memo) {
+    boolean isAdded =
+        !isClosed
+            && backlog.add(
+                change.change(),
+                change.subjects(),
+                opens,
+                context.timer().nanos(),
+                number ->
+                    memo.note(
+                        IdempotencyRecord.Note.deferred(
+                            entry.file().holder(), change.attributes().inode(), number)));
+    isDirty |= isAdded;
+    return isAdded;
+  }
+
+  /**
+   * Back-pressure: if the backlog is full, completes when its oldest batch is answered or overdue.
+   * A change that went to the MRC instead would wait for the whole backlog.
+   */
+  Optional<CompletionStage<?>> awaitCapacity() {
+    if (!backlog.isFull() || isClosed) {
+      return Optional.empty();
+    }
+    long leftNanos = backlog.nanosUntilOverdue(context.timer().nanos());
+    if (leftNanos <= 0) {
+      return Optional.empty();
+    }
+    CompletableFuture<Result<Done>> done = new CompletableFuture<>();
+    waiters.add(new Waiter(backlog.first(), done));
+    context.timer().after(Duration.ofNanos(leftNanos), () -> done.complete(Result.ok(Done.DONE)));
+    return Optional.of(done);
+  }
+
+  /**
+   * Sends a batch now or after the delay. The caller must not hold the delegation cache's monitor.
+   */
+  void sendOrSchedule() {
+    if (backlog.size() >= MetadataWriteBackQueue.FULL_BATCH || !waiters.isEmpty()) {
+      send();
+    } else {
+      scheduleSend();
+    }
+  }
+
+  private void scheduleSend() {
+    if (isScheduled || !isDirty || isClosed) {
+      return;
+    }
+    isScheduled = true;
+    context
+        .timer()
+        .after(
+            DELAY,
+            () -> {
+              isScheduled = false;
+              send();
+            });
+  }
+
+  boolean closeLocally(long inode) {
+    return backlog.closeLocally(inode);
+  }
+
+  boolean isUnsent(long inode) {
+    return backlog.isUnsent(inode);
+  }
+
+  Set<Long> uncountedOpens() {
+    return backlog.uncountedOpens();
+  }
+
+  /** Completes when the MRC has all changes queued so far, or the request times out. */
+  CompletionStage<Result<Done>> flush() {
+    CompletableFuture<Result<Done>> done = new CompletableFuture<>();
+    if (!isDirty || isClosed) {
+      return CompletableFuture.completedFuture(isDirty ? closedError() : Result.ok(Done.DONE));
+    }
+    waiters.add(new Waiter(backlog.last(), done));
+    send();
+    return done;
+  }
+
+  /**
+   * Like {@link #flush}, but the MRC also syncs its log with the last batch, which saves the round
+   * trip of a separate sync.
+   *
+   * @return false if a sync is still needed: there was nothing to send, the last change was already
+   *     in flight, or its batch was refused
+   */
+  CompletionStage<Result<Boolean>> flushAndSync() {
+    SyncRequest request = new SyncRequest(backlog.last());
+    syncRequests.add(request);
+    return flush().thenApply(result -> finishSyncRequest(request, result));
+  }
+
+  private Result<Boolean> finishSyncRequest(SyncRequest request, Result<Done> flushed) {
+    syncRequests.remove(request);
+    return flushed.map(done -> request.isSynced);
+  }
+
+  /** Returns whether a batch that is about to be sent has to be synced. */
+  private boolean markSyncRequests(MetadataWriteBackQueue.Batch batch) {
+    for (SyncRequest request : syncRequests) {
+      long index = request.number - batch.first();
+      request.isSent = index >= 0 && index < batch.changes().size();
+    }
+    return syncRequests.stream().anyMatch(request -> request.isSent);
+  }
+
+  private Result<Done> closedError() {
+    return Result.failed(Errno.EIO, "volume " + partition.volume() + " was closed");
+  }
+
+  private void send() {
+    Optional<MetadataWriteBackQueue.Batch> next = isClosed ? Optional.empty() : backlog.nextBatch();
+    if (next.isEmpty()) {
+      return;
+    }
+    MetadataWriteBackQueue.Batch batch = next.get();
+    // No client may see a name or a size whose data is only in this mount's journal.
+    var unused =
+        context
+            .opens()
+            .get()
+            .awaitDataSent(batch.writtenFiles())
+            .thenAccept(
+                sent -> {
+                  if (sent instanceof Result.Failed<Done> f) {
+                    onReply(batch, Map.of(), f.as());
+                  } else {
+                    send(batch);
+                  }
+                });
+  }
+
+  private void send(MetadataWriteBackQueue.Batch batch) {
+    WriteBackOpenTracker opens = context.opens().get();
+    opens.flushCloses(partition);
+    Map<Long, Consumer<Boolean>> counting = new HashMap<>();
+    batch.opens().forEach((inode, number) -> counting.put(number, opens.beginOpen(inode)));
+    long holder = entry.file().holder();
+    List<Long> open = List.copyOf(batch.opens().keySet());
+    CompletionStage<Result<WriteBackBatchAck>> answer =
+        (markSyncRequests(batch) ? context.mrc().syncing() : context.mrc())
+            .once(
+                partition,
+                r ->
+                    new VolumeCommand.HandOver(
+                        holder, batch.first(), batch.changes(), open, opens.session(), r));
+    var unused =
+        answer
+            .exceptionally(
+                failure -> Result.failed(Errno.EIO, "cannot send the request: " + failure))
+            .thenAccept(result -> onReply(batch, counting, result));
+  }
+
+  private void onReply(
+      MetadataWriteBackQueue.Batch batch,
+      Map<Long, Consumer<Boolean>> counting,
+      Result<WriteBackBatchAck> result) {
+    long upTo =
+        switch (result) {
+          case Result.Ok<WriteBackBatchAck>(WriteBackBatchAck taken) -> onBatchResult(batch, taken);
+          case Result.Failed<WriteBackBatchAck> f ->
+              f.errno() == Errno.ESTALE ? Long.MAX_VALUE : 0; // the volume is gone
+        };
+    counting.forEach((number, counted) -> counted.accept(number <= upTo));
+    if (isClosed) {
+      return;
+    }
+    MetadataWriteBackQueue.BatchOutcome outcome = backlog.onReply(upTo);
+    boolean isClean =
+        result instanceof Result.Ok<WriteBackBatchAck>(WriteBackBatchAck t)
+            && t.conflicts().isEmpty();
+    for (SyncRequest request : syncRequests) {
+      request.isSynced |= request.isSent && isClean && request.number <= upTo;
+      request.isSent = false;
+    }
+    context.holder().handedOver(outcome.subjects());
+    outcome.closed().forEach(context.opens().get()::close);
+    completeWaiters(result);
+    if (upTo >= batch.first()) {
+      sendOrSchedule();
+    } else {
+      scheduleSend();
+    }
+  }
+
+  private long onBatchResult(MetadataWriteBackQueue.Batch batch, WriteBackBatchAck taken) {
+    if (!taken.isWelcome()) {
+      context.holder().dropClaims(partition.number());
+    }
+    if (!taken.conflicts().isEmpty()) {
+      onRefusal(batch, taken);
+    }
+    return taken.upTo();
+  }
+
+  private void onRefusal(MetadataWriteBackQueue.Batch batch, WriteBackBatchAck taken) {
+    List<BufferedMetadataChange.Mutation> changes =
+        batch.mutations(taken.refusedFrom(), taken.upTo());
+    boolean isCertain = taken.refusedFrom() != 0;
+    refused.add(changes, isCertain);
+    context.holder().misled(partition.number());
+    // The answer to a recall ends the eviction, so it has to follow all dependent changes.
+    waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
+    for (String why : taken.conflicts()) {
+      LOG.error("partition={} event=conflict detail={}", partition, FileNameEncoding.quote(why));
+    }
+    if (isCertain) {
+      for (BufferedMetadataChange.Mutation c : changes) {
+        LOG.error(
+            "partition={} inode={} event=change-refused change={}",
+            partition,
+            c.inode(),
+            FileNameEncoding.quote(c.describe()));
+      }
+    }
+  }
+
+  private void completeWaiters(Result<?> result) {
+    isDirty = backlog.size() > 0;
+    List<Waiter> ready =
+        waiters.stream()
+            .filter(w -> result instanceof Result.Failed<?> || backlog.isFlushed(w.number()))
+            .toList();
+    waiters.removeAll(ready);
+    ready.forEach(w -> w.done().complete(result.map(taken -> Done.DONE)));
+  }
+
+  /** Stops flushing. The remaining changes are left for the next mount. */
+  void close() {
+    if (isClosed) {
+      return;
+    }
+    isClosed = true;
+    entry.putBack();
+    completeWaiters(closedError());
+  }
+}

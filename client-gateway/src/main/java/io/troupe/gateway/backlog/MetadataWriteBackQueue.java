@@ -1,0 +1,220 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.actors.volume.VolumeCommand;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongConsumer;
+
+/**
+ * The metadata write-back queue of one client in one partition: the changes that were completed
+ * locally and that the MRC may not have yet, in order. One batch is in flight at a time. The queue
+ * tracks which of its new files are open, because the MRC cannot count those opens before it has
+ * the files. Not thread-safe; no I/O, no clock.
+ */
+final class MetadataWriteBackQueue {
+  /** A batch of this size is sent even if no caller waits for it. */
+  static final int FULL_BATCH = VolumeCommand.MAX_HANDED_OVER;
+
+  private static final int MAX_CHANGES = 1_024;
+
+  /** No changes are accepted while the oldest is older, so that programs notice a stalled flush. */
+  private static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private record QueuedChange(
+      BacklogFile.LoggedChange logged, List<Long> subjects, long sinceNanos) {}
+
+  /**
+   * Consecutive changes that are sent in one request.
+   *
+   * @param opens maps each open new inode to the number of the change that creates it
+   */
+  record Batch(long first, List<BufferedMetadataChange> changes, Map<Long, Long> opens) {
+    /** Returns the mutations whose numbers lie in the inclusive range. */
+    List<BufferedMetadataChange.Mutation> mutations(long from, long to) {
+      List<BufferedMetadataChange.Mutation> found = new ArrayList<>();
+      for (int i = 0; i < changes.size(); i++) {
+        if (first + i >= from
+            && first + i <= to
+            && changes.get(i) instanceof BufferedMetadataChange.Mutation c) {
+          found.add(c);
+        }
+      }
+      return found;
+    }
+
+    /** The files that the batch creates or gives a size. */
+    List<Long> writtenFiles() {
+      List<Long> inodes = new ArrayList<>();
+      for (BufferedMetadataChange change : changes) {
+        if (change instanceof BufferedMetadataChange.Make made && made.xlocs().isPresent()) {
+          inodes.add(made.inode());
+        } else if (change instanceof BufferedMetadataChange.ReportSize report) {
+          inodes.add(report.inode());
+        }
+      }
+      return inodes;
+    }
+  }
+
+  /**
+   * The consequences of the MRC's reply to a batch.
+   *
+   * @param subjects the cache keys of the changes that the MRC now has
+   * @param closed files whose open the MRC has counted, and that were closed meanwhile
+   */
+  record BatchOutcome(List<Long> subjects, List<Long> closed) {}
+
+  private final BacklogFile file;
+  private final Deque<QueuedChange> waiting = new ArrayDeque<>();
+
+  /** Open files that the MRC has not counted, with the number of the change that creates each. */
+  private final Map<Long, Long> open = new HashMap<>();
+
+  /** The subset of {@link #open} that was sent to the MRC, which may have counted them. */
+  private final Set<Long> sent = new HashSet<>();
+
+  private final Set<Long> closed = new HashSet<>();
+  private Optional<Batch> inFlight = Optional.empty();
+  private long last;
+
+  /** Loads the changes in the file, and treats all files that they create as open. */
+  MetadataWriteBackQueue(BacklogFile file, long nanos) {
+    this.file = file;
+    for (BacklogFile.LoggedChange logged : file.readAll()) {
+      enqueue(logged, List.of(), true, nanos);
+    }
+  }
+
+  private void enqueue(
+      BacklogFile.LoggedChange logged, List<Long> subjects, boolean opens, long nanos) {
+    last = logged.number();
+    waiting.add(new QueuedChange(logged, subjects, nanos));
+    if (logged.change() instanceof BufferedMetadataChange.Make made
+        && opens
+        && made.xlocs().isPresent()) {
+      open.put(made.inode(), last);
+    }
+  }
+
+  /**
+   * Appends a change; returns false if the backlog is full or overdue.
+   *
+   * @param opens whether the change creates a file and leaves it open
+   * @param before receives the change's number before the record becomes valid
+   */
+  boolean add(
+      BufferedMetadataChange change,
+      List<Long> subjects,
+      boolean opens,
+      long nanos,
+      LongConsumer before) {
+    if (isFull() || nanosUntilOverdue(nanos) < 0) {
+      return false;
+    }
+    Optional<BacklogFile.LoggedChange> logged =
+        file.add(last + 1, change, () -> before.accept(last + 1));
+    logged.ifPresent(n -> enqueue(n, subjects, opens, nanos));
+    return logged.isPresent();
+  }
+
+  boolean isFull() {
+    return waiting.size() >= MAX_CHANGES;
+  }
+
+  /** The time until the oldest change is overdue; negative once it is. */
+  long nanosUntilOverdue(long nanos) {
+    return MAX_AGE_NANOS - (waiting.isEmpty() ? 0 : nanos - waiting.getFirst().sinceNanos());
+  }
+
+  /** The number of the oldest change. The backlog must not be empty. */
+  long first() {
+    return waiting.getFirst().logged().number();
+  }
+
+  int size() {
+    return waiting.size();
+  }
+
+  /** The number of the last change. */
+  long last() {
+    return last;
+  }
+
+  Optional<FileTime> lastTime() {
+    return Optional.ofNullable(waiting.peekLast()).map(w -> w.logged().change().at());
+  }
+
+  /** Whether the MRC has all changes up to that number. */
+  boolean isFlushed(long number) {
+    return waiting.isEmpty() || first() > number;
+  }
+
+  /** Returns the open files that the MRC has not counted. */
+  Set<Long> uncountedOpens() {
+    return Set.copyOf(open.keySet());
+  }
+
+  /** Whether the file is open and its create has not been part of a batch yet. */
+  boolean isUnsent(long inode) {
+    return open.containsKey(inode) && !sent.contains(inode);
+  }
+
+  /** Closes the open that created a file; returns false if the caller must notify the MRC. */
+  boolean closeLocally(long inode) {
+    if (sent.contains(inode)) {
+      return closed.add(inode);
+    }
+    return open.remove(inode) != null;
+  }
+
+  /** Returns the next batch, unless one is in flight. The caller then calls {@link #onReply}. */
+  Optional<Batch> nextBatch() {
+    if (inFlight.isPresent() || waiting.isEmpty()) {
+      return Optional.empty();
+    }
+    long first = first();
+    List<BufferedMetadataChange> changes =
+        waiting.stream()
+            .limit(VolumeCommand.MAX_HANDED_OVER)
+            .map(w -> w.logged().change())
+            .toList();
+    Map<Long, Long> opens = new HashMap<>(open);
+    opens.values().removeIf(number -> number >= first + changes.size());
+    sent.addAll(opens.keySet());
+    inFlight = Optional.of(new Batch(first, changes, opens));
+    return inFlight;
+  }
+
+  /**
+   * Completes the batch in flight.
+   *
+   * @param upTo the MRC has all changes up to this number; 0 if unknown
+   */
+  BatchOutcome onReply(long upTo) {
+    Batch batch = inFlight.orElseThrow();
+    long end = Math.min(upTo, batch.first() + batch.changes().size() - 1);
+    List<Long> subjects = new ArrayList<>();
+    while (!isFlushed(end)) {
+      QueuedChange taken = waiting.remove();
+      subjects.addAll(taken.subjects());
+      file.removeThrough(taken.logged());
+    }
+    open.values().removeIf(number -> number <= end);
+    sent.retainAll(open.keySet());
+    BatchOutcome outcome =
+        new BatchOutcome(subjects, closed.stream().filter(inode -> !sent.contains(inode)).toList());
+    closed.retainAll(sent);
+    inFlight = Optional.empty();
+    return outcome;
+  }
+}

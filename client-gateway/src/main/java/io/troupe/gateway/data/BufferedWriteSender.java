@@ -1,0 +1,605 @@
+package io.troupe.gateway.data;
+
+import static io.troupe.actors.ask.AsyncResults.done;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectIoResult;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.gateway.data.WriteBuffer.Extent;
+import io.troupe.gateway.io.ObjectRange;
+import io.troupe.gateway.journal.WriteJournal;
+import io.troupe.gateway.journal.WriteJournalEntry;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The write-back state of one open file: puts writes into the journal, sends them to the OSDs, and
+ * notifies waiters when they have arrived. Confined to the gateway actor.
+ *
+ * <p>No OSD begins a write after the delegation lease expires, when the MRC may give the file to
+ * another client. If the lease generation ends, or an OSD refuses the truncate epoch or location,
+ * the writes are <i>suspended</i>. They resume when this client is the sole writer and sole opener
+ * again, and the MRC shows no change after the last of them; otherwise they are discarded, and the
+ * next call fails.
+ *
+ * <p>Events change the state and then call {@link #pump}. It finishes each state change before it
+ * sends requests and completes futures, because their continuations may call this class again.
+ */
+final class BufferedWriteSender {
+  private static final Logger LOG = LoggerFactory.getLogger(BufferedWriteSender.class);
+  private static final Result<Done> OK = Result.ok(Done.DONE);
+
+  /**
+   * The lease generation of a client without delegations that sends the journal of a dead mount.
+   */
+  private static final long NO_LEASE_GENERATION = 0;
+
+  /** The timeout of writes that no lease limits. It applies twice: in the queue, and at the OSD. */
+  private static final Duration UNFENCED_TIMEOUT = Duration.ofSeconds(5);
+
+  /** With less of the lease left, a write waits for the renewal. */
+  private static final long MIN_LEASE_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** A write that times out is halved down to this, so that a slow link meets the deadline. */
+  private static final int MIN_SPLIT_BYTES = 32 << 10;
+
+  /** A larger write and its sync together might miss the deadline. */
+  static final int MAX_SYNCED_WRITE_BYTES = 64 << 10;
+
+  private record Barrier(
+      long sequence,
+      WriteDrainReason reason,
+      long sinceNanos,
+      CompletableFuture<Result<Done>> done) {}
+
+  private final DataWriteBack writeBack;
+  private final OpenInode open;
+  private final FileWriteState content;
+  private final FileDelegationView leases;
+  private final WriteBackoff backoff;
+  private final long inode;
+  private final WriteBuffer buffer;
+  private final ExtentWriter extents;
+  private final SmallFileWriteTracker smallFile = new SmallFileWriteTracker();
+  private final List<Barrier> barriers = new ArrayList<>(0);
+
+  /** The lease generation in which the buffered writes may be sent. */
+  private long leaseGeneration;
+
+  /** A close or an fsync may report this size although some of the data is still buffered. */
+  private long earlySizeBytes;
+
+  private boolean isPumping;
+  private boolean isSuspended;
+  private boolean isVerifying;
+
+  /** Why writes were discarded, until a call has reported it. */
+  private Optional<Result.Failed<Done>> error = Optional.empty();
+
+  /** A journal entry that passes {@link #error} on to the next process. */
+  private Optional<WriteMemoryBudget.Copy> lossMarker = Optional.empty();
+
+  BufferedWriteSender(DataWriteBack writeBack, OpenInode open) {
+    this.writeBack = writeBack;
+    this.open = open;
+    this.content = open.content();
+    this.leases = writeBack.leases();
+    this.backoff = new WriteBackoff(writeBack.content().retry());
+    this.inode = open.file().inode();
+    this.buffer =
+        new WriteBuffer(writeBack.isRuleEnabled(WriteBackSafetyRule.ORDER_OVERLAPPING_WRITES));
+    this.extents = new ExtentWriter(writeBack, open, buffer);
+  }
+
+  // ---- accepting writes
+
+  /**
+   * Puts a write into the journal; {@link #pump} follows. A recall either prevents the write or
+   * waits for it.
+   *
+   * @return false if the write has to be synchronous
+   */
+  boolean add(
+      WriteJournal journal,
+      FileWriteState.Target target,
+      long offset,
+      List<ObjectRange> ranges,
+      WritePayload source) {
+    long leaseNumber = leases.leaseNumber(inode);
+    long current = leases.leaseGeneration(inode);
+    boolean isAdded =
+        writeBack.mayBuffer(inode)
+            && acceptsWrites(current, target)
+            && extents.add(leaseNumber, journal, target, offset, ranges, source);
+    if (isAdded) {
+      leaseGeneration = current;
+    }
+    return isAdded;
+  }
+
+  private boolean acceptsWrites(long currentGeneration, FileWriteState.Target target) {
+    return error.isEmpty()
+        && !writeBack.isClosed()
+        && (buffer.isEmpty()
+            || (isHealthy()
+                && currentGeneration == leaseGeneration
+                && target.epoch() == extents.truncateEpoch()));
+  }
+
+  private boolean isHealthy() {
+    return !isSuspended
+        && !backoff.isFailing()
+        && buffer.oldest().filter(e -> e.isDiscarded).isEmpty();
+  }
+
+  /**
+   * Takes over the unacknowledged writes of a dead process, in their order. They are suspended
+   * until the MRC has shown that the file is unchanged. {@link #pump} follows.
+   */
+  void recover(List<WriteMemoryBudget.Copy> copies) {
+    isSuspended = true;
+    extents.recover(copies);
+  }
+
+  // ---- waiting
+
+  /** Completes when the writes to a range are acknowledged or discarded; EIO after the timeout. */
+  CompletionStage<Result<Done>> drain(WriteDrainReason reason, long from, long to) {
+    CompletableFuture<Result<Done>> done = new CompletableFuture<>();
+    long sequence = writeBack.isRuleEnabled(reason.rule) ? buffer.lastOverlapping(from, to) : 0;
+    if (sequence == 0 || (reason == WriteDrainReason.PUBLISH && !isMetadataAhead())) {
+      return done();
+    }
+    if (reason != WriteDrainReason.BACKGROUND && sequence == buffer.lastSequence()) {
+      buffer.sealTail();
+    }
+    barriers.add(new Barrier(sequence, reason, backoff.now(), done));
+    pump();
+    return done;
+  }
+
+  /**
+   * Whether the backlog may have a name or a size whose data is buffered. Other size reports stop
+   * at the buffered writes, so an unreachable OSD need not hold the whole backlog up for them.
+   */
+  private boolean isMetadataAhead() {
+    return earlySizeBytes > 0 || !isOldestPublished();
+  }
+
+  /** Sends the newest extent without waiting for a write that would join it. */
+  void sendTail() {
+    buffer.sealTail();
+    pump();
+  }
+
+  /** Whether this is a closed small file, whose data the next batch of the backlog sends. */
+  boolean isSentWithBacklog() {
+    return earlySizeBytes > 0 && hasTail() && leases.hasBufferedChanges(inode);
+  }
+
+  boolean hasTail() {
+    return buffer.tail().isPresent();
+  }
+
+  /** Whether that time would look like a later write by another client. */
+  boolean isAfterLastWrite(FileTime time) {
+    return extents.isAfterLastWrite(time);
+  }
+
+  /**
+   * Before an fsync: if one small write is all that its OSD has to sync, that write carries the
+   * sync, and the MRC may commit the size at the same time.
+   */
+  void attachSync() {
+    buffer
+        .tail()
+        .filter(tail -> buffer.oldest().equals(Optional.of(tail)))
+        .filter(
+            tail -> tail.lengthBytes <= MAX_SYNCED_WRITE_BYTES && isHealthy() && !hasLostLease())
+        .filter(
+            tail -> !content.hasUnsynced(ExtentWriter.osdOf(content.target().xlocs(), tail.offset)))
+        .ifPresent(
+            tail -> {
+              tail.carriesSync = true;
+              earlySizeBytes = content.sizeBytes();
+              updateReportLimit();
+            });
+  }
+
+  // ---- small files
+
+  /** Whether a close may return now; if so, the next report includes the buffered writes. */
+  boolean closesInBackground() {
+    if (!smallFile.isComplete()
+        || content.sizeBytes() > SmallFileWriteTracker.MAX_FILE_BYTES
+        || error.isPresent()
+        || !isHealthy()
+        || !leases.isExclusive(inode)
+        || !leases.isClaimed(inode)) {
+      return false;
+    }
+    buffer.tail().ifPresent(tail -> tail.copy.shrink());
+    earlySizeBytes = content.sizeBytes();
+    updateReportLimit();
+    return true;
+  }
+
+  /** A change bypasses the journal. */
+  void bypassed() {
+    smallFile.abandon();
+  }
+
+  /** Call before a sync is sent to an OSD, and run the result when that sync has succeeded. */
+  Runnable beginSync(OsdId osd) {
+    long upTo = smallFile.lastNumber();
+    return () -> smallFile.synced(osd, upTo);
+  }
+
+  // ---- errors
+
+  /** Returns the error of discarded writes once. */
+  Optional<Result.Failed<Done>> takeError() {
+    Optional<Result.Failed<Done>> taken = error;
+    error = Optional.empty();
+    lossMarker.ifPresent(WriteMemoryBudget.Copy::close);
+    lossMarker = Optional.empty();
+    return taken;
+  }
+
+  /** Records a loss; takes over the copy, which stays in the journal until a call reports it. */
+  void recordLoss(WriteMemoryBudget.Copy copy, Errno errno, String detail) {
+    if (error.isPresent()) {
+      copy.close();
+      return;
+    }
+    LOG.error(
+        "file={} event=buffered-writes-lost errno={} cause=\"{}\"", open.file(), errno, detail);
+    copy.entry().setState(WriteJournalEntry.State.LOST);
+    lossMarker = Optional.of(copy);
+    error =
+        Optional.of(
+            new Result.Failed<>(errno, "writes to file " + open.file() + " are lost: " + detail));
+    content.recordLoss();
+  }
+
+  /** Discards all buffered writes. The cause is empty if the file was deleted. */
+  void discard(Optional<Result.Failed<?>> cause) {
+    buffer
+        .oldest()
+        .ifPresent(e -> content.bufferDiscarded(extents.truncateEpoch(), e.sizeBeforeBytes));
+    List<Extent> discarded = buffer.discard();
+    if (cause.isPresent()) {
+      // A successor that finds the smaller size must also find the error.
+      discarded.forEach(extent -> extent.copy.entry().setState(WriteJournalEntry.State.LOST));
+      writeBack.rolledBack(open);
+    }
+    for (Extent extent : discarded) {
+      extents.release(extent);
+      cause.ifPresentOrElse(
+          f -> recordLoss(extent.copy, f.errno(), f.detail()), extent.copy::close);
+    }
+    smallFile.abandon();
+    isSuspended = false;
+    backoff.reset();
+    updateReportLimit();
+  }
+
+  /** Limits the size that the MRC may learn to the data that the OSDs have. */
+  private void updateReportLimit() {
+    Optional<Extent> oldest = buffer.oldest();
+    if (oldest.isPresent()) {
+      content.bufferedFrom(Math.max(earlySizeBytes, oldest.get().sizeBeforeBytes));
+    } else {
+      earlySizeBytes = 0;
+      isSuspended = false;
+      content.bufferDrained();
+    }
+  }
+
+  // ---- sending
+
+  /**
+   * Does all that the state allows. Only the outermost call loops, so immediate replies do not nest
+   * calls.
+   */
+  void pump() {
+    if (isPumping) {
+      return;
+    }
+    isPumping = true;
+    try {
+      for (List<Runnable> effects = step(); !effects.isEmpty(); effects = step()) {
+        effects.forEach(Runnable::run);
+      }
+    } finally {
+      isPumping = false;
+    }
+  }
+
+  private List<Runnable> step() {
+    List<Runnable> effects = new ArrayList<>();
+    if (!buffer.isEmpty() && !writeBack.isClosed()) {
+      if (hasLostLease()) {
+        isSuspended = true;
+        buffer.clearLeases();
+      }
+      sendQueued(effects);
+      if (isSuspended
+          && !isVerifying
+          && !backoff.isPaused()
+          && !buffer.hasInFlight()
+          && isOldestPublished()) {
+        isVerifying = true;
+        effects.add(this::verify);
+      }
+    }
+    backoff
+        .takePause()
+        .ifPresent(pause -> effects.add(() -> writeBack.after(pause, this::endPause)));
+    releaseBarriers(effects);
+    return effects;
+  }
+
+  private boolean hasLostLease() {
+    return (leaseGeneration != NO_LEASE_GENERATION
+            && leaseGeneration != leases.leaseGeneration(inode))
+        || content.needsDescription();
+  }
+
+  private boolean isOldestPublished() {
+    return buffer.oldest().filter(e -> !e.isUnpublished).isPresent();
+  }
+
+  private void sendQueued(List<Runnable> effects) {
+    for (Optional<Extent> next = buffer.next();
+        next.isPresent() && !backoff.isPaused();
+        next = buffer.next()) {
+      Extent extent = next.get();
+      Duration timeout = UNFENCED_TIMEOUT;
+      if (!extent.isUnpublished) {
+        if (isSuspended) {
+          return;
+        }
+        if (leaseGeneration != NO_LEASE_GENERATION
+            && writeBack.isRuleEnabled(WriteBackSafetyRule.DEADLINE_WITHIN_TERM)) {
+          long left = leases.leaseRemainingNanos(inode);
+          if (left < MIN_LEASE_NANOS || leaseGeneration != leases.leaseGeneration(inode)) {
+            failed(false, "no MRC has renewed the delegation lease");
+            return;
+          }
+          timeout = Duration.ofNanos(left / 2);
+        }
+      }
+      buffer.sending(extent);
+      effects.add(attempt(extent, timeout));
+    }
+  }
+
+  private Runnable attempt(Extent extent, Duration timeout) {
+    ReplicaLocationList xlocs = content.target().xlocs();
+    OsdId osd = ExtentWriter.osdOf(xlocs, extent.offset);
+    ObjectRequest plain = extents.request(extent, xlocs);
+    ObjectRequest request = extent.carriesSync ? plain.withSync(content.mtimeForOsd()) : plain;
+    extent.carriesSync = false; // a slow disk is waited for by a separate sync
+    MemorySegment data = extent.copy.entry().data();
+    long decidedNanos = writeBack.nanos();
+    return () -> {
+      // The thread may have been stopped since the lease was read.
+      Duration left = timeout.minusNanos((writeBack.nanos() - decidedNanos) / 2);
+      FileFlusher.call(
+          () ->
+              left.isPositive()
+                  ? writeBack.content().io().transferOnce(osd, request, data, left)
+                  : CompletableFuture.completedFuture(
+                      Result.<ObjectIoResult>failed(
+                          Errno.EBUSY, "the delegation lease expired before the write was sent")),
+          reply -> onReply(extent, osd, request, reply));
+    };
+  }
+
+  private void onReply(
+      Extent extent, OsdId osd, ObjectRequest request, Result<ObjectIoResult> reply) {
+    if (!writeBack.isClosed()) {
+      switch (reply) {
+        case Result.Ok<ObjectIoResult>(ObjectIoResult transfer) -> {
+          if (acknowledged(extent, osd, request, transfer)) {
+            writeBack
+                .content()
+                .writeReplayer()
+                .replayIfRestarted(open, osd, transfer.incarnation());
+          }
+        }
+        case Result.Failed<ObjectIoResult> failure -> {
+          boolean isAlive = writeBack.content().io().isAlive(osd);
+          if (refused(extent, failure, isAlive)) {
+            writeBack.content().refreshInBackground(open);
+          }
+        }
+      }
+    }
+    pump();
+    extent.window.takeWaiting(false).forEach(Runnable::run);
+  }
+
+  /** Returns whether the write is kept for a replay. */
+  private boolean acknowledged(
+      Extent extent, OsdId osd, ObjectRequest request, ObjectIoResult transfer) {
+    extents.acknowledged(extent);
+    backoff.succeeded();
+    if (transfer.isSynced(request)) {
+      request.mtime().ifPresent(t -> content.syncedAtOsd(request.truncateEpoch(), extent.end(), t));
+      extent.copy.close();
+      updateReportLimit();
+      return false;
+    }
+    boolean isKept =
+        content.uncommitted().add(osd, request, extent.copy, DataWriteBack.NO_ATTEMPT, transfer);
+    content.acknowledged(osd, transfer.incarnation(), isKept);
+    if (!isKept) {
+      smallFile.add(osd, extent.copy, content.sizeBytes());
+    }
+    updateReportLimit();
+    return isKept;
+  }
+
+  /** Returns whether the MRC should be asked if the file has moved from an unreachable OSD. */
+  private boolean refused(Extent extent, Result.Failed<?> failure, boolean isAlive) {
+    if (extent.isDiscarded) {
+      buffer.remove(extent);
+      extents.release(extent);
+      extent.copy.close();
+      updateReportLimit();
+      return false;
+    }
+    buffer.requeue(extent);
+    switch (failure.errno()) {
+      case EBUSY, EREMCHG -> failed(isAlive, failure.detail());
+      case ETIMEDOUT -> {
+        extent.window.failed();
+        if (isAlive && extent.lengthBytes > MIN_SPLIT_BYTES) {
+          extents.split(extent);
+        }
+        boolean mayHaveMigrated = !isAlive && !extent.isUnpublished;
+        failed(isAlive, failure.detail());
+        return mayHaveMigrated;
+      }
+      case EAGAIN, ESTALE -> {
+        // only the MRC knows whether the file was truncated, migrated or deleted
+        extent.isUnpublished = false;
+        extent.copy.entry().setState(WriteJournalEntry.State.BUFFERED);
+        isSuspended = true;
+        failed(false, failure.detail());
+      }
+      default -> {
+        extent.window.failed();
+        discard(Optional.of(failure));
+      }
+    }
+    return false;
+  }
+
+  /** Pauses before the next attempt, or discards the writes after the timeout. */
+  private void failed(boolean isPeerAlive, String detail) {
+    if (!backoff.failed(isPeerAlive)) {
+      discard(Optional.of(new Result.Failed<>(Errno.EIO, detail)));
+    }
+  }
+
+  void endPause() {
+    backoff.endPause();
+    pump();
+  }
+
+  private void releaseBarriers(List<Runnable> effects) {
+    for (Iterator<Barrier> i = barriers.iterator(); i.hasNext(); ) {
+      Barrier barrier = i.next();
+      Optional<Result<Done>> outcome = outcome(barrier);
+      if (outcome.isPresent()) {
+        i.remove();
+        // The recall is answered even if the drain failed, and other clients may then use the file.
+        isSuspended |=
+            barrier.reason() == WriteDrainReason.RECALL
+                && outcome.get() instanceof Result.Failed<Done>;
+        if (barrier.reason() == WriteDrainReason.RECALL && isSuspended) {
+          buffer.clearLeases();
+        }
+        effects.add(() -> barrier.done().complete(outcome.get()));
+      }
+    }
+  }
+
+  private Optional<Result<Done>> outcome(Barrier barrier) {
+    if (buffer.oldest().filter(e -> e.sequence <= barrier.sequence()).isEmpty()
+        || (barrier.reason().skipsSuspendedWrites()
+            && isSuspended
+            && !buffer.hasInFlight()
+            && isOldestPublished())) {
+      return Optional.of(OK);
+    }
+    if (writeBack.isClosed()) {
+      return Optional.of(Result.failed(Errno.EIO, "the client is closed"));
+    }
+    return backoff.hasTimedOut(barrier.sinceNanos())
+        ? Optional.of(
+            Result.failed(
+                Errno.EIO, "earlier writes to file " + open.file() + " have not reached its OSDs"))
+        : Optional.empty();
+  }
+
+  // ---- resuming suspended writes
+
+  private void verify() {
+    long soleWriterSince = leases.soleWriterSince(inode);
+    FileFlusher.call(
+        () -> writeBack.content().describe(open, 0),
+        reply -> {
+          Optional<AttributesAndLayout> toClaim = verified(soleWriterSince, reply);
+          FileFlusher.call(
+              () ->
+                  toClaim.isPresent()
+                      ? writeBack.becomeSoleWriter(open.file(), toClaim.get().attributes())
+                      : done(),
+              claimed -> {
+                isVerifying = false;
+                pump();
+                writeBack.wakeWriters();
+              });
+        });
+  }
+
+  /** Returns the file if it is unchanged, but this client was not its sole writer throughout. */
+  private Optional<AttributesAndLayout> verified(
+      long soleWriterSince, Result<AttributesAndLayout> reply) {
+    if (!isSuspended || writeBack.isClosed()) {
+      return Optional.empty();
+    }
+    if (reply instanceof Result.Failed<AttributesAndLayout> failure) {
+      if (failure.errno() == Errno.ENOENT || failure.errno() == Errno.ESTALE) {
+        discard(Optional.empty());
+      } else {
+        failed(false, failure.detail());
+      }
+      return Optional.empty();
+    }
+    AttributesAndLayout file = reply.orThrow();
+    if (file.attributes().truncateEpoch() != extents.truncateEpoch()
+        || (isAfterLastWrite(file.attributes().mtime())
+            && writeBack.isRuleEnabled(WriteBackSafetyRule.VERIFY_AFTER_LOST_TERM))) {
+      discard(
+          Optional.of(
+              new Result.Failed<>(
+                  Errno.EIO, "another client changed the file while this mount had no lease")));
+      return Optional.empty();
+    }
+    long current = leases.leaseGeneration(inode);
+    if (leases.expectsDelegations()
+        && (soleWriterSince == 0 || soleWriterSince != leases.soleWriterSince(inode))) {
+      failed(true, "other clients keep recalling the file");
+      return Optional.of(file);
+    }
+    if (leases.expectsDelegations()
+        && !file.hasNoOtherOpener()
+        && writeBack.isRuleEnabled(WriteBackSafetyRule.VERIFY_AFTER_LOST_TERM)) {
+      // That client may write at any time, and the MRC shows a write only after its report.
+      failed(false, "another client has had the file open since this mount lost its lease");
+      return Optional.empty();
+    }
+    leaseGeneration = leases.expectsDelegations() ? current : NO_LEASE_GENERATION;
+    isSuspended = false;
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,363 @@
+package io.troupe.gateway.data;
+
+import static io.troupe.actors.ask.AsyncResults.map;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.BatchingObjectIo;
+import io.troupe.gateway.io.ObjectRange;
+import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.journal.JournalFile;
+import io.troupe.gateway.journal.WriteJournal;
+import io.troupe.gateway.succession.Succession.RollbackListener;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Write-back for the files of one volume. A write to a file that this mount holds exclusively
+ * returns when it is in the journal, and a {@link BufferedWriteSender} takes it to the OSDs. Every
+ * other write waits for the buffered ones and then for its OSDs. Confined to the gateway actor,
+ * except that the mounting thread calls {@link #useJournal} and {@link #onRollback}.
+ */
+public final class DataWriteBack {
+  /** How long a partial object waits for the next write; the timer may add a tenth of a second. */
+  private static final Duration LINGER = Duration.ofMillis(10);
+
+  /**
+   * A buffered write is never withdrawn from {@link UncommittedWrites} as part of a failed attempt.
+   */
+  static final StripedIo.PartObserver NO_ATTEMPT = (osd, request, memory) -> answer -> {};
+
+  private final OpenFileIo content;
+  private final WriteMemoryBudget memory;
+  private final FileDelegationView leases;
+  private final Predicate<OsdId> hasAmpleSpace;
+  private final Set<WriteBackSafetyRule> rules;
+
+  // Insertion order keeps simulations repeatable.
+  private final Map<OsdId, OsdDirtyDataLimit> windows = new LinkedHashMap<>();
+  private final Set<BufferedWriteSender> lingering = new LinkedHashSet<>();
+  private boolean isLingerTimerSet;
+
+  private volatile Optional<WriteJournal> journal = Optional.empty();
+  private volatile RollbackListener rollbacks = (inode, current) -> {};
+  private volatile boolean isEnabled;
+  private boolean isClosed;
+
+  /**
+   * Creates an instance that buffers nothing until it has a journal.
+   *
+   * @param hasAmpleSpace false for an OSD that may soon be full, so that the write itself gets
+   *     ENOSPC
+   */
+  public DataWriteBack(
+      OpenFileIo content,
+      WriteMemoryBudget memory,
+      FileDelegationView leases,
+      Predicate<OsdId> hasAmpleSpace,
+      Set<WriteBackSafetyRule> rules) {
+    this.content = content;
+    this.memory = memory;
+    this.leases = leases;
+    this.hasAmpleSpace = hasAmpleSpace;
+    this.rules = rules;
+  }
+
+  /**
+   * Keeps unsynced writes in a journal file from now on.
+   *
+   * @param buffers false if every write must still wait for its OSDs
+   */
+  public void useJournal(Supplier<Optional<JournalFile>> file, boolean buffers) {
+    journal = memory.journalIn(file);
+    journal.ifPresent(content.writeReplayer()::useJournal);
+    isEnabled = buffers && journal.isPresent();
+  }
+
+  public void onRollback(RollbackListener listener) {
+    rollbacks = listener;
+  }
+
+  /** Reports that the file's size or modification time may have gone back. */
+  public void rolledBack(OpenInode open) {
+    rollbacks.rolledBack(open.file().inode(), open.content()::written);
+  }
+
+  // ---- writes
+
+  /** Writes the whole segment, or fails with its own error or that of an earlier buffered write. */
+  public CompletionStage<Result<Integer>> write(OpenInode open, long offset, MemorySegment source) {
+    if (!isEnabled || offset > Attributes.MAX_SIZE_BYTES - source.byteSize()) {
+      return writeThrough(open, offset, source);
+    }
+    long inode = open.file().inode();
+    if (!mayBuffer(inode)) {
+      if (leases.soleWriterSince(inode) != 0) {
+        content.refreshInBackground(open);
+      }
+      return writeThrough(open, offset, source);
+    }
+    Write write = new Write(open, offset, new WritePayload(source), new CompletableFuture<>());
+    content.writeReplayer().admitWrite(open, (int) source.byteSize(), () -> attempt(write, true));
+    return write.done().whenComplete((result, failure) -> write.source().release());
+  }
+
+  private record Write(
+      OpenInode open, long offset, WritePayload source, CompletableFuture<Result<Integer>> done) {
+    int length() {
+      return (int) source.data().byteSize();
+    }
+
+    void completeWith(CompletionStage<Result<Integer>> outcome) {
+      var unused =
+          outcome.whenComplete(
+              (result, failure) -> {
+                if (failure == null) {
+                  done.complete(result);
+                } else {
+                  done.completeExceptionally(failure);
+                }
+              });
+    }
+  }
+
+  private void attempt(Write write, boolean mayAskForVoucher) {
+    try {
+      if (!bufferOrWait(write, mayAskForVoucher)) {
+        write.source().release();
+        write.completeWith(writeThrough(write.open(), write.offset(), write.source().data()));
+      }
+    } catch (RuntimeException e) { // on a reply's thread, the exception would not reach the caller
+      write.done().completeExceptionally(e);
+    }
+  }
+
+  /** Returns false if the write has to be synchronous. */
+  private boolean bufferOrWait(Write write, boolean mayAskForVoucher) {
+    OpenInode open = write.open();
+    FileWriteState.Target target = open.content().target();
+    long end = write.offset() + write.length();
+    if (!target.ready() || !mayBuffer(open.file().inode())) {
+      return false;
+    }
+    if (!content.quotaVoucherClient().admits(open, target.epoch(), end)) {
+      if (mayAskForVoucher) {
+        withVoucher(write, target.epoch(), end);
+      }
+      return mayAskForVoucher;
+    }
+    ReplicaLocation replica = target.xlocs().first();
+    List<ObjectRange> ranges = ObjectRange.of(replica.striping(), write.offset(), write.length());
+    for (Map.Entry<OsdId, Long> share : bytesByOsd(replica, ranges).entrySet()) {
+      OsdDirtyDataLimit window = window(share.getKey());
+      if (!window.admits(share.getValue()) || !hasAmpleSpace.test(share.getKey())) {
+        return false;
+      }
+      if (window.waitIfFull(() -> attempt(write, true))) {
+        sendLingering(); // these may be what fills the window
+        return true;
+      }
+    }
+    Optional<CompletableFuture<Void>> staging =
+        write
+            .source()
+            .stage(
+                ranges,
+                replica.striping().objectSizeBytes(),
+                memory,
+                journal.orElseThrow(),
+                content.mrc().mailbox());
+    if (staging.isPresent()) {
+      var unused = staging.get().whenComplete((staged, failure) -> attempt(write, true));
+      return true;
+    }
+    BufferedWriteSender sender = open.sender(this);
+    if (!sender.add(journal.orElseThrow(), target, write.offset(), ranges, write.source())) {
+      return false;
+    }
+    write.done().complete(Result.ok(write.length()));
+    sender.pump();
+    if (sender.hasTail()) {
+      linger(sender);
+    }
+    return true;
+  }
+
+  private void withVoucher(Write write, int truncateEpoch, long end) {
+    FileFlusher.call(
+        () -> content.quotaVoucherClient().extend(write.open(), truncateEpoch, end),
+        given -> {
+          if (given instanceof Result.Failed<Done> f) {
+            write.done().complete(f.as());
+          } else {
+            attempt(write, false);
+          }
+        });
+  }
+
+  private static Map<OsdId, Long> bytesByOsd(ReplicaLocation replica, List<ObjectRange> ranges) {
+    Map<OsdId, Long> bytes = new LinkedHashMap<>();
+    ranges.forEach(r -> bytes.merge(replica.osdOf(r.object()), (long) r.length(), Long::sum));
+    return bytes;
+  }
+
+  /** Like {@link #write}, but returns only when the OSDs have the data. */
+  public CompletionStage<Result<Integer>> writeThrough(
+      OpenInode open, long offset, MemorySegment source) {
+    return open.beforeChange(
+        () ->
+            isEnabled
+                ? writeAndMeasure(open, offset, source)
+                : content.write(open, offset, source));
+  }
+
+  /** Synchronous writes open the window of an OSD that is new, or has been slow. */
+  private CompletionStage<Result<Integer>> writeAndMeasure(
+      OpenInode open, long offset, MemorySegment source) {
+    long begun = nanos();
+    return content
+        .write(open, offset, source)
+        .thenApply(
+            result -> {
+              if (result instanceof Result.Ok<Integer>(Integer length)) {
+                ReplicaLocation replica = open.content().target().xlocs().first();
+                bytesByOsd(replica, ObjectRange.of(replica.striping(), offset, length))
+                    .forEach((osd, bytes) -> window(osd).measured(bytes, nanos() - begun));
+              }
+              return result;
+            });
+  }
+
+  /** One timer serves all files, so that small ones reach their OSD together. */
+  private void linger(BufferedWriteSender sender) {
+    lingering.add(sender);
+    if (!isLingerTimerSet) {
+      isLingerTimerSet = true;
+      after(LINGER, () -> sendLingering(BufferedWriteSender::isSentWithBacklog));
+    }
+  }
+
+  private void sendLingering() {
+    sendLingering(sender -> false);
+  }
+
+  private void sendLingering(Predicate<BufferedWriteSender> waits) {
+    isLingerTimerSet = false;
+    List<BufferedWriteSender> due = lingering.stream().filter(waits.negate()).toList();
+    due.forEach(lingering::remove);
+    BatchingObjectIo.together(() -> due.forEach(BufferedWriteSender::sendTail));
+  }
+
+  // ---- life cycle
+
+  /** To be called about once a second. */
+  public void tick(Iterable<OpenInode> files) {
+    journal.ifPresent(WriteJournal::trim);
+    // Timers end with their actor system, which a reconnect replaces.
+    sendLingering();
+    files.forEach(open -> open.sender().ifPresent(BufferedWriteSender::endPause));
+    wakeWriters();
+  }
+
+  /** Stops sending and leaves the journal to the next mount. */
+  public void close(Iterable<OpenInode> files) {
+    isClosed = true;
+    isEnabled = false;
+    journal.ifPresent(WriteJournal::close);
+    files.forEach(open -> open.sender().ifPresent(BufferedWriteSender::pump));
+    wakeWriters();
+  }
+
+  // ---- for the senders
+
+  /** Retries the writes that wait for a window, because their file may no longer be exclusive. */
+  void wakeWriters() {
+    List<OsdDirtyDataLimit> all = List.copyOf(windows.values());
+    all.forEach(window -> window.takeWaiting(true).forEach(Runnable::run));
+  }
+
+  OsdDirtyDataLimit window(OsdId osd) {
+    return windows.computeIfAbsent(osd, o -> new OsdDirtyDataLimit());
+  }
+
+  boolean mayBuffer(long inode) {
+    return isEnabled
+        && (isRuleEnabled(WriteBackSafetyRule.REQUIRE_SOLE_OPENER)
+            ? leases.isExclusive(inode)
+            : leases.soleWriterSince(inode) != 0);
+  }
+
+  /**
+   * Reports the MRC's own values back to it, which only recalls the file from all other clients.
+   */
+  CompletionStage<Result<Done>> becomeSoleWriter(FileId file, Attributes shown) {
+    CompletionStage<Result<Attributes>> reported =
+        content
+            .mrc()
+            .about(file.inode())
+            .once(
+                file.partition(),
+                r ->
+                    new VolumeCommand.ReportSize(
+                        file.inode(), shown.truncateEpoch(), 0, shown.mtime(), false, r));
+    return map(reported, attributes -> Done.DONE);
+  }
+
+  void after(Duration delay, Runnable action) {
+    try {
+      content.retry().timer().after(delay, action);
+    } catch (IllegalStateException | RejectedExecutionException e) {
+      // The actor system has ended: the client is closing, or a tick will follow on the next one.
+    }
+  }
+
+  long nanos() {
+    return content.retry().timer().nanos();
+  }
+
+  FileTime time() {
+    return FileTime.of(content.clock().instant());
+  }
+
+  boolean isRuleEnabled(WriteBackSafetyRule rule) {
+    return rules.contains(rule);
+  }
+
+  boolean isClosed() {
+    return isClosed;
+  }
+
+  /** Starts to connect to an OSD ahead of the first write, as a liveness probe does. */
+  public void connect(OsdId osd) {
+    boolean unused = content().io().isAlive(osd);
+  }
+
+  OpenFileIo content() {
+    return content;
+  }
+
+  WriteMemoryBudget memory() {
+    return memory;
+  }
+
+  FileDelegationView leases() {
+    return leases;
+  }
+}

@@ -1,0 +1,475 @@
+package io.troupe.gateway.data;
+
+import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResults.then;
+
+import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.MetadataChangeRouter;
+import io.troupe.gateway.backlog.MetadataWriteBack;
+import io.troupe.gateway.io.RetryExecutor;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.succession.UnsyncedLog;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Syncs writes on their OSDs, detects lost writes, and reports file sizes to the MRC. Executes the
+ * steps of each file's {@link FlushStateMachine}, and the syncs in {@link PendingSyncTracker}.
+ * Confined to the gateway actor.
+ */
+public final class FileFlusher {
+  private static final Logger LOG = LoggerFactory.getLogger(FileFlusher.class);
+
+  private static final Result<Done> OK = Result.ok(Done.DONE);
+
+  /** A sync is resent at this interval in case a message was lost. A later reply still counts. */
+  private static final Duration RESEND_INTERVAL = Duration.ofSeconds(5);
+
+  /** Most syncs are answered by then. */
+  private static final Duration SET_FIRST_RESEND = Duration.ofMillis(500);
+
+  private static final Duration SET_MIN_RESEND = Duration.ofMillis(100);
+
+  /**
+   * The resend interval is the time waited divided by this, which bounds an fsync's delay after a
+   * failover.
+   */
+  private static final int RESEND_DIVISOR = 16;
+
+  private final ClusterRpcClient cluster;
+  private final MetadataRpcClient mrc;
+  private final RetryExecutor retry;
+  private final Predicate<OsdId> isAlive;
+  private final FlushSafetyRules rules;
+  private final WriteReplayer writeReplayer;
+  private final MigratedFileSync former;
+  private final Optional<MetadataWriteBack> backlogs;
+  private final PendingSyncTracker pendingSyncTracker = new PendingSyncTracker();
+  private final Set<OsdId> confirming = new HashSet<>();
+
+  /**
+   * Creates the flusher for all files of a volume.
+   *
+   * @param isAlive whether an OSD has replied recently; a live OSD with a slow disk is waited for
+   */
+  public FileFlusher(
+      ClusterRpcClient cluster,
+      MetadataRpcClient mrc,
+      RetryExecutor retry,
+      Predicate<OsdId> isAlive,
+      FlushSafetyRules rules,
+      WriteReplayer writeReplayer) {
+    this(cluster, mrc, retry, isAlive, rules, writeReplayer, Optional.empty());
+  }
+
+  /** Creates the flusher of a client that may buffer its size reports. */
+  public FileFlusher(
+      ClusterRpcClient cluster,
+      MetadataRpcClient mrc,
+      RetryExecutor retry,
+      Predicate<OsdId> isAlive,
+      FlushSafetyRules rules,
+      WriteReplayer writeReplayer,
+      Optional<MetadataWriteBack> backlogs) {
+    this.backlogs = backlogs;
+    this.cluster = cluster;
+    this.mrc = mrc;
+    this.retry = retry;
+    this.isAlive = isAlive;
+    this.rules = rules;
+    this.writeReplayer = writeReplayer;
+    this.former = new MigratedFileSync(cluster, mrc, retry.timer());
+  }
+
+  /** See {@link io.troupe.gateway.succession.Succession#logUnsyncedIn}. */
+  public void logUnsyncedIn(UnsyncedLog log, VolumeId volume, Set<Long> openInodes) {
+    if (rules.isEnabled(FlushSafetyRules.Rule.LOG_UNSYNCED_WRITES)) {
+      pendingSyncTracker.attachLog(log, volume, openInodes);
+    }
+  }
+
+  /** Makes the next fsync of the inode fail, also in the mount's next process. */
+  public void addLoss(FileId inode) {
+    pendingSyncTracker.addLoss(inode);
+  }
+
+  /** Whether this fsync of a directory has to report an {@link #addLoss}. */
+  public boolean takeLoss(FileId directory) {
+    return pendingSyncTracker.takeLoss(directory);
+  }
+
+  /** Creates the state for this client's first open of a regular file. */
+  public OpenInode opened(FileId file, AttributesAndLayout d) {
+    return new OpenInode(
+        file, d, pendingSyncTracker, new FileEnvironment(mrc, file.inode()), rules);
+  }
+
+  private record FileEnvironment(MetadataRpcClient mrc, long inode)
+      implements FlushStateMachine.Environment {
+    @Override
+    public boolean syncsLater() {
+      return mrc.syncsLater();
+    }
+
+    @Override
+    public long soleWriterSince() {
+      return mrc.aloneSince(inode);
+    }
+
+    @Override
+    public long changes() {
+      return mrc.changes();
+    }
+
+    @Override
+    public Optional<Attributes> heldForSizeMark() {
+      return mrc.heldForSizeMark(inode);
+    }
+  }
+
+  public CompletionStage<Result<Done>> flush(OpenInode open, FlushDurabilityLevel level) {
+    if (level.isDurable()) {
+      open.sender().ifPresent(BufferedWriteSender::attachSync);
+    }
+    CompletableFuture<Result<Done>> done = new CompletableFuture<>();
+    execute(open, open.flushes().flush(level, done::complete));
+    return done;
+  }
+
+  /**
+   * Makes the size of this client's writes visible to other clients, regardless of running flushes.
+   */
+  public CompletionStage<Result<Done>> publish(OpenInode open) {
+    return open.afterDrain(
+        WriteDrainReason.SYNC,
+        () -> reportIfPresent(open, open.content().reportForPublish(), false));
+  }
+
+  /** Publishes the size for a recall. Afterwards no earlier write remains to be reported. */
+  public CompletionStage<Result<Done>> flushForRecall(OpenInode open) {
+    return open.drain(WriteDrainReason.RECALL).thenCompose(drained -> reportSizeForRecall(open));
+  }
+
+  private CompletionStage<Result<Done>> reportSizeForRecall(OpenInode open) {
+    long writes = open.content().writesDone();
+    Optional<FileWriteState.SizeReport> report = open.content().reportForRecall();
+    return map(
+        reportIfPresent(open, report, true),
+        done -> open.content().onRecallReported(writes, report));
+  }
+
+  /**
+   * Runs the flush that a close waits for. A small new file whose writes are all in the journal
+   * only has its size put into the backlog; {@link #afterClose} does the rest.
+   */
+  public CompletionStage<Result<Done>> close(OpenInode open) {
+    boolean isInBackground =
+        mrc.syncsLater()
+            && open.sender().filter(BufferedWriteSender::closesInBackground).isPresent();
+    return flush(open, isInBackground ? FlushDurabilityLevel.REPORT : FlushDurabilityLevel.CLOSE);
+  }
+
+  /** Finishes a close in the background, without hurrying the buffered writes. */
+  public CompletionStage<Result<Done>> afterClose(OpenInode open) {
+    return open.afterDrain(
+        WriteDrainReason.BACKGROUND, () -> flush(open, FlushDurabilityLevel.CLOSE));
+  }
+
+  private CompletionStage<Result<Done>> reportIfPresent(
+      OpenInode open, Optional<FileWriteState.SizeReport> pending, boolean answersRecall) {
+    return pending
+        .map(
+            known -> map(report(open.file(), known, false, answersRecall), attributes -> Done.DONE))
+        .orElseGet(AsyncResults::done);
+  }
+
+  /** Reports the file size to the MRC while a flush is still waiting for OSDs. */
+  public void reportDuringFlush(OpenInode open) {
+    execute(open, open.flushes().reportDuringFlush());
+  }
+
+  /**
+   * Runs the action when no flush of the file is in progress, and blocks flushes until it
+   * completes.
+   */
+  public <T> CompletionStage<Result<T>> runExclusively(
+      OpenInode open, Supplier<CompletionStage<Result<T>>> action) {
+    CompletableFuture<Result<T>> done = new CompletableFuture<>();
+    Runnable begin =
+        () ->
+            call(
+                action,
+                result -> {
+                  done.complete(result);
+                  execute(open, open.flushes().endExclusive());
+                });
+    execute(open, open.flushes().runExclusively(begin));
+    return done;
+  }
+
+  private void execute(OpenInode open, List<FlushAction> steps) {
+    FlushStateMachine core = open.flushes();
+    for (FlushAction step : steps) {
+      switch (step) {
+        case FlushAction.AwaitBufferedWrites w ->
+            call(
+                () -> open.drain(WriteDrainReason.SYNC),
+                reply -> execute(open, core.onDrained(reply)));
+        case FlushAction.Sync(OsdId osd, boolean soon) ->
+            call(
+                () -> syncJournaled(open, osd, soon),
+                reply -> {
+                  execute(open, core.onSynced(osd, reply));
+                  if (reply instanceof Result.Ok<DataSyncReply>(DataSyncReply s)
+                      && !isStoredOn(open, osd)) {
+                    // The file was migrated and is durable on another OSD, so no sync is pending on
+                    // this one.
+                    int ignored =
+                        pendingSyncTracker.onSynced(
+                            osd, pendingSyncTracker.pendingFor(open.file(), osd), s.boot());
+                  }
+                });
+        case FlushAction.Replay(OsdId osd, long incarnation) ->
+            call(
+                () -> writeReplayer.replay(open, osd, incarnation),
+                reply -> execute(open, core.onReplayed(osd, reply)));
+        case FlushAction.Report(FileWriteState.SizeReport report, boolean durable) ->
+            call(
+                () -> report(open.file(), report, durable, false),
+                reply -> execute(open, core.onReported(reply)));
+        case FlushAction.SyncMetadata s ->
+            call(
+                () -> mrc.sync(open.file().partition()),
+                reply -> execute(open, core.onMetadataSynced(reply)));
+        case FlushAction.GetAttributes g ->
+            call(() -> attributes(open.file()), reply -> execute(open, core.onAttributes(reply)));
+        case FlushAction.RunExclusive(Runnable turn) -> turn.run();
+        case FlushAction.Complete(var to, Result<Done> outcome) -> to.accept(outcome);
+        case FlushAction.LogLoss(String by) ->
+            LOG.error("file={} by=\"{}\" event=unsynced-writes-lost", open.file(), by);
+        case FlushAction.LogRepeatedReport(long sizeBytes) ->
+            LOG.warn("file={} size={} event=told-again", open.file(), sizeBytes);
+      }
+    }
+  }
+
+  /**
+   * Sends a request and turns exceptions into EIO, because this flush and the queued ones need a
+   * reply.
+   */
+  static <T> void call(Supplier<CompletionStage<Result<T>>> request, Consumer<Result<T>> callback) {
+    CompletionStage<Result<T>> asked;
+    try {
+      asked = request.get();
+    } catch (RuntimeException e) { // the client was closed meanwhile, and has no timer any more
+      asked = CompletableFuture.failedStage(e);
+    }
+    asked
+        .exceptionally(failure -> Result.failed(Errno.EIO, "cannot send the request: " + failure))
+        .thenAccept(callback);
+  }
+
+  private CompletionStage<Result<DataSyncReply>> sync(OsdId osd, FileId file, boolean soon) {
+    return retry.untilOneIsAnswered(
+        waited -> resendInterval(osd, waited),
+        () -> isAlive.test(osd),
+        left -> sendSync(osd, file, soon, left));
+  }
+
+  /**
+   * Resends sooner to a replica set: a request dies with the master, and a new master is elected
+   * quickly.
+   */
+  private static Duration resendInterval(OsdId osd, Duration waited) {
+    if (!osd.isSet()) {
+      return RESEND_INTERVAL;
+    }
+    Duration least = waited.compareTo(SET_FIRST_RESEND) < 0 ? SET_FIRST_RESEND : SET_MIN_RESEND;
+    return Duration.ofNanos(
+        Math.clamp(waited.toNanos() / RESEND_DIVISOR, least.toNanos(), RESEND_INTERVAL.toNanos()));
+  }
+
+  private CompletionStage<Result<DataSyncReply>> sendSync(
+      OsdId osd, FileId file, boolean soon, Duration left) {
+    return cluster.askReplica(osd, file, r -> new ReplicaCommand.Sync(soon, r), left);
+  }
+
+  private static boolean isStoredOn(OpenInode open, OsdId osd) {
+    return open.content().target().xlocs().has(osd);
+  }
+
+  private CompletionStage<Result<DataSyncReply>> syncJournaled(
+      OpenInode open, OsdId osd, boolean soon) {
+    Optional<Runnable> freeJournal = open.sender().map(sender -> sender.beginSync(osd));
+    return sync(open, osd, soon)
+        .thenApply(
+            reply -> {
+              if (reply instanceof Result.Ok<DataSyncReply>) {
+                freeJournal.ifPresent(Runnable::run);
+              }
+              return reply;
+            });
+  }
+
+  /** Syncs the file on an OSD. If the OSD does not reply, checks whether the file was migrated. */
+  private CompletionStage<Result<DataSyncReply>> sync(OpenInode open, OsdId osd, boolean soon) {
+    AtomicBoolean isFirst = new AtomicBoolean(isStoredOn(open, osd));
+    return retry.untilOneIsAnswered(
+        waited -> resendInterval(osd, waited),
+        () -> isAlive.test(osd),
+        left -> {
+          Supplier<CompletionStage<Result<DataSyncReply>>> syncOriginal =
+              () -> sendSync(osd, open.file(), soon, left);
+          return isFirst.getAndSet(false) || isAlive.test(osd)
+              ? syncOriginal.get()
+              : former.syncOf(open, osd, syncOriginal);
+        });
+  }
+
+  private CompletionStage<Result<Attributes>> report(
+      FileId file, FileWriteState.SizeReport known, boolean durable, boolean answersRecall) {
+    if (!durable && !answersRecall && known.removesMark().isEmpty()) {
+      return new MetadataChangeRouter(file.volume(), mrc, backlogs)
+          .reportSize(
+              file.inode(),
+              known.truncateEpoch(),
+              known.sizeBytes(),
+              known.mtime(),
+              known.clearPrivileges());
+    }
+    if (!durable
+        || backlogs.isEmpty()
+        || known.setsMark().isPresent()
+        || known.removesMark().isPresent()) {
+      return reportAtMrc(file, known, durable, answersRecall);
+    }
+    var withBacklog =
+        backlogs
+            .get()
+            .reportDurably(
+                file.inode(),
+                known.truncateEpoch(),
+                known.sizeBytes(),
+                known.mtime(),
+                known.clearPrivileges());
+    return then(
+        withBacklog,
+        reported ->
+            reported.isPresent()
+                ? ok(reported.get())
+                : reportAtMrc(file, known, true, answersRecall));
+  }
+
+  private CompletionStage<Result<Attributes>> reportAtMrc(
+      FileId file, FileWriteState.SizeReport known, boolean durable, boolean answersRecall) {
+    return (durable ? mrc : mrc.about(file.inode()))
+        .once(
+            file.partition(),
+            r -> {
+              var report =
+                  new VolumeCommand.ReportSize(
+                      file.inode(),
+                      known.truncateEpoch(),
+                      known.sizeBytes(),
+                      known.mtime(),
+                      known.clearPrivileges(),
+                      r,
+                      answersRecall,
+                      known.setsMark(),
+                      known.removesMark(),
+                      0);
+              return durable ? new VolumeCommand.Durable(report) : report;
+            });
+  }
+
+  private CompletionStage<Result<Attributes>> attributes(FileId file) {
+    return mrc.ask(file.partition(), r -> new VolumeCommand.GetAttributes(file.inode(), r));
+  }
+
+  // ---- syncs that closes did not wait for
+
+  /** Runs {@link #syncPending()} in the background, except for OSDs where it is already running. */
+  public void syncPendingInBackground() {
+    for (PendingSyncTracker.SyncRequest q : pendingSyncTracker.syncRequests()) {
+      if (confirming.add(q.osd())) {
+        var unused =
+            syncPending(List.of(q)).whenComplete((r, failure) -> confirming.remove(q.osd()));
+      }
+    }
+  }
+
+  /**
+   * Makes the OSDs sync the data that closes did not wait for, so that it need not be tracked any
+   * more.
+   *
+   * @return EIO if data was lost
+   */
+  public CompletionStage<Result<Done>> syncPending() {
+    return syncPending(pendingSyncTracker.syncRequests());
+  }
+
+  /**
+   * Completes the pending syncs of one file. Also returns earlier losses, which the caller must
+   * report.
+   */
+  public CompletionStage<Result<Done>> syncPending(FileId file) {
+    return syncPending(pendingSyncTracker.syncRequests(file))
+        .thenApply(
+            r ->
+                pendingSyncTracker.takeLoss(file)
+                    ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + file)
+                    : r);
+  }
+
+  /** Whether any data of closed files may not be durable yet, or is lost. */
+  public boolean hasPendingSyncs() {
+    return !pendingSyncTracker.isEmpty() || pendingSyncTracker.hasLosses();
+  }
+
+  private CompletionStage<Result<Done>> syncPending(List<PendingSyncTracker.SyncRequest> requests) {
+    List<CompletionStage<Result<Done>>> replies = new ArrayList<>();
+    for (PendingSyncTracker.SyncRequest q : requests) {
+      replies.add(sync(q.osd(), q.file(), false).thenApply(reply -> onPendingSynced(q, reply)));
+    }
+    return AsyncResults.allOf(replies);
+  }
+
+  private Result<Done> onPendingSynced(
+      PendingSyncTracker.SyncRequest q, Result<DataSyncReply> reply) {
+    if (!(reply instanceof Result.Ok<DataSyncReply>(DataSyncReply s))) {
+      return reply.map(x -> Done.DONE);
+    }
+    int missing = pendingSyncTracker.onSynced(q.osd(), q.files(), s.boot());
+    if (missing == 0) {
+      return OK;
+    }
+    LOG.error("osd={} files={} event=unsynced-writes-lost", q.osd(), missing);
+    return Result.failed(
+        Errno.EIO, "OSD " + q.osd() + " lost unsynced data of " + missing + " files");
+  }
+}

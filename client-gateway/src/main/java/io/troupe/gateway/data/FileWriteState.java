@@ -1,0 +1,640 @@
+package io.troupe.gateway.data;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.PendingTruncate;
+import io.troupe.gateway.succession.Succession;
+import io.troupe.gateway.succession.UnsyncedLog;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The client's state of an open file that the cluster may not have yet: the size and time of its
+ * writes, and the OSDs that have not synced them. It has no futures, clock or I/O.
+ *
+ * <p>Thread-safe, because FUSE threads call {@link #overlay}, {@link #written}, {@link #isClean}
+ * and {@link #writesDone} outside the gateway actor, and {@code overlay} changes the state. The
+ * fields that every read and write needs are readable without locking.
+ */
+public final class FileWriteState {
+  private static final int SETUID_SETGID = 06000;
+
+  /** The largest plausible skew between synchronized clocks. */
+  private static final int MAX_DRIFT_SECONDS = 10;
+
+  /**
+   * The location and epoch to which reads and writes are addressed.
+   *
+   * @param ready false if some OSDs may not have applied a known truncate yet, so that they would
+   *     accept a write and then discard it, or if the location must first be fetched from the MRC
+   * @param losses see {@link #recordLoss}
+   */
+  public record Target(ReplicaLocationList xlocs, int epoch, boolean ready, int losses) {}
+
+  /** A size report for the MRC; see {@link io.troupe.actors.volume.VolumeCommand.ReportSize}. */
+  record SizeReport(
+      int truncateEpoch,
+      long sizeBytes,
+      FileTime mtime,
+      boolean clearPrivileges,
+      Optional<FileTime> setsMark,
+      Optional<FileTime> removesMark) {}
+
+  private final FlushSafetyRules rules;
+  private ReplicaLocationList xlocs;
+  private volatile long sizeBytes;
+  private volatile int truncateEpoch;
+
+  /** The newest truncate epoch that all OSDs are known to have applied. Writes carry it. */
+  private int completedEpoch;
+
+  /** Some OSD may still have to truncate the data beyond this offset. */
+  private volatile long readLimitBytes;
+
+  /** The data may have been migrated while the cluster did not know of this client's open. */
+  private volatile boolean mayHaveMigrated;
+
+  private FileTime mtime;
+
+  /** The time of this client's last write. Attributes with an older ctime predate its report. */
+  private FileTime writtenAt = FileTime.EPOCH;
+
+  /** The latest ctime that the MRC has returned. Later writes get a newer time. */
+  private FileTime changedAt;
+
+  /** Whether the MRC's last reply had the set-user-id or set-group-id bit. */
+  private boolean privileged;
+
+  /** A write must clear the file's privileges, and this has not been reported to the MRC. */
+  private boolean clearsPrivileges;
+
+  private boolean sizeUnreported;
+  private boolean mtimeUnreported;
+
+  /** A report is in flight. Until the MRC replies, the local state takes precedence. */
+  private boolean reporting;
+
+  private final Map<OsdId, UnsyncedWriteSummary> unsynced = new HashMap<>();
+  private final UncommittedWrites uncommitted = new UncommittedWrites();
+  private final UnjournaledWriteTracker logged;
+  private final DirtyFileSizeFlag mark = new DirtyFileSizeFlag();
+  private int writesInFlight;
+  private long writesDone;
+
+  /** The highest end offset of the writes in flight. */
+  private long inFlightEndOffset;
+
+  /** There are buffered writes that no OSD has acknowledged. */
+  private volatile boolean hasBufferedWrites;
+
+  /** Caps the reported size while writes are buffered, so that the MRC has no size without data. */
+  private long reportLimitBytes = Long.MAX_VALUE;
+
+  /** The largest size that the MRC has shown in this truncate epoch. */
+  private long confirmedBytes;
+
+  private int truncatesInFlight;
+  private int losses;
+
+  /** Rebuilt when a component changes, so that reads and writes share one instance. */
+  private volatile Target target;
+
+  FileWriteState(AttributesAndLayout d, FlushSafetyRules rules) {
+    this(d, rules, () -> UnsyncedLog.NONE);
+  }
+
+  FileWriteState(AttributesAndLayout d, FlushSafetyRules rules, Supplier<UnsyncedLog> log) {
+    this.logged = new UnjournaledWriteTracker(d.attributes().inode(), log);
+    this.rules = rules;
+    this.xlocs =
+        d.xlocs()
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "inode " + d.attributes().inode() + " is not a regular file"));
+    this.sizeBytes = d.attributes().sizeBytes();
+    this.confirmedBytes = sizeBytes;
+    this.truncateEpoch = d.attributes().truncateEpoch();
+    this.completedEpoch = d.truncatePending() ? truncateEpoch - 1 : truncateEpoch;
+    this.readLimitBytes = readLimitOf(d);
+    this.mtime = d.attributes().mtime();
+    this.changedAt = d.attributes().ctime();
+    this.privileged = isPrivileged(d.attributes());
+    this.target = newTarget();
+  }
+
+  private static boolean isPrivileged(Attributes a) {
+    return (a.mode() & SETUID_SETGID) != 0;
+  }
+
+  private static long readLimitOf(AttributesAndLayout d) {
+    return d.pendingCut().map(PendingTruncate::sizeBytes).orElse(Long.MAX_VALUE);
+  }
+
+  private Target newTarget() {
+    return new Target(
+        xlocs, completedEpoch, completedEpoch >= truncateEpoch && !mayHaveMigrated, losses);
+  }
+
+  public Target target() {
+    return target;
+  }
+
+  public long sizeBytes() {
+    return sizeBytes;
+  }
+
+  /** Returns the newest known truncate epoch, which some OSD may not have applied yet. */
+  int truncateEpoch() {
+    return truncateEpoch;
+  }
+
+  /** Returns the copies of unsynced writes. */
+  UncommittedWrites uncommitted() {
+    return uncommitted;
+  }
+
+  UnjournaledWriteTracker logged() {
+    return logged;
+  }
+
+  /** Returns the offset up to which reads need not wait for a pending truncate. */
+  long readLimitBytes() {
+    return mayHaveMigrated ? 0 : readLimitBytes;
+  }
+
+  /**
+   * Requires a new description from the MRC before the next I/O. Called if the cluster did not know
+   * for a while that the file is open, so that its data may have been migrated without a trace.
+   */
+  public synchronized void invalidateLocation() {
+    mayHaveMigrated = true;
+    target = newTarget();
+  }
+
+  /** Whether {@link #mayHaveMigrated} was called after the last description by the MRC. */
+  boolean needsDescription() {
+    return mayHaveMigrated;
+  }
+
+  // ---- buffered writes
+
+  /**
+   * Counts a write that returns before its OSDs have it.
+   *
+   * @return its modification time; empty if it must not overtake a truncate or a synchronous write
+   */
+  synchronized Optional<FileTime> writeBuffered(Target to, long endOffset, FileTime now) {
+    if (truncatesInFlight > 0
+        || writesInFlight > 0
+        || !target.ready()
+        || to.epoch() != truncateEpoch) {
+      return Optional.empty();
+    }
+    buffer(endOffset);
+    touch(now);
+    return Optional.of(mtime);
+  }
+
+  /** Counts the buffered writes of a dead process. */
+  synchronized void writesRecovered(int epoch, long endOffset, FileTime time) {
+    if (epoch == truncateEpoch && endOffset > sizeBytes && time.compareTo(mtime) > 0) {
+      mtime = time;
+    }
+    buffer(epoch == truncateEpoch ? endOffset : 0);
+  }
+
+  private void buffer(long endOffset) {
+    if (!hasBufferedWrites) {
+      hasBufferedWrites = true;
+      reportLimitBytes = sizeBytes;
+    }
+    if (endOffset > sizeBytes) {
+      sizeBytes = endOffset;
+      sizeUnreported = true;
+    }
+    writesDone++;
+  }
+
+  public boolean hasBufferedWrites() {
+    return hasBufferedWrites;
+  }
+
+  /** The OSDs have all writes that were made while the file had at most that size. */
+  synchronized void bufferedFrom(long limitBytes) {
+    reportLimitBytes = limitBytes;
+  }
+
+  synchronized void bufferDrained() {
+    hasBufferedWrites = false;
+    reportLimitBytes = Long.MAX_VALUE;
+  }
+
+  /** Buffered writes are lost: the file does not grow by them. */
+  synchronized void bufferDiscarded(int epoch, long sizeBeforeBytes) {
+    if (epoch == truncateEpoch) {
+      sizeBytes = Math.max(confirmedBytes, Math.min(sizeBytes, sizeBeforeBytes));
+    }
+  }
+
+  /** The size that the MRC may learn now. */
+  synchronized long reportableBytes() {
+    return Math.min(sizeBytes, Math.max(confirmedBytes, reportLimitBytes));
+  }
+
+  // ---- writes
+
+  /**
+   * Registers a write before it is sent, because a sync must reach its OSDs even if no reply comes.
+   *
+   * @return false if the write must wait, because it ends beyond the written size that a running
+   *     truncate has declared
+   */
+  synchronized boolean beginWrite(Collection<OsdId> osds, long endOffset) {
+    if (truncatesInFlight > 0
+        && endOffset > writtenBytes()
+        && rules.isEnabled(FlushSafetyRules.Rule.WAIT_FOR_TRUNCATE)) {
+      return false;
+    }
+    writesInFlight++;
+    inFlightEndOffset = Math.max(inFlightEndOffset, endOffset);
+    osds.forEach(osd -> unsynced.putIfAbsent(osd, UnsyncedWriteSummary.UNACKNOWLEDGED));
+    return true;
+  }
+
+  private long writtenBytes() {
+    return Math.max(sizeBytes, inFlightEndOffset);
+  }
+
+  /**
+   * Records that an OSD has applied its part of a write. A flush that began earlier does not cover
+   * it.
+   */
+  void acknowledged(OsdId osd, long incarnation) {
+    acknowledged(osd, incarnation, false);
+  }
+
+  /**
+   * Records an acknowledged part of a write.
+   *
+   * @param isReplayable whether a copy is retained for replay
+   */
+  void acknowledged(OsdId osd, long incarnation, boolean isReplayable) {
+    acknowledged(osd, incarnation, isReplayable, isReplayable);
+  }
+
+  /**
+   * Records an acknowledged part of a write. Only this process can replay a copy that is not
+   * journaled.
+   */
+  synchronized void acknowledged(
+      OsdId osd, long incarnation, boolean isReplayable, boolean isJournaled) {
+    if (!isJournaled) {
+      logged.add(osd, incarnation);
+    }
+    UnsyncedWriteSummary known = unsynced.get(osd);
+    if (known == null
+        || !known.isAcknowledgedBy(incarnation)
+        || (known.replayable() && !isReplayable)) {
+      markUnsynced(osd, UnsyncedWriteSummary.acknowledgedBy(incarnation, isReplayable));
+    }
+  }
+
+  /** Marks writes as still to be synced, as after a sync that failed or timed out. */
+  synchronized void markUnsynced(OsdId osd, UnsyncedWriteSummary writes) {
+    unsynced.merge(osd, writes, UnsyncedWriteSummary::merge);
+  }
+
+  /**
+   * Ends a write. Must be called for every write that was begun, whatever its outcome.
+   *
+   * @param to the target to which it was sent
+   * @param succeeded whether all OSDs acknowledged it
+   * @return false if a flush has meanwhile reported a loss, which may include this write
+   */
+  synchronized boolean endWrite(Target to, long endOffset, boolean succeeded, FileTime now) {
+    boolean lost =
+        losses != to.losses() && rules.isEnabled(FlushSafetyRules.Rule.TELL_WRITES_OF_A_LOSS);
+    if (succeeded && !lost) {
+      boolean isOfThisEpoch =
+          to.epoch() == truncateEpoch
+              || !rules.isEnabled(FlushSafetyRules.Rule.COUNT_WRITES_OF_THEIR_EPOCH);
+      if (isOfThisEpoch && endOffset > sizeBytes) {
+        sizeBytes = endOffset;
+        sizeUnreported = true;
+      }
+      touch(now);
+      writesDone++;
+    }
+    writesInFlight--;
+    if (writesInFlight == 0) {
+      inFlightEndOffset = 0;
+    }
+    return !lost;
+  }
+
+  /** Gives the file the modification time of a write. */
+  private void touch(FileTime now) {
+    mtime = afterLastChange(now);
+    writtenAt = mtime;
+    mtimeUnreported = true;
+  }
+
+  /**
+   * Returns a time after the file's last change, since the MRCs' clocks differ slightly and this
+   * client follows only one. Ignores a time far ahead, which was set manually or by a wrong clock.
+   */
+  private FileTime afterLastChange(FileTime now) {
+    return now.compareTo(changedAt) > 0 || changedAt.seconds() - now.seconds() > MAX_DRIFT_SECONDS
+        ? now
+        : FileTime.of(changedAt.toInstant().plusNanos(1));
+  }
+
+  public synchronized long writesDone() {
+    return writesDone;
+  }
+
+  /**
+   * Records that an OSD has lost writes. Writes in flight fail too, because that OSD may already
+   * have acknowledged a part of them.
+   */
+  synchronized void recordLoss() {
+    logged.lost(++losses);
+    target = newTarget();
+  }
+
+  /** How often OSDs have lost writes. */
+  int losses() {
+    return target.losses();
+  }
+
+  /**
+   * Records a write that must clear the file's privileges. The next report also clears those that
+   * another client sets meanwhile.
+   *
+   * @return whether the file is known to have privileges, which the MRC must then clear first
+   */
+  public synchronized boolean requestPrivilegeClear() {
+    clearsPrivileges = true;
+    return privileged;
+  }
+
+  // ---- MRC requests and replies
+
+  /** Merges the MRC's description of the file into this state. */
+  public synchronized void applyDescription(AttributesAndLayout d) {
+    applyAttributes(d.attributes());
+    if (!d.truncatePending()) {
+      completedEpoch = Math.max(completedEpoch, d.attributes().truncateEpoch());
+    }
+    if (d.attributes().truncateEpoch() == truncateEpoch) {
+      readLimitBytes = readLimitOf(d);
+    }
+    d.xlocs().filter(x -> x.version() > xlocs.version()).ifPresent(x -> xlocs = x);
+    mayHaveMigrated = false;
+    target = newTarget();
+  }
+
+  private void applyTruncate(Attributes a) {
+    privileged = isPrivileged(a);
+    changedAt = a.ctime().compareTo(changedAt) > 0 ? a.ctime() : changedAt;
+    if (a.truncateEpoch() > truncateEpoch) {
+      truncateEpoch = a.truncateEpoch();
+      readLimitBytes = 0; // until the MRC returns a full description
+      sizeBytes = a.sizeBytes();
+      confirmedBytes = sizeBytes;
+      mtime = a.mtime();
+      sizeUnreported = false;
+      mtimeUnreported = false;
+      target = newTarget();
+    }
+  }
+
+  /** Adopts the MRC's size and truncate epoch if they are newer. */
+  synchronized void applyAttributes(Attributes a) {
+    applyTruncate(a);
+    if (a.truncateEpoch() == truncateEpoch) {
+      sizeBytes = Math.max(sizeBytes, a.sizeBytes());
+      confirmedBytes = Math.max(confirmedBytes, a.sizeBytes());
+    }
+  }
+
+  /** The attributes as this client must see them. */
+  public synchronized Attributes overlay(Attributes a) {
+    applyAttributes(a);
+    boolean ahead =
+        sizeUnreported
+            || mtimeUnreported
+            || reporting
+            || a.truncateEpoch() < truncateEpoch
+            || (mtime.equals(writtenAt) && a.ctime().compareTo(writtenAt) < 0);
+    if (!ahead && a.sizeBytes() == sizeBytes) {
+      return a;
+    }
+    FileTime m = ahead ? mtime : a.mtime();
+    FileTime c = m.compareTo(a.ctime()) > 0 ? m : a.ctime();
+    return a.withSize(sizeBytes, truncateEpoch).withTimes(a.atime(), m, c);
+  }
+
+  /**
+   * Registers a truncate before it is sent.
+   *
+   * @return the end of this client's completed and running writes; data beyond it is discarded even
+   *     if the file grows
+   */
+  public synchronized long beginTruncate() {
+    truncatesInFlight++;
+    return writtenBytes();
+  }
+
+  /** Ends a truncate, whatever its outcome. */
+  public synchronized void endTruncate() {
+    truncatesInFlight--;
+  }
+
+  /** Records a chmod, whose privileges earlier writes must not clear. */
+  public synchronized void onModeSet() {
+    clearsPrivileges = false;
+  }
+
+  /**
+   * Records explicitly set times, which override those of earlier writes.
+   *
+   * @param writes the count of completed writes when the request was sent; later writes take
+   *     precedence
+   */
+  public synchronized void onTimesSet(Attributes a, long writes) {
+    changedAt = a.ctime().compareTo(changedAt) > 0 ? a.ctime() : changedAt;
+    if (writes == writesDone) {
+      mtime = a.mtime();
+      mtimeUnreported = false;
+    }
+  }
+
+  // ---- flushing
+
+  /** Nothing is left to be flushed or reported. */
+  public synchronized boolean isClean() {
+    return unsynced.isEmpty() && !hasBufferedWrites && !hasReport() && writesInFlight == 0;
+  }
+
+  /** Returns the OSDs that have objects within the file's known size. */
+  synchronized List<OsdId> osdsWithData() {
+    ReplicaLocation replica = xlocs.first();
+    long object = replica.striping().objectSizeBytes();
+    long columns = Math.min(replica.osds().size(), (sizeBytes + object - 1) / object);
+    return replica.osds().subList(0, (int) columns);
+  }
+
+  /** A dead process has written to the file, so the next close has to reach all of its OSDs. */
+  public synchronized void inheritUnsynced() {
+    osdsWithData().forEach(osd -> unsynced.putIfAbsent(osd, UnsyncedWriteSummary.UNACKNOWLEDGED));
+  }
+
+  /** The size and modification time after all writes so far, whether reported or not. */
+  public synchronized Succession.Written written() {
+    return new Succession.Written(truncateEpoch, sizeBytes, mtime);
+  }
+
+  synchronized boolean hasUnsynced(OsdId osd) {
+    return unsynced.containsKey(osd);
+  }
+
+  /** Whether a report would include the size of all writes so far. */
+  synchronized boolean isSizeReportable() {
+    return reportableBytes() == sizeBytes;
+  }
+
+  /** Removes and returns the unsynced writes. Later acknowledgements belong to the next flush. */
+  synchronized Map<OsdId, UnsyncedWriteSummary> takeUnsynced() {
+    Map<OsdId, UnsyncedWriteSummary> taken = new HashMap<>(unsynced);
+    unsynced.clear();
+    return taken;
+  }
+
+  synchronized boolean hasReport() {
+    return sizeUnreported || mtimeUnreported || mark.exists();
+  }
+
+  /**
+   * Returns the report that the MRC may lack, limited to the data on the OSDs. A flush must still
+   * report it, and may be doing so.
+   */
+  synchronized Optional<SizeReport> reportForPublish() {
+    return hasReport() || reporting ? Optional.of(report(false, false)) : Optional.empty();
+  }
+
+  /** Like {@link #reportForPublish}, but also includes a pending request to clear privileges. */
+  synchronized Optional<SizeReport> reportForRecall() {
+    return hasReport() || reporting
+        ? Optional.of(report(clearsPrivileges, false))
+        : Optional.empty();
+  }
+
+  private SizeReport report(boolean clearPrivileges, boolean marks) {
+    Optional<FileTime> sets = marks ? mark.set(mtime) : Optional.empty();
+    Optional<FileTime> removes = sets.isEmpty() ? mark.remove() : Optional.empty();
+    return new SizeReport(truncateEpoch, reportableBytes(), mtime, clearPrivileges, sets, removes);
+  }
+
+  /**
+   * Records that the MRC has accepted the report for a recall.
+   *
+   * @param writes the count of completed writes before the report was taken
+   */
+  synchronized Done onRecallReported(long writes, Optional<SizeReport> report) {
+    report.flatMap(SizeReport::removesMark).ifPresent(mark::wasRemoved);
+    long reportedBytes = report.map(SizeReport::sizeBytes).orElse(0L);
+    if (writes == writesDone && writesInFlight == 0 && reportedBytes >= sizeBytes) {
+      sizeUnreported = false;
+      mtimeUnreported = false;
+      clearsPrivileges = false;
+    }
+    return Done.DONE;
+  }
+
+  /**
+   * Takes the pending report; {@link #onReported} or {@link #onReportFailed} follows.
+   *
+   * @param marks whether the report sets a size mark
+   */
+  synchronized SizeReport takeReport(boolean marks) {
+    SizeReport report = report(clearsPrivileges, marks);
+    clearsPrivileges = false;
+    sizeUnreported = report.sizeBytes() < sizeBytes;
+    mtimeUnreported = false;
+    reporting = true;
+    return report;
+  }
+
+  /**
+   * Records that the MRC has accepted a report.
+   *
+   * @param lease the file's delegation, with the attributes in the MRC's reply
+   */
+  synchronized void onReported(SizeReport report, DirtyFileSizeFlag.Lease lease) {
+    reporting = false;
+    report.removesMark().ifPresent(mark::wasRemoved);
+    if (report.setsMark().isPresent() && report.truncateEpoch() == truncateEpoch) {
+      mark.wasSet(report, lease);
+    }
+  }
+
+  /** Makes a failed report pending again. */
+  synchronized void onReportFailed(SizeReport report) {
+    reporting = false;
+    var unused = mark.remove();
+    clearsPrivileges |= report.clearPrivileges();
+    if (report.truncateEpoch() == truncateEpoch
+        && rules.isEnabled(FlushSafetyRules.Rule.REPORT_AGAIN)) {
+      sizeUnreported = true;
+      mtimeUnreported = true;
+    }
+  }
+
+  /**
+   * Checks the MRC's attributes after a sync. Returns true if the MRC has lost the size, which must
+   * then be reported again.
+   */
+  synchronized boolean detectLostSize(Attributes a) {
+    boolean forgotten = a.truncateEpoch() == truncateEpoch && a.sizeBytes() < reportableBytes();
+    sizeUnreported |= forgotten;
+    return forgotten;
+  }
+
+  // ---- fsyncs that bypass the MRC
+
+  synchronized boolean hasValidMark(Optional<DirtyFileSizeFlag.Lease> lease) {
+    return mark.isValid(lease);
+  }
+
+  synchronized boolean isMarkInUse(Optional<DirtyFileSizeFlag.Lease> lease) {
+    return mark.isInUse(lease);
+  }
+
+  /** The modification time for a write that carries its sync, if the file has a size mark. */
+  synchronized Optional<FileTime> mtimeForOsd() {
+    return mark.isConfirmed() ? Optional.of(mtime) : Optional.empty();
+  }
+
+  /** Records that an OSD has synced a write that carried its sync and modification time. */
+  synchronized void syncedAtOsd(int epoch, long endOffset, FileTime time) {
+    if (epoch == truncateEpoch) {
+      mark.synced(endOffset, time);
+    }
+  }
+
+  /** Whether the MRC would recover the current size and modification time from the OSDs. */
+  synchronized boolean isCoveredByMark(Optional<DirtyFileSizeFlag.Lease> lease) {
+    return mark.covers(sizeBytes, mtime, lease);
+  }
+}

@@ -1,0 +1,263 @@
+package io.troupe.gateway.data;
+
+import static io.troupe.actors.ask.AsyncResults.then;
+
+import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.AttributesAndLayout;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that all of this client's handles of a file share. Confined to the gateway actor,
+ * except for {@link #file} and {@link #content}.
+ */
+public final class OpenInode {
+  private final FileId file;
+  private final FileWriteState content;
+  private final FlushStateMachine flushes;
+  private final AppendQueue appendQueue = new AppendQueue();
+  private final FileQuotaVoucher voucher;
+  private final MetadataRefreshThrottle sizeRefresh = new MetadataRefreshThrottle();
+
+  /** Throttles fetches of the data's location, which attributes do not include. */
+  private final MetadataRefreshThrottle locationRefresh = new MetadataRefreshThrottle();
+
+  /** Throttles the background requests of write-back. */
+  private final MetadataRefreshThrottle backgroundRefresh = new MetadataRefreshThrottle();
+
+  private final PendingSyncTracker pendingSyncTracker;
+
+  /** Created with the first buffered write. */
+  private Optional<BufferedWriteSender> sender = Optional.empty();
+
+  private boolean hasBypassedJournal;
+  private int handles;
+
+  /** When the last handle was released. */
+  private @Nullable Instant releasedAt;
+
+  OpenInode(
+      FileId file,
+      AttributesAndLayout d,
+      PendingSyncTracker pendingSyncTracker,
+      FlushStateMachine.Environment environment,
+      FlushSafetyRules rules) {
+    this.file = file;
+    this.pendingSyncTracker = pendingSyncTracker;
+    this.voucher = new FileQuotaVoucher(file.inode());
+    this.content = new FileWriteState(d, rules, pendingSyncTracker::log);
+    pendingSyncTracker.passInherited(file.inode(), content);
+    this.flushes = new FlushStateMachine(file, content, pendingSyncTracker, environment, rules);
+  }
+
+  public FileId file() {
+    return file;
+  }
+
+  public FileWriteState content() {
+    return content;
+  }
+
+  FlushStateMachine flushes() {
+    return flushes;
+  }
+
+  FileQuotaVoucher voucher() {
+    return voucher;
+  }
+
+  AppendQueue appender() {
+    return appendQueue;
+  }
+
+  MetadataRefreshThrottle sizeRefresh() {
+    return sizeRefresh;
+  }
+
+  MetadataRefreshThrottle locationRefresh() {
+    return locationRefresh;
+  }
+
+  MetadataRefreshThrottle backgroundRefresh() {
+    return backgroundRefresh;
+  }
+
+  // ---- buffered writes
+
+  Optional<BufferedWriteSender> sender() {
+    return sender;
+  }
+
+  BufferedWriteSender sender(DataWriteBack writeBack) {
+    if (sender.isEmpty()) {
+      BufferedWriteSender created = new BufferedWriteSender(writeBack, this);
+      if (hasBypassedJournal) {
+        created.bypassed();
+      }
+      sender = Optional.of(created);
+    }
+    return sender.orElseThrow();
+  }
+
+  /** Completes when the writes buffered so far are acknowledged or lost; EIO after the timeout. */
+  public CompletionStage<Result<Done>> drain(WriteDrainReason reason) {
+    return drain(reason, 0, Long.MAX_VALUE);
+  }
+
+  private CompletionStage<Result<Done>> drain(WriteDrainReason reason, long from, long to) {
+    return sender.map(s -> s.drain(reason, from, to)).orElseGet(AsyncResults::done);
+  }
+
+  /** Runs an action after {@link #drain}, unless that fails. */
+  public <T> CompletionStage<Result<T>> afterDrain(
+      WriteDrainReason reason, Supplier<CompletionStage<Result<T>>> action) {
+    return sender.isEmpty() ? action.get() : then(drain(reason), drained -> action.get());
+  }
+
+  /** Runs a read when the OSDs have the buffered writes to its range. */
+  public <T> CompletionStage<Result<T>> beforeRead(
+      long offset, long length, Supplier<CompletionStage<Result<T>>> read) {
+    long end = offset + Math.min(length, Long.MAX_VALUE - offset);
+    return content.hasBufferedWrites()
+        ? then(drain(WriteDrainReason.READ, offset, end), drained -> read.get())
+        : read.get();
+  }
+
+  /** Runs a synchronous change of the data after the buffered writes, or reports their error. */
+  public <T> CompletionStage<Result<T>> beforeChange(Supplier<CompletionStage<Result<T>>> change) {
+    return afterDrain(
+        WriteDrainReason.CHANGE,
+        () -> {
+          if (withWriteError(Result.ok(Done.DONE)) instanceof Result.Failed<Done> f) {
+            return CompletableFuture.completedFuture(f.as());
+          }
+          bypassJournal();
+          return change.get();
+        });
+  }
+
+  /** Discards the writes that no OSD has yet. The next close or fsync reports the cause. */
+  public void discardBufferedWrites(Result.Failed<?> cause) {
+    if (content.hasBufferedWrites()) {
+      content.recordLoss(); // also for writes in flight, which the sender drops without an error
+      sender.ifPresent(s -> s.discard(Optional.of(cause)));
+      sender.ifPresent(BufferedWriteSender::pump);
+    }
+  }
+
+  /** Records that the file's data changes without a buffered write. */
+  public void bypassJournal() {
+    hasBypassedJournal = true;
+    sender.ifPresent(BufferedWriteSender::bypassed);
+  }
+
+  /** Whether setting that modification time has to wait for the buffered writes. */
+  public boolean hasBufferedWritesBefore(FileTime mtime) {
+    return content.hasBufferedWrites() && sender.filter(s -> s.isAfterLastWrite(mtime)).isPresent();
+  }
+
+  /** The error of lost buffered writes, which is reported once; otherwise the given result. */
+  public Result<Done> withWriteError(Result<Done> result) {
+    return sender.flatMap(BufferedWriteSender::takeError).<Result<Done>>map(f -> f).orElse(result);
+  }
+
+  // ---- handles
+
+  public void handleAdded() {
+    handles++;
+    releasedAt = null;
+  }
+
+  public void handleRemoved(Instant now) {
+    if (--handles == 0) {
+      releasedAt = now;
+    }
+  }
+
+  /** Returns when the last handle was released; empty while one is open. */
+  public Optional<Instant> releasedAt() {
+    return Optional.ofNullable(releasedAt);
+  }
+
+  /** Whether there are writes that a sync has still to cover. */
+  public boolean hasUncommittedWrites() {
+    return !content.uncommitted().isEmpty();
+  }
+
+  /** Whether the uncommitted writes are due for a background sync. To be called periodically. */
+  public boolean isSyncDue(Instant now) {
+    return content.uncommitted().isSyncDue(now);
+  }
+
+  /** See {@link UncommittedWrites#evictStalled}. */
+  public void evictStalledWrites(Instant now, WriteMemoryBudget memory) {
+    content
+        .uncommitted()
+        .evictStalled(now, memory.isHalfFull(), memory.maxWait(), content.logged());
+  }
+
+  /** Counts the unflushed writes as lost, because no later fsync could verify or replay them. */
+  public void abandonUnflushed() {
+    content.recordLoss();
+  }
+
+  /** Releases the state once the file is neither open nor being flushed. */
+  public void dispose() {
+    content.uncommitted().close();
+    bypassJournal();
+    if (sender.flatMap(BufferedWriteSender::takeError).isPresent() || hasUnreportedLoss()) {
+      pendingSyncTracker.addLoss(file);
+    }
+    content.logged().clear();
+  }
+
+  /** Returns how often OSDs have lost writes to this file. */
+  public int losses() {
+    return content.losses();
+  }
+
+  /** As in Linux, a new handle gets the error for a loss that no program has seen yet. */
+  public int lossesKnownAtOpen() {
+    int losses = losses();
+    return hasUnreportedLoss() ? losses - 1 : losses;
+  }
+
+  /** Whether writes are lost, and no program has received an error for them. */
+  public boolean hasUnreportedLoss() {
+    return content.logged().hasUnreportedLoss();
+  }
+
+  /**
+   * The error for a loss that no program has seen yet; otherwise the given result. Handles that are
+   * open now still get their own error, but later handles do not.
+   */
+  public Result<Done> withUnreportedLoss(Result<Done> result) {
+    return withWriteError(
+        content.logged().takeUnreportedLoss()
+            ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + file)
+            : result);
+  }
+
+  /** Records that a program has received an error for that number of {@link #losses}. */
+  public void lossesReported(int losses, boolean toAllHandles) {
+    content.logged().reported(losses, toAllHandles);
+  }
+
+  public boolean isFlushing() {
+    return !flushes.isIdle();
+  }
+
+  /** Nothing is left to be flushed or reported. */
+  public boolean isClean() {
+    return flushes.isClean();
+  }
+}

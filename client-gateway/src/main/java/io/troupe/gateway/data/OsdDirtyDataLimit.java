@@ -1,0 +1,76 @@
+package io.troupe.gateway.data;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Limits the buffered data that one OSD has not acknowledged to the amount that it accepts in a
+ * fraction of a delegation lease, at the measured rate, so that a recall can be answered in time.
+ * Confined to the gateway actor; no I/O, no clock.
+ */
+final class OsdDirtyDataLimit {
+  /** A request has about a second before its deadline, and a recall three. */
+  private static final long DRAIN_NANOS = Duration.ofMillis(400).toNanos();
+
+  /** Safe on a link of a few Mbit/s, before any rate is known. */
+  private static final long INITIAL_BYTES = 256 << 10;
+
+  /** A little more than the largest window of an object stream. */
+  private static final long MAX_BYTES = 8 << 20;
+
+  /** A short burst shows the latency of a link but not its bandwidth. */
+  private static final int MAX_EXTRAPOLATION = 4;
+
+  private final List<Runnable> waiting = new ArrayList<>(0);
+  private long limitBytes = INITIAL_BYTES;
+  private long usedBytes;
+
+  /** Whether a write of that size may be buffered at all, at the measured rate. */
+  boolean admits(long bytes) {
+    return bytes <= limitBytes;
+  }
+
+  /**
+   * Returns false if the window is not full; otherwise {@link #takeWaiting} will return the action.
+   */
+  boolean waitIfFull(Runnable action) {
+    boolean isFull = usedBytes >= limitBytes && usedBytes > 0;
+    if (isFull) {
+      waiting.add(action);
+    }
+    return isFull;
+  }
+
+  /** The writers that should try again: all of them, unless they would have to wait on. */
+  List<Runnable> takeWaiting(boolean evenIfFull) {
+    if (waiting.isEmpty() || (usedBytes >= limitBytes && limitBytes > 0 && !evenIfFull)) {
+      return List.of();
+    }
+    List<Runnable> taken = List.copyOf(waiting);
+    waiting.clear();
+    return taken;
+  }
+
+  void add(long bytes) {
+    usedBytes += bytes;
+  }
+
+  long usedBytes() {
+    return usedBytes;
+  }
+
+  /** Records that the OSD has acknowledged at least that many bytes within that time. */
+  void measured(long bytes, long nanos) {
+    long estimate = bytes * DRAIN_NANOS / Math.max(1, nanos);
+    limitBytes =
+        nanos > DRAIN_NANOS
+            ? Math.min(limitBytes, estimate)
+            : Math.clamp(Math.min(estimate, MAX_EXTRAPOLATION * bytes), limitBytes, MAX_BYTES);
+  }
+
+  /** The OSD has failed a write. Writes are synchronous until one of them has succeeded. */
+  void failed() {
+    limitBytes = 0;
+  }
+}

@@ -1,0 +1,183 @@
+package io.troupe.gateway.data;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The buffered writes of one file that no OSD has acknowledged, and the order in which they may be
+ * sent. Not thread-safe; no I/O, no clock.
+ */
+final class WriteBuffer {
+  /** Half of what {@link io.troupe.gateway.io.ThrottledObjectIo} allows one file on one OSD. */
+  private static final int MAX_IN_FLIGHT = 64;
+
+  /** One write, or several adjacent ones, within one object. */
+  static final class Extent {
+    final WriteMemoryBudget.Copy copy;
+    final OsdDirtyDataLimit window;
+    final long sequence;
+    final long offset;
+
+    /** The size of the file before this write. */
+    final long sizeBeforeBytes;
+
+    int lengthBytes;
+
+    /** When the write was accepted, and how much its OSD had to take before it. */
+    long acceptedNanos;
+
+    long aheadBytes;
+
+    /** The MRC does not know the file, and will not before this write is acknowledged. */
+    boolean isUnpublished;
+
+    /** The next attempt asks the OSD for a sync. */
+    boolean carriesSync;
+
+    /** The extent was in flight when the buffer was discarded, and is not resent. */
+    boolean isDiscarded;
+
+    Extent(
+        WriteMemoryBudget.Copy copy,
+        OsdDirtyDataLimit window,
+        long sequence,
+        long offset,
+        long sizeBefore) {
+      this.copy = copy;
+      this.window = window;
+      this.sequence = sequence;
+      this.offset = offset;
+      this.sizeBeforeBytes = sizeBefore;
+      this.lengthBytes = copy.entry().lengthBytes();
+    }
+
+    long end() {
+      return offset + lengthBytes;
+    }
+
+    boolean overlaps(long from, long to) {
+      return offset < to && from < end();
+    }
+  }
+
+  /** The halves of a split extent share their sequence number. */
+  private static final Comparator<Extent> ORDER =
+      Comparator.<Extent>comparingLong(e -> e.sequence).thenComparingLong(e -> e.offset);
+
+  private final NavigableSet<Extent> all = new TreeSet<>(ORDER);
+  private final NavigableSet<Extent> queued = new TreeSet<>(ORDER);
+  private final List<Extent> inFlight = new ArrayList<>();
+  private final boolean ordersOverlaps;
+
+  /** The newest extent, while it is held back so that the next write can join it. */
+  private @Nullable Extent tail;
+
+  private long lastSequence;
+
+  WriteBuffer(boolean ordersOverlaps) {
+    this.ordersOverlaps = ordersOverlaps;
+  }
+
+  boolean isEmpty() {
+    return all.isEmpty();
+  }
+
+  boolean hasInFlight() {
+    return !inFlight.isEmpty();
+  }
+
+  Optional<Extent> oldest() {
+    return all.isEmpty() ? Optional.empty() : Optional.of(all.first());
+  }
+
+  /** Prevents the next process from sending the extents under their delegation lease. */
+  void clearLeases() {
+    all.forEach(extent -> extent.copy.entry().setLeaseNumber(0));
+  }
+
+  Optional<Extent> tail() {
+    return Optional.ofNullable(tail);
+  }
+
+  long nextSequence() {
+    return ++lastSequence;
+  }
+
+  long lastSequence() {
+    return lastSequence;
+  }
+
+  /** Adds the newest extent, which becomes the tail. */
+  void add(Extent extent) {
+    sealTail();
+    tail = extent;
+    lastSequence = Math.max(lastSequence, extent.sequence);
+    all.add(extent);
+  }
+
+  /** Queues the tail for sending. */
+  void sealTail() {
+    if (tail != null) {
+      tail.copy.shrink();
+      queued.add(tail);
+      tail = null;
+    }
+  }
+
+  /** The sequence number of the newest extent that overlaps the range, or 0. */
+  long lastOverlapping(long from, long to) {
+    for (Extent extent : all.descendingSet()) {
+      if (extent.overlaps(from, to)) {
+        return extent.sequence;
+      }
+    }
+    return 0;
+  }
+
+  /** The oldest queued extent, if it may be sent now; {@link #sending} follows if it is. */
+  Optional<Extent> next() {
+    if (queued.isEmpty() || inFlight.size() >= MAX_IN_FLIGHT) {
+      return Optional.empty();
+    }
+    Extent first = queued.first();
+    for (Extent earlier : inFlight) {
+      if (ordersOverlaps && earlier.overlaps(first.offset, first.end())) {
+        return Optional.empty();
+      }
+    }
+    return Optional.of(first);
+  }
+
+  void sending(Extent extent) {
+    queued.remove(extent);
+    inFlight.add(extent);
+  }
+
+  /** Queues an extent again after a failed attempt, or the second half of one that was split. */
+  void requeue(Extent extent) {
+    inFlight.remove(extent);
+    all.add(extent);
+    queued.add(extent);
+  }
+
+  /** Removes an extent that was in flight. */
+  void remove(Extent extent) {
+    inFlight.remove(extent);
+    all.remove(extent);
+  }
+
+  /** Removes and returns the extents that are not in flight, and marks the others as discarded. */
+  List<Extent> discard() {
+    sealTail();
+    List<Extent> removed = List.copyOf(queued);
+    removed.forEach(all::remove);
+    queued.clear();
+    inFlight.forEach(extent -> extent.isDiscarded = true);
+    return removed;
+  }
+}

@@ -1,0 +1,28 @@
+package io.troupe.gateway.data;
+
+/** Why a caller waits for the buffered writes of a file. */
+public enum WriteDrainReason {
+  /** Before a synchronous write, a truncate or a punch. */
+  CHANGE(WriteBackSafetyRule.DRAIN_BEFORE_CHANGE),
+  /** Before a sync or an unlock. */
+  SYNC(WriteBackSafetyRule.DRAIN_BEFORE_SYNC),
+  /** Before a read, or a search for holes. */
+  READ(WriteBackSafetyRule.DRAIN_BEFORE_READ),
+  /** Before a recall is answered. */
+  RECALL(WriteBackSafetyRule.DRAIN_BEFORE_RECALL),
+  /** Before the backlog sends the name or size of the file. */
+  PUBLISH(WriteBackSafetyRule.DATA_BEFORE_NAME),
+  /** After a close that did not wait; the writes are not hurried, so that files go in batches. */
+  BACKGROUND(WriteBackSafetyRule.DRAIN_BEFORE_SYNC);
+
+  final WriteBackSafetyRule rule;
+
+  WriteDrainReason(WriteBackSafetyRule rule) {
+    this.rule = rule;
+  }
+
+  /** Suspended writes need the MRC, which answers only after the recall or the backlog. */
+  boolean skipsSuspendedWrites() {
+    return this == RECALL || this == PUBLISH;
+  }
+}

@@ -1,0 +1,240 @@
+package io.troupe.gateway.data;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectIoResult;
+import io.troupe.gateway.journal.JournalFile;
+import io.troupe.gateway.journal.WriteJournal;
+import io.troupe.gateway.journal.WriteJournalEntry;
+import io.troupe.gateway.journal.WriteJournalEntry.State;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+
+/**
+ * Hands the journals of dead processes to the open files of this one, which then treat the writes
+ * as their own. An entry stays in its journal until it is synced, so that another crash loses
+ * nothing. Confined to the gateway actor.
+ */
+public final class WriteJournalRecovery {
+  /** The takeover of a mount must not wait long for an unreachable OSD. */
+  private static final Duration SEND_TIMEOUT = Duration.ofSeconds(1);
+
+  /**
+   * The entries of one file.
+   *
+   * @param unsent those of the last process that had any, in their order
+   * @param outdated unsent entries of earlier processes: the file was written after them
+   */
+  private record FileEntries(
+      List<WriteJournalEntry> unsent,
+      List<WriteJournalEntry> outdated,
+      List<WriteJournalEntry> others) {
+    FileEntries() {
+      this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    }
+
+    void add(List<WriteJournalEntry> ofOneJournal) {
+      List<WriteJournalEntry> more =
+          ofOneJournal.stream()
+              .filter(FileEntries::isUnsent)
+              .sorted(Comparator.comparingLong(WriteJournalEntry::sequence))
+              .toList();
+      ofOneJournal.stream().filter(entry -> !isUnsent(entry)).forEach(others::add);
+      if (lastWrite(more).compareTo(lastWrite(unsent)) >= 0) {
+        outdated.addAll(unsent);
+        unsent.clear();
+        unsent.addAll(more);
+      } else {
+        outdated.addAll(more);
+      }
+    }
+
+    private static boolean isUnsent(WriteJournalEntry entry) {
+      return entry.state() == State.UNPUBLISHED || entry.state() == State.BUFFERED;
+    }
+
+    private static FileTime lastWrite(List<WriteJournalEntry> entries) {
+      return entries.stream()
+          .map(WriteJournalEntry::mtime)
+          .max(Comparator.naturalOrder())
+          .orElse(FileTime.EPOCH);
+    }
+  }
+
+  /**
+   * A delegation lease of the dead process, which the MRC has just confirmed until {@code
+   * endNanos}.
+   *
+   * @param recallsAll a restarted Volume waits for the process, so the lease continues its last one
+   */
+  public record PredecessorLease(long holder, long number, boolean recallsAll, long endNanos) {
+    private boolean protects(WriteJournalEntry entry) {
+      return entry.holder() == holder
+          && (entry.leaseNumber() == number || (recallsAll && entry.leaseNumber() != 0));
+    }
+  }
+
+  private final VolumeId volume;
+  private final DataWriteBack writeBack;
+  private final List<WriteJournal> journals = new ArrayList<>();
+  private final Map<Long, FileEntries> files = new TreeMap<>();
+
+  public WriteJournalRecovery(VolumeId volume, DataWriteBack writeBack) {
+    this.volume = volume;
+    this.writeBack = writeBack;
+  }
+
+  /** Reads abandoned journals. */
+  public void read(List<JournalFile> abandoned) {
+    for (JournalFile file : abandoned) {
+      if (!writeBack.isRuleEnabled(WriteBackSafetyRule.RECOVER_JOURNAL)) {
+        file.close(true);
+        continue;
+      }
+      WriteJournal.Recovered found = WriteJournal.recover(file);
+      journals.add(found.journal());
+      found.entries().stream()
+          .collect(Collectors.groupingBy(WriteJournalEntry::inode))
+          .forEach((inode, some) -> files.computeIfAbsent(inode, i -> new FileEntries()).add(some));
+    }
+  }
+
+  /** The files whose entries no open file has taken over yet. */
+  public List<Long> inodes() {
+    return List.copyOf(files.keySet());
+  }
+
+  /** Whether there are writes left that other clients miss until {@link #adopt} has sent them. */
+  public boolean hasUnsent() {
+    return files.values().stream().anyMatch(entries -> !entries.unsent().isEmpty());
+  }
+
+  private List<WriteJournalEntry> unsent(long inode) {
+    FileEntries entries = files.get(inode);
+    return entries == null ? List.of() : List.copyOf(entries.unsent());
+  }
+
+  /**
+   * Sends the writes to a file that no other client can have seen without them: the MRC does not
+   * know the file, or still reserves it for the dead process. To be called before that process's
+   * backlog is flushed and its lease is ended. The first failure leaves the rest to {@link #adopt}.
+   */
+  public CompletionStage<?> sendProtected(long inode, Optional<PredecessorLease> lease) {
+    List<WriteJournalEntry> entries = unsent(inode);
+    long size = entries.stream().mapToLong(WriteJournalEntry::sizeAfterBytes).max().orElse(0);
+    FileTime lastWrite = FileEntries.lastWrite(entries);
+    entries.forEach(entry -> entry.setLatest(size, lastWrite));
+    CompletionStage<Boolean> sent = CompletableFuture.completedFuture(true);
+    for (WriteJournalEntry entry : entries) {
+      boolean isUnpublished = entry.state() == State.UNPUBLISHED;
+      entry.setState(State.BUFFERED); // other clients may see the file from now on
+      sent =
+          sent.thenCompose(
+              ok ->
+                  send(
+                      entry,
+                      !ok ? Duration.ZERO : isUnpublished ? SEND_TIMEOUT : timeout(entry, lease)));
+    }
+    return sent;
+  }
+
+  /** Returns half of the lease's remaining time, because a request may take twice its timeout. */
+  private Duration timeout(WriteJournalEntry entry, Optional<PredecessorLease> lease) {
+    return lease
+        .filter(t -> t.protects(entry))
+        .map(t -> Duration.ofNanos((t.endNanos() - writeBack.nanos()) / 2))
+        .orElse(Duration.ZERO);
+  }
+
+  /** Returns whether the entry is acknowledged now, so that the next one may follow. */
+  private CompletionStage<Boolean> send(WriteJournalEntry entry, Duration timeout) {
+    if (!timeout.isPositive()) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return writeBack
+        .content()
+        .io()
+        .transferOnce(entry.osd(), entry.request(volume), entry.data(), timeout)
+        .handle(
+            (result, failure) ->
+                result instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)
+                    && acknowledged(entry, t));
+  }
+
+  private boolean acknowledged(WriteJournalEntry entry, ObjectIoResult transfer) {
+    FileEntries entries = files.get(entry.inode());
+    if (entries == null || transfer.sequence() == 0) { // only the journal's order allows a replay
+      return false;
+    }
+    entry.acknowledged(transfer.incarnation(), transfer.sequence(), transfer.sequence());
+    entries.unsent().remove(entry);
+    entries.others().add(entry);
+    return true;
+  }
+
+  /** Limits a size that the dead process has recorded to the data that the OSDs have. */
+  public long sentBytes(long inode, long recordedBytes) {
+    return unsent(inode).stream()
+        .mapToLong(WriteJournalEntry::sizeBeforeBytes)
+        .reduce(recordedBytes, Math::min);
+  }
+
+  private Optional<FileEntries> take(long inode) {
+    return Optional.ofNullable(files.remove(inode));
+  }
+
+  /** Gives an open file its entries; returns whether there were any. */
+  public boolean adopt(OpenInode open) {
+    Optional<FileEntries> taken = take(open.file().inode());
+    taken.ifPresent(entries -> adopt(open, entries));
+    return taken.isPresent();
+  }
+
+  private void adopt(OpenInode open, FileEntries entries) {
+    WriteMemoryBudget memory = writeBack.memory();
+    BufferedWriteSender sender = open.sender(writeBack);
+    sender.bypassed();
+    for (WriteJournalEntry entry : entries.others()) {
+      if (entry.state() == State.ACKNOWLEDGED) {
+        open.content().acknowledged(entry.osd(), entry.incarnation(), true);
+        open.content()
+            .uncommitted()
+            .addAcknowledged(entry.request(volume), memory.adopt(entry), DataWriteBack.NO_ATTEMPT);
+      } else {
+        sender.recordLoss(
+            memory.adopt(entry), Errno.EIO, "the previous process could not write them");
+      }
+    }
+    for (WriteJournalEntry entry : entries.outdated()) {
+      sender.recordLoss(memory.adopt(entry), Errno.EIO, "another mount has written the file since");
+    }
+    if (!entries.unsent().isEmpty()) {
+      sender.recover(entries.unsent().stream().map(memory::adopt).toList());
+      sender.pump();
+    }
+  }
+
+  /** Frees the entries of a file that no longer exists. */
+  public void deleted(long inode) {
+    take(inode)
+        .ifPresent(
+            entries ->
+                List.of(entries.unsent(), entries.outdated(), entries.others())
+                    .forEach(some -> some.forEach(WriteJournalEntry::free)));
+  }
+
+  /** Leaves the remaining entries to the next mount. */
+  public void close() {
+    journals.forEach(WriteJournal::close);
+  }
+}

@@ -1,0 +1,32 @@
+package io.troupe.gateway.relay;
+
+import io.troupe.sharding.Entities;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * The stateless actor, at a well-known path, that forwards client requests unchanged to their
+ * entities.
+ */
+public final class RequestForwardingActor {
+  /** The actor's name under {@code /system}. */
+  public static final String NAME = "gateway";
+
+  private RequestForwardingActor() {}
+
+  public static Behavior<ClientRequestEnvelope> create(Entities entities) {
+    return Behaviors.receiveMessage(
+        command -> {
+          switch (command) {
+            case ClientRequestEnvelope.ToVolume c -> entities.tell(c.partition(), c.command());
+            case ClientRequestEnvelope.ToMember c ->
+                entities.tell(c.node(), c.partition(), c.command());
+            case ClientRequestEnvelope.ToFile c -> entities.tell(c.file(), c.command());
+            case ClientRequestEnvelope.ToReplica c -> entities.tell(c.osd(), c.file(), c.command());
+            case ClientRequestEnvelope.ToDirectory c -> entities.tell(c.command());
+            case ClientRequestEnvelope.ToGate c -> {} // untrusted clients never reach this actor
+          }
+          return Behaviors.same();
+        });
+  }
+}

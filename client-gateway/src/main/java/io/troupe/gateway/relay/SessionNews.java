@@ -1,7 +1,0 @@
-package io.troupe.gateway.relay;
-
-import io.troupe.actors.serialization.KryoSerializable;
-import io.troupe.actors.session.SessionEvent;
-
-/** An event that a node sends to the named session of a remote client. */
-public record SessionNews(String session, SessionEvent event) implements KryoSerializable {}

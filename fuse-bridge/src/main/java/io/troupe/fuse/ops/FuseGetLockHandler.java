@@ -1,0 +1,42 @@
+package io.troupe.fuse.ops;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.locks.Lock;
+import io.troupe.fuse.protocol.FuseLockRequest;
+import io.troupe.fuse.transport.FuseRequest;
+import java.lang.foreign.MemorySegment;
+import java.util.Optional;
+
+/** GETLK: finds a lock that conflicts with the given one. */
+final class FuseGetLockHandler implements FuseOperation {
+  private final FuseSession session;
+
+  FuseGetLockHandler(FuseSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public void handle(FuseRequest r) {
+    MemorySegment m = r.memory();
+    if (!FuseSetLockHandler.isValid(m, r.body())) {
+      r.fail(Errno.EINVAL);
+      return;
+    }
+    Lock wanted = FuseSetLockHandler.lock(m, r.body());
+    r.replyWhenDone(
+        session.fs().locks().conflict(r.nodeId(), wanted),
+        (request, held) -> reply(request, wanted, held));
+  }
+
+  private static void reply(FuseRequest r, Lock wanted, Optional<Lock> held) {
+    MemorySegment m = r.memory();
+    Lock shown = held.orElse(wanted);
+    int type =
+        held.isEmpty()
+            ? FuseLockRequest.UNLOCK
+            : shown.exclusive() ? FuseLockRequest.WRITE : FuseLockRequest.READ;
+    FuseLockRequest.writeReply(
+        m, FuseRequest.REPLY_BODY, shown.start(), shown.end(), type, shown.pid());
+    r.reply(FuseLockRequest.REPLY_BYTES);
+  }
+}

@@ -1,0 +1,17 @@
+package io.troupe.fuse.ops;
+
+import io.troupe.fuse.transport.FuseRequest;
+
+/** READDIRPLUS: names and attributes, which saves a lookup of each. */
+final class FuseReadDirPlusHandler implements FuseOperation {
+  private final DirectoryListingWriter readDirHandler;
+
+  FuseReadDirPlusHandler(FuseSession session) {
+    readDirHandler = new DirectoryListingWriter(session, true);
+  }
+
+  @Override
+  public void handle(FuseRequest r) {
+    readDirHandler.handle(r);
+  }
+}

@@ -1,0 +1,11 @@
+package io.troupe.fuse.ops;
+
+import io.troupe.fuse.transport.FuseRequest;
+
+/** RELEASEDIR: see {@link FuseOpenDirHandler}. */
+final class FuseReleaseDirHandler implements FuseOperation {
+  @Override
+  public void handle(FuseRequest r) {
+    r.replyDone();
+  }
+}

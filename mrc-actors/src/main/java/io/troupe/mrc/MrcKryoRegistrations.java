@@ -1,0 +1,22 @@
+package io.troupe.mrc;
+
+import io.troupe.actors.serialization.KryoRegistrations;
+import io.troupe.lsm.pekko.RecordChange;
+import io.troupe.mrc.file.PersistedFileOpenState;
+import io.troupe.mrc.journal.EmptyCommitterState;
+import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
+import io.troupe.mrc.journal.UnsyncedMetadataBatchEvent;
+
+/** Kryo numbers 300–349. */
+public final class MrcKryoRegistrations implements KryoRegistrations {
+  @Override
+  public void register(Registrar registrar) {
+    registrar.addAll(
+        300,
+        RecordChange.class,
+        SyncedMetadataBatchEvent.class,
+        EmptyCommitterState.class,
+        UnsyncedMetadataBatchEvent.class);
+    registrar.addAll(310, PersistedFileOpenState.class, PersistedFileOpenState.Holder.class);
+  }
+}

@@ -1,0 +1,324 @@
+package io.troupe.mrc.namespace;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.UidGidMap;
+import io.troupe.actors.access.WriteBackAuthorizationContext;
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.audit.AuditEntry.Action;
+import io.troupe.actors.delegation.ReservedInodeRange;
+import io.troupe.actors.delegation.WriteBackBatchAck;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.QuotaScope;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.actors.volume.Requester;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.RootActorPath;
+import org.apache.pekko.actor.testkit.typed.internal.FunctionRef;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.junit.jupiter.api.Test;
+import scala.runtime.BoxedUnit;
+
+/** Deferred changes are authorized, charged and audited as direct ones are. */
+final class WriteBackChangePipelineTest {
+  private static final long ROOT = NamespaceFixture.ROOT;
+  private static final long HOLDER = 7;
+  private static final int FILE = FileType.REGULAR.bits() | 0644;
+  private static final int DIRECTORY = FileType.DIRECTORY.bits() | 0755;
+  private static final UidGidMap MAP = UidGidMap.parse("1001-1002=2001");
+  private static final String GRANT =
+      new KeyPermissions(
+              true, Optional.empty(), Optional.of(new KeyPermissions.Users(MAP, MAP)), false)
+          .words();
+  private static final Caller ALICE = new Caller(1001, 1001);
+  private static final QuotaScope OF_ALICE = new QuotaScope(2001, 2001, List.of());
+  private static final Name A = Name.of("a");
+  private static final Name B = Name.of("b");
+
+  private final NamespaceFixture volume = new NamespaceFixture();
+  private final long shared = volume.directory("shared");
+  private final long first = volume.commit(n -> n.reserve(8, GRANT, 0)).first();
+  private long next = 1;
+
+  WriteBackChangePipelineTest() {
+    volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(01777)));
+  }
+
+  private static <T> ActorRef<T> nobody() {
+    return new FunctionRef<>(
+        new RootActorPath(Address.apply("pekko", "test"), "/").child("nobody"),
+        (message, self) -> BoxedUnit.UNIT);
+  }
+
+  private WriteBackBatchAck flush(
+      long number,
+      Optional<WriteBackAuthorizationContext> restriction,
+      BufferedMetadataChange... changes) {
+    VolumeCommand.HandOver batch =
+        new VolumeCommand.HandOver(
+            HOLDER, number, List.of(changes), List.of(), nobody(), nobody(), restriction);
+    WriteBackBatchAck taken =
+        volume.commit(n -> n.replayBacklog(batch, new StubBacklogOwner(true), Optional.of("pc")));
+    next = taken.upTo() + 1;
+    return taken;
+  }
+
+  private static Optional<WriteBackAuthorizationContext> reaching(Long... inodes) {
+    return Optional.of(new WriteBackAuthorizationContext(GRANT, List.of(inodes)));
+  }
+
+  /** Returns the conflicts. */
+  private List<String> restricted(BufferedMetadataChange... changes) {
+    return flush(next, reaching(ROOT, shared), changes).conflicts();
+  }
+
+  /** Sends a batch for each change, since a failure refuses the rest of its batch. */
+  private List<String> oneByOne(BufferedMetadataChange... changes) {
+    return Stream.of(changes).flatMap(change -> restricted(change).stream()).toList();
+  }
+
+  private BufferedMetadataChange.Make make(long parent, Name name, long inode, int mode) {
+    return new BufferedMetadataChange.Make(
+        volume.now(),
+        parent,
+        name,
+        inode,
+        mode,
+        0,
+        ALICE,
+        Optional.of(NamespaceFixture.XLOCS).filter(x -> mode != DIRECTORY),
+        Optional.empty());
+  }
+
+  private BufferedMetadataChange unlink(long parent, Name name, long inode, int uid) {
+    return new BufferedMetadataChange.Unlink(
+        volume.now(), parent, name, inode, OptionalInt.of(uid));
+  }
+
+  private boolean exists(long parent, Name name) {
+    return volume.namespace().lookup(parent, name) instanceof Result.Ok<Attributes>;
+  }
+
+  private List<AuditEntry> log() {
+    return volume.namespace().audit(1).entries();
+  }
+
+  private void limit(Amount limit) {
+    volume.commit(
+        n -> {
+          n.accounts().setLimit(Account.ofUser(2001), limit);
+          return Result.ok(n.accounts().countMore(100));
+        });
+  }
+
+  private Amount allow(long number, Amount wanted) {
+    return volume.commit(
+        n ->
+            n.allowances()
+                .grant(
+                    new VolumeCommand.Allow(HOLDER, number, shared, OF_ALICE, wanted, nobody())));
+  }
+
+  private QuotaBalance balance() {
+    return volume.namespace().quotas().balance(Account.ofUser(2001));
+  }
+
+  @Test
+  void auditsEachChangeOnceWithItsUserAndTime() {
+    FileTime called = volume.now();
+    BufferedMetadataChange[] batch = {make(shared, A, first, FILE), unlink(shared, A, first, 1002)};
+
+    flush(1, Optional.empty(), batch[0]);
+    flush(1, Optional.empty(), batch);
+    flush(1, Optional.empty(), batch);
+
+    assertThat(log())
+        .extracting(AuditEntry::action, AuditEntry::by, AuditEntry::at, AuditEntry::errno)
+        .containsExactly(
+            tuple(Action.CREATE, new Requester("pc", OptionalInt.of(1001)), called, 0),
+            tuple(Action.UNLINK, new Requester("pc", OptionalInt.of(1002)), called, 0));
+    assertThat(log().getFirst().to()).contains(AuditEntry.Target.of(first));
+  }
+
+  @Test
+  void aClientCannotBackdateAuditEntries() {
+    flush(
+        1,
+        Optional.empty(),
+        new BufferedMetadataChange.SetAttributes(
+            new FileTime(5, 0), shared, AttributeChange.NONE.withMode(0700)));
+
+    assertThat(log())
+        .extracting(AuditEntry::at, AuditEntry::detail)
+        .containsExactly(tuple(volume.now(), "mode=0700 called=5"));
+  }
+
+  @Test
+  void aRestrictedKeyBuildsOnWhatItsBatchCreates() {
+    assertThat(restricted(make(shared, A, first, DIRECTORY), make(first, B, first + 1, FILE)))
+        .isEmpty();
+
+    Attributes file = volume.namespace().lookup(first, B).orThrow();
+    assertThat(List.of(file.uid(), file.gid())).containsOnly(2001);
+    assertThat(log()).extracting(e -> e.by().uid()).containsOnly(OptionalInt.of(2001));
+  }
+
+  @Test
+  void eachChangeIsAuthorizedAgainstTheChangesBeforeIt() {
+    assertThat(restricted(make(ROOT, A, first, FILE))).hasSize(1);
+    List<String> conflicts =
+        restricted(
+            make(shared, A, first + 1, FILE),
+            unlink(shared, A, first + 1, 1002),
+            new BufferedMetadataChange.SetAttributes(
+                volume.now(), first + 1, AttributeChange.NONE.withUid(1002), OptionalInt.of(1001)));
+
+    assertThat(conflicts).hasSize(1);
+    assertThat(log())
+        .extracting(AuditEntry::errno)
+        .containsExactly(Errno.EACCES.code(), 0, Errno.EPERM.code(), Errno.EPERM.code());
+    assertThat(exists(ROOT, A)).isFalse();
+    assertThat(volume.namespace().lookup(shared, A).orThrow().uid()).isEqualTo(2001);
+  }
+
+  @Test
+  void announcingAnExistingInodeDoesNotMakeItReachable() {
+    long hidden = volume.commit(n -> n.makeDirectory(ROOT, B, 0777, Caller.ROOT)).inode();
+    BufferedMetadataChange[] batch = {
+      make(shared, A, hidden, DIRECTORY), make(hidden, A, first, FILE)
+    };
+
+    assertThat(restricted(batch)).hasSize(1);
+    WriteBackBatchAck repeated =
+        flush(2, reaching(shared), batch[0], make(hidden, A, first + 1, FILE));
+
+    assertThat(repeated.upTo()).isEqualTo(2);
+    assertThat(exists(hidden, A)).isFalse();
+  }
+
+  @Test
+  void aRefusalDoesNotRevealWhetherANameExists() {
+    long file = volume.file("a");
+
+    assertThat(oneByOne(unlink(ROOT, A, file, 1001), unlink(ROOT, B, file, 1001)))
+        .hasSize(2)
+        .allMatch(why -> why.contains("EACCES"));
+  }
+
+  @Test
+  void restrictedKeyUsesOnlyItsReservedInodesAndLocationsOnce() {
+    long ofOthers = volume.commit(n -> n.reserve(8)).first();
+    long ofOtherKey = volume.commit(n -> n.reserve(8, "rw", 0)).first();
+    ReplicaLocationList elsewhere = new ReplicaLocationList(9, NamespaceFixture.XLOCS.replicas());
+    restricted(
+        make(shared, B, first, DIRECTORY),
+        new BufferedMetadataChange.RemoveDirectory(
+            volume.now(), shared, B, first, OptionalInt.of(1001)));
+
+    List<String> conflicts =
+        oneByOne(
+            make(shared, A, first, FILE),
+            make(shared, A, ofOthers, FILE),
+            make(shared, A, ofOtherKey, FILE),
+            new BufferedMetadataChange.Make(
+                volume.now(),
+                shared,
+                A,
+                first + 1,
+                FILE,
+                0,
+                ALICE,
+                Optional.of(elsewhere),
+                Optional.empty()));
+
+    assertThat(conflicts).hasSize(4).allMatch(why -> why.contains("is not reserved"));
+    assertThat(exists(shared, A) || exists(shared, B)).isFalse();
+    assertThat(volume.namespace().garbage(0, 10)).isEmpty();
+    assertThat(volume.namespace().reservation(first + 1, GRANT).orThrow().places()).hasSize(7);
+  }
+
+  @Test
+  void usingAReservationRemovesTheMountsEarlierOnes() {
+    long second = volume.commit(n -> n.reserve(8, GRANT, first + 7)).first();
+    long third = volume.commit(n -> n.reserve(8, GRANT, second + 7)).first();
+
+    assertThat(restricted(make(shared, A, first, FILE), make(shared, B, third, FILE))).isEmpty();
+
+    assertThat(
+            Stream.of(first + 1, second, third, third + 1)
+                .map(
+                    inode ->
+                        volume.namespace().reservation(inode, GRANT)
+                            instanceof Result.Ok<ReservedInodeRange>))
+        .containsExactly(false, false, false, true);
+  }
+
+  @Test
+  void malformedChangesAreDropped() {
+    List<String> conflicts =
+        oneByOne(
+            make(shared, A, first, 0644),
+            make(shared, Name.NONE, first + 1, FILE),
+            make(shared, A, first + 2, FileType.SYMLINK.bits()),
+            new BufferedMetadataChange.Link(new FileTime(Long.MAX_VALUE, -1), shared, A, shared));
+
+    assertThat(conflicts).hasSize(4);
+    assertThat(exists(shared, A)).isFalse();
+  }
+
+  @Test
+  void anAllowanceCountsAsTakenUntilItIsUsedOrReturned() {
+    limit(new Amount(400, 8));
+    VolumeCommand.Writer writer = new VolumeCommand.Writer(first, 1, 1);
+
+    assertThat(allow(1, new Amount(100, 2))).isEqualTo(new Amount(100, 2));
+    assertThat(allow(1, new Amount(100, 2))).as("repeated").isEqualTo(new Amount(100, 2));
+    assertThat(allow(2, new Amount(100, 2))).as("near the limit").isEqualTo(Amount.NONE);
+    restricted(
+        make(shared, A, first, FILE),
+        new BufferedMetadataChange.Vouch(volume.now(), writer, 60),
+        new BufferedMetadataChange.ReportSize(volume.now(), first, 0, 40, volume.now(), false));
+    assertThat(balance().used()).isEqualTo(new Amount(40, 1));
+    assertThat(balance().consumed()).isEqualTo(new Amount(100, 2));
+
+    volume.commit(n -> n.allowances().release(HOLDER, 1));
+    assertThat(balance().consumed()).isEqualTo(new Amount(60, 1));
+    restricted(
+        new BufferedMetadataChange.ReturnVoucher(
+            volume.now(), new VolumeCommand.Writer(first, 1, 2), 40));
+    assertThat(balance().consumed()).isEqualTo(new Amount(40, 1));
+  }
+
+  @Test
+  void aLoweredLimitDropsOnlyWhatNoAllowanceOfARestrictedKeyCovers() {
+    limit(new Amount(0, 8));
+    allow(1, new Amount(0, 2));
+    limit(new Amount(0, 1));
+
+    List<String> conflicts =
+        restricted(
+            make(shared, A, first, FILE),
+            make(shared, B, first + 1, FILE),
+            make(shared, Name.of("c"), first + 2, FILE));
+
+    assertThat(conflicts).singleElement().asString().contains("the new c", "EDQUOT");
+    assertThat(balance().consumed().files()).isEqualTo(2);
+  }
+}

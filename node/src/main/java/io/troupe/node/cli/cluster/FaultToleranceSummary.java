@@ -1,0 +1,83 @@
+package io.troupe.node.cli.cluster;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.node.cli.output.Pluralizer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Describes which failures a volume survives, from where its replicas are. */
+public final class FaultToleranceSummary {
+  private FaultToleranceSummary() {}
+
+  /**
+   * Returns a one-line summary. Data, metadata and the DIR each need a majority, so the smallest
+   * group decides.
+   */
+  public static String of(VolumeRecord volume, DirectoryView view) {
+    int data = volume.policy().replicas();
+    int metadata = volume.partitions().getFirst().members().size();
+    int dir = view.keepers().map(group -> group.members().size()).orElse(1);
+    List<OsdSet> sets = view.sets().stream().filter(s -> s.replicas().size() == data).toList();
+    boolean hasWitness = !sets.isEmpty() && sets.stream().allMatch(s -> s.witness().isPresent());
+    int voters = Math.min(hasWitness ? data + 1 : data, metadata);
+    String counts =
+        " (replicas: data %d%s, metadata %d, DIR %d)"
+            .formatted(data, hasWitness ? " and a witness" : "", metadata, dir);
+    if (voters < 3) {
+      return "This volume may not survive the loss of a node"
+          + counts
+          + "; "
+          + warning(data, view)
+              .orElse(
+                  hasWitness
+                      ? "that requires 3 replicas of the metadata and of the DIR"
+                      : "that requires 3 replicas of each");
+    }
+    List<PartitionRecord> groups = new ArrayList<>(volume.partitions());
+    sets.forEach(s -> groups.add(s.keepers()));
+    view.keepers().filter(group -> dir >= 3).ifPresent(groups::add);
+    return "This volume survives the loss of any "
+        + Pluralizer.count(((dir < 3 ? voters : Math.min(voters, dir)) - 1) / 2, "node")
+        + (dir < 3 ? " except a DIR node; surviving that requires 3 DIR replicas" : "")
+        + counts
+        + caveat(groups, view);
+  }
+
+  private static String caveat(List<PartitionRecord> groups, DirectoryView view) {
+    long offline =
+        groups.stream()
+            .flatMap(g -> g.wanted().stream())
+            .distinct()
+            .filter(n -> !view.isOnline(n))
+            .count();
+    return (offline > 0 ? ", counting the " + offline + " already offline" : "")
+        + (groups.stream().anyMatch(g -> ReplicaSetHealth.shares(view, g, ServiceRecord::host))
+            ? ", but some nodes share a host and can fail together"
+            : "");
+  }
+
+  /** Users who ask for a second replica expect to survive the loss of one. */
+  public static Optional<String> warning(int replicas, DirectoryView view) {
+    return witnessRemedy(view)
+        .filter(remedy -> replicas == 2)
+        .map(
+            remedy -> "without a witness, 2 replicas are unavailable if either is lost: " + remedy);
+  }
+
+  /** Returns what the operator must do before the DIR can assign witnesses, if anything. */
+  static Optional<String> witnessRemedy(DirectoryView view) {
+    if (view.online(Role.OSD).stream().filter(s -> !s.drains()).count() < 3) {
+      return Optional.of("start a third node with role osd");
+    }
+    return view.protocol() < ProtocolVersions.RESILIENCE
+        ? Optional.of("upgrade all nodes")
+        : Optional.empty();
+  }
+}

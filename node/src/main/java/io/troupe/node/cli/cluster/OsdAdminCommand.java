@@ -1,0 +1,34 @@
+package io.troupe.node.cli.cluster;
+
+import io.troupe.node.cli.connection.CommonOptions;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code troupe osd}: lists, drains and removes OSDs. */
+@Command(
+    name = "osd",
+    description = "List, drain and remove OSDs.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      OsdListCommand.class,
+      OsdDrainCommand.class,
+      OsdUndrainCommand.class,
+      OsdRemoveCommand.class
+    })
+public final class OsdAdminCommand implements Runnable {
+  @ParentCommand private CommonOptions.@Nullable Provider parent;
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  /** Returns the common options for a subcommand of this command. */
+  static CommonOptions of(@Nullable OsdAdminCommand osd) {
+    return CommonOptions.of(osd == null ? null : osd.parent);
+  }
+
+  @Override
+  public void run() {
+    spec.commandLine().usage(System.out);
+  }
+}

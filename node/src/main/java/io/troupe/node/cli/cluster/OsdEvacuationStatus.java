@@ -1,0 +1,129 @@
+package io.troupe.node.cli.cluster;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.id.NodeId;
+import io.troupe.node.cli.output.Pluralizer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * The progress of replacing a drained or removed OSD in its replica sets, and what the sets are
+ * waiting for.
+ *
+ * @param reports the reports of the sets' masters
+ */
+record OsdEvacuationStatus(DirectoryView view, List<PartitionStatus> reports, NodeId node) {
+  List<OsdSet> remainingSets() {
+    return view.setsOf(node);
+  }
+
+  /** Returns the OSD's registration at the DIR. */
+  Optional<ServiceRecord> osd() {
+    return view.service(node).map(ServiceStatus::record);
+  }
+
+  /** Whether the OSD has left all replica sets. */
+  boolean isDone() {
+    return remainingSets().isEmpty();
+  }
+
+  String text() {
+    List<OsdSet> left = remainingSets();
+    return left.isEmpty()
+        ? "no replica set needs it any more"
+        : Pluralizer.count(left.size(), "replica set") + " left to move; " + describeActivity(left);
+  }
+
+  Map<String, Object> json() {
+    Map<String, Object> all = new LinkedHashMap<>();
+    all.put("node", node.toString());
+    all.put("sets", remainingSets().size());
+    if (!isDone()) {
+      all.put("state", describeActivity(remainingSets()));
+    }
+    osd()
+        .ifPresent(
+            osd -> {
+              osd.onlyHere().ifPresent(bytes -> all.put("onlyHereBytes", bytes));
+              osd.filesOnlyHere().ifPresent(files -> all.put("onlyHereFiles", files));
+              osd.stays().ifPresent(why -> all.put("stays", why));
+            });
+    return all;
+  }
+
+  private String describeActivity(List<OsdSet> left) {
+    String copied =
+        left.stream()
+            .filter(s -> !s.keepers().wanted().contains(node))
+            .map(this::describeBackfill)
+            .collect(Collectors.joining(", "));
+    if (!copied.isEmpty()) {
+      return copied;
+    }
+    if (view.sets().stream().anyMatch(s -> !s.keepers().isSettled())) {
+      return "other sets are backfilled first";
+    }
+    if (!view.isOnline(node) && osd().filter(r -> !r.isGivenUp()).isPresent()) {
+      return "it is offline: other OSDs replace it after troupe.osd.replace-after, or"
+          + " immediately after troupe osd remove";
+    }
+    Optional<NodeId> offline =
+        left.stream()
+            .flatMap(s -> s.keepers().members().stream())
+            .filter(n -> !n.equals(node) && !view.isOnline(n))
+            .findFirst();
+    if (offline.isPresent()) {
+      return "waiting for offline OSD " + name(offline.get()) + " to return or be replaced";
+    }
+    return left.stream().anyMatch(this::canMove)
+        ? "the next set starts in a few seconds"
+        : "no other OSD has enough free space: add an OSD";
+  }
+
+  /** Describes the OSD that is joining a set, and its progress. */
+  private String describeBackfill(OsdSet set) {
+    List<MemberStatus> members =
+        reports.stream()
+            .filter(p -> OsdSet.ofLog(p.partition()) == set.number())
+            .flatMap(p -> p.members().stream())
+            .toList();
+    return set.keepers().wanted().stream()
+        .filter(
+            n ->
+                !set.keepers().members().contains(n)
+                    || members.stream().anyMatch(m -> m.node().equals(n) && !m.isWhole()))
+        .findFirst()
+        .map(
+            to ->
+                "copying set %d to %s: %d %%"
+                    .formatted(
+                        set.number(),
+                        name(to),
+                        members.stream()
+                            .filter(m -> m.node().equals(to))
+                            .mapToInt(MemberStatus::percent)
+                            .findFirst()
+                            .orElse(0)))
+        .orElse("set %d has its new replica and is removing the old one".formatted(set.number()));
+  }
+
+  private boolean canMove(OsdSet set) {
+    return view.online(Role.OSD).stream()
+        .anyMatch(
+            s ->
+                !s.drains() && s.record().hasRoom() && !set.replicas().contains(s.record().node()));
+  }
+
+  private String name(NodeId other) {
+    return view.service(other).map(s -> s.record().address()).orElse(other.toString());
+  }
+}

@@ -1,0 +1,142 @@
+package io.troupe.node.cli.cluster;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.id.NodeId;
+import io.troupe.node.cli.output.ByteSize;
+import io.troupe.node.cli.output.JsonOutput;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A row of {@code troupe osd list}.
+ *
+ * @param sets the number of replica sets that the OSD belongs to or is joining
+ * @param witnessOf the number of sets in which it is the witness
+ * @param masterOf the number of sets of which it is master
+ * @param storesMetadata whether its node stores metadata, and so is needed even without file data
+ */
+record OsdTableRow(
+    ServiceStatus status, long sets, long witnessOf, long masterOf, boolean storesMetadata) {
+  private static final String FORMAT = "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %s%n";
+
+  static final String HEADER =
+      FORMAT.formatted(
+          "NODE",
+          "STATUS",
+          "ADDRESS",
+          "ZONE",
+          "CAPACITY",
+          "FREE",
+          "SETS",
+          "SERVES",
+          "ONLY HERE",
+          "LOAD");
+
+  static List<OsdTableRow> of(DirectoryView view, List<PartitionStatus> reports) {
+    return view.services().stream()
+        .filter(s -> s.record().has(Role.OSD))
+        .map(s -> of(view, reports, s))
+        .toList();
+  }
+
+  static OsdTableRow of(DirectoryView view, List<PartitionStatus> reports, ServiceStatus status) {
+    NodeId node = status.record().node();
+    return new OsdTableRow(
+        status,
+        view.setsOf(node).size(),
+        view.sets().stream().filter(s -> s.witnesses().contains(node)).count(),
+        reports.stream()
+            .filter(p -> OsdSet.ofLog(p.partition()) != 0 && p.master().equals(node))
+            .count(),
+        storesMetadata(view, status.record()));
+  }
+
+  /**
+   * Whether the node stores a partition or the DIR. An unreplicated DIR has no member list, so the
+   * node's role decides.
+   */
+  static boolean storesMetadata(DirectoryView view, ServiceRecord node) {
+    return view.keepers()
+            .map(k -> k.keepers().contains(node.node()))
+            .orElseGet(() -> node.has(Role.DIR))
+        || view.volumes().stream()
+            .flatMap(v -> v.partitions().stream())
+            .anyMatch(p -> p.keepers().contains(node.node()));
+  }
+
+  private ServiceRecord osd() {
+    return status.record();
+  }
+
+  /** Whether the OSD holds no data that is still needed. */
+  boolean isEmpty() {
+    return sets == 0 && osd().onlyHere().filter(bytes -> bytes == 0).isPresent();
+  }
+
+  /**
+   * Uses the OSD's last report. For a version that reports nothing, assumes unreplicated files if
+   * any volume is unreplicated.
+   */
+  static boolean mayHaveUnreplicatedFiles(DirectoryView view, ServiceRecord osd) {
+    return osd.has(Role.OSD)
+        && osd.onlyHere()
+            .map(bytes -> bytes > 0)
+            .orElseGet(() -> view.volumes().stream().anyMatch(v -> v.policy().replicas() < 2));
+  }
+
+  private String state() {
+    if (!status.online()) {
+      return "offline";
+    }
+    if (status.drains()) {
+      return isEmpty() && !storesMetadata ? "empty" : "drains";
+    }
+    return "online";
+  }
+
+  /**
+   * Formats the size. The value 1 means only small files, which occupy no blocks and are not
+   * counted.
+   */
+  static String formatUnreplicated(long unreplicatedBytes) {
+    return unreplicatedBytes == 1 ? "little" : ByteSize.format(unreplicatedBytes);
+  }
+
+  String text() {
+    return FORMAT.formatted(
+        osd().node(),
+        state(),
+        osd().address(),
+        osd().zone(),
+        ByteSize.format(osd().capacityBytes()),
+        ByteSize.format(osd().freeBytes()),
+        sets,
+        masterOf,
+        osd().onlyHere().map(OsdTableRow::formatUnreplicated).orElse("?"),
+        status.online() ? osd().loadMibPerSecond() + " MiB/s" : "?");
+  }
+
+  Map<String, Object> json() {
+    Map<String, Object> all = new LinkedHashMap<>(JsonOutput.service(status));
+    all.put("zone", osd().zone());
+    all.put("status", state());
+    all.put("drains", status.drains());
+    all.put("sets", sets);
+    all.put("witnessOf", witnessOf);
+    all.put("serves", masterOf);
+    if (status.online()) {
+      all.put("loadMibPerSecond", osd().loadMibPerSecond());
+    }
+    all.put("keepsMetadata", storesMetadata);
+    osd().onlyHere().ifPresent(bytes -> all.put("onlyHereBytes", bytes));
+    osd().filesOnlyHere().ifPresent(files -> all.put("onlyHereFiles", files));
+    osd().stays().ifPresent(why -> all.put("stays", why));
+    return all;
+  }
+}

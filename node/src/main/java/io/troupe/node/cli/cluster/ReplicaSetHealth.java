@@ -1,0 +1,263 @@
+package io.troupe.node.cli.cluster;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.id.NodeId;
+import io.troupe.node.cli.output.Pluralizer;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Summarizes the health of the replica sets: which replicas are missing, and the consequences. */
+final class ReplicaSetHealth {
+  private final DirectoryView view;
+
+  /** The status reported by each set's master, by set number. */
+  private final Map<Integer, PartitionStatus> statusBySet;
+
+  /** The sets that have fewer complete replicas than configured. */
+  private final List<OsdSet> degraded;
+
+  private ReplicaSetHealth(DirectoryView view, Map<Integer, PartitionStatus> statusBySet) {
+    this.view = view;
+    this.statusBySet = statusBySet;
+    this.degraded =
+        view.sets().stream()
+            .filter(s -> !s.begins())
+            .filter(s -> completeReplicas(s) < s.replicas().size())
+            .toList();
+  }
+
+  static ReplicaSetHealth of(DirectoryView view, List<PartitionStatus> partitions) {
+    return new ReplicaSetHealth(
+        view,
+        partitions.stream()
+            .filter(p -> OsdSet.ofLog(p.partition()) != 0)
+            .collect(
+                Collectors.toMap(
+                    p -> OsdSet.ofLog(p.partition()), Function.identity(), (a, b) -> a)));
+  }
+
+  /** Returns the offline members of each set without a quorum, omitting duplicate lists. */
+  List<List<NodeId>> offlineMembersOfUnavailableSets() {
+    return view.sets().stream()
+        .filter(s -> view.spare(s) < 0)
+        .map(
+            s ->
+                s.keepers().members().stream()
+                    .filter(n -> !view.isOnline(n))
+                    .sorted(Comparator.comparing(NodeId::toString))
+                    .toList())
+        .distinct()
+        .toList();
+  }
+
+  /** Counts the sets without a quorum that the given offline OSD belongs to. */
+  long unavailableSetsOf(NodeId node) {
+    return view.sets().stream()
+        .filter(s -> view.spare(s) < 0 && s.keepers().members().contains(node))
+        .count();
+  }
+
+  /** Counts the online replicas that are complete, using the master's report if there is one. */
+  private long completeReplicas(OsdSet set) {
+    return view.completeReplicas(set, Optional.ofNullable(statusBySet.get(set.number())));
+  }
+
+  /**
+   * Returns the sets that one more failure would leave without a quorum or without a complete
+   * replica. Includes sets that are not degraded, because two members tolerate no failure.
+   */
+  private List<OsdSet> endangered() {
+    return view.sets().stream()
+        .filter(s -> !s.begins() && (view.spare(s) <= 0 || completeReplicas(s) <= 1))
+        .toList();
+  }
+
+  /**
+   * Summarizes the file counts reported by the sets' masters. A striped file counts in each of its
+   * sets.
+   */
+  private LongSummaryStatistics files(List<OsdSet> sets) {
+    return sets.stream()
+        .flatMap(
+            s ->
+                Optional.ofNullable(statusBySet.get(s.number()))
+                    .flatMap(PartitionStatus::files)
+                    .stream())
+        .mapToLong(n -> n)
+        .summaryStatistics();
+  }
+
+  private String nextFailureImpact() {
+    List<OsdSet> endangered = endangered();
+    if (endangered.isEmpty()) {
+      return "each set tolerates one more OSD failure";
+    }
+    String sets =
+        "one more OSD failure may make %d of them unavailable".formatted(endangered.size());
+    LongSummaryStatistics files = files(endangered);
+    if (files.getCount() == 0) {
+      return sets + ", with an unknown number of files";
+    }
+    long uncounted = endangered.size() - files.getCount();
+    return "%s, with up to %s%s"
+        .formatted(
+            sets,
+            Pluralizer.count(files.getSum(), "file"),
+            uncounted == 0
+                ? ""
+                : " plus the files of " + Pluralizer.count(uncounted, "set") + " not yet counted");
+  }
+
+  /**
+   * Describes how many sets are degraded, the impact of one more failure, and the progress of
+   * backfill.
+   */
+  Optional<String> degradedWarning() {
+    if (degraded.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "content has missing replicas in %d of %d replica sets (degraded); %s; %s"
+            .formatted(
+                degraded.size(), view.sets().size(), nextFailureImpact(), backfillSummary()));
+  }
+
+  Map<String, Object> json() {
+    Map<String, Object> all = new LinkedHashMap<>();
+    all.put("sets", view.sets().size());
+    all.put("incomplete", degraded.size());
+    all.put("degraded", !degraded.isEmpty());
+    all.put("withoutWitness", view.sets().stream().filter(view::lacksWitness).count());
+    List<OsdSet> endangered = endangered();
+    all.put("endangered", endangered.size());
+    LongSummaryStatistics files = files(endangered);
+    if (files.getCount() == endangered.size()) {
+      all.put("endangeredFiles", files.getSum());
+    }
+    estimatedTimeLeft().ifPresent(d -> all.put("secondsLeft", d.toSeconds()));
+    return all;
+  }
+
+  private List<MemberStatus> backfilling(OsdSet set) {
+    PartitionStatus master = statusBySet.get(set.number());
+    return master == null
+        ? List.of()
+        : master.members().stream()
+            .filter(m -> m.percent() < 100 && view.isOnline(m.node()))
+            .filter(m -> view.service(m.node()).flatMap(s -> s.record().storageFault()).isEmpty())
+            .toList();
+  }
+
+  private String backfillSummary() {
+    String backfilling =
+        degraded.stream()
+            .flatMap(
+                s ->
+                    backfilling(s).stream()
+                        .map(m -> "set %d at %d %%".formatted(s.number(), m.percent())))
+            .collect(Collectors.joining(", "));
+    if (!backfilling.isEmpty()) {
+      return "backfill is running (%s)%s"
+          .formatted(
+              backfilling,
+              estimatedTimeLeft()
+                  .map(d -> ", about " + StatusCommand.formatDuration(d) + " left")
+                  .orElse(""));
+    }
+    return degraded.stream().anyMatch(this::hasBackfillTarget)
+        ? "backfill starts when an OSD has been offline for troupe.osd.replace-after, or"
+            + " immediately after troupe osd remove or troupe decommission"
+        : "no other OSD is available for backfill: start one";
+  }
+
+  private boolean hasBackfillTarget(OsdSet set) {
+    return view.online(Role.OSD).stream()
+        .anyMatch(s -> !s.drains() && !set.storesBlocks(s.record().node()));
+  }
+
+  /**
+   * Estimates the time until all replicas are complete, from the speed of the running backfills.
+   */
+  private Optional<Duration> estimatedTimeLeft() {
+    long maxSecondsLeft = 0;
+    long fullBackfillSeconds = 0;
+    int known = 0;
+    int waiting = 0;
+    for (OsdSet s : degraded) {
+      List<MemberStatus> backfilling = backfilling(s);
+      waiting += backfilling.isEmpty() ? 1 : 0;
+      for (MemberStatus m : backfilling) {
+        if (m.secondsLeft() > 0) {
+          known++;
+          maxSecondsLeft = Math.max(maxSecondsLeft, m.secondsLeft());
+          fullBackfillSeconds += 100 * m.secondsLeft() / (100 - m.percent());
+        }
+      }
+    }
+    int concurrency = OsdSet.healedAtOnce(view.online(Role.OSD).size());
+    return known == 0
+        ? Optional.empty()
+        : Optional.of(
+            Duration.ofSeconds(
+                maxSecondsLeft
+                    + Math.ceilDiv(waiting, concurrency) * (fullBackfillSeconds / known)));
+  }
+
+  /** Warns about two-replica sets that have no witness online. */
+  Optional<String> missingWitnessWarning() {
+    long sets = view.sets().stream().filter(view::lacksWitness).count();
+    return sets == 0
+        ? Optional.empty()
+        : Optional.of(
+            "no witness is online in %d of %d replica sets, so they need both replicas: %s"
+                .formatted(
+                    sets,
+                    view.sets().size(),
+                    FaultToleranceSummary.witnessRemedy(view)
+                        .orElse(
+                            "a witness (a third OSD that only votes) is added at once if a set has none,"
+                                + " and an offline one is replaced after troupe.osd.replace-after")));
+  }
+
+  /** Warns about replicas that share a host or zone. */
+  Optional<String> sharedFailureDomainWarning() {
+    long hosts =
+        view.sets().stream().filter(s -> shares(view, s.keepers(), ServiceRecord::host)).count();
+    if (hosts > 0) {
+      return Optional.of(
+          "replicas share a host in %d of %d replica sets: start OSDs on other hosts"
+              .formatted(hosts, view.sets().size()));
+    }
+    long zones =
+        view.sets().stream().filter(s -> shares(view, s.keepers(), ServiceRecord::zone)).count();
+    return zones == 0
+        ? Optional.empty()
+        : Optional.of(
+            "replicas share a zone in %d of %d replica sets: start OSDs in other zones"
+                .formatted(zones, view.sets().size()));
+  }
+
+  static boolean shares(
+      DirectoryView view, PartitionRecord group, Function<ServiceRecord, String> place) {
+    List<String> places =
+        group.wanted().stream()
+            .flatMap(n -> view.service(n).stream())
+            .map(s -> place.apply(s.record()))
+            .filter(p -> !p.isEmpty())
+            .toList();
+    return places.stream().distinct().count() < places.size();
+  }
+}

@@ -1,0 +1,121 @@
+package io.troupe.node.cli.cluster;
+
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.node.cli.connection.CliConnection;
+import io.troupe.node.cli.connection.ClusterAddressOptions;
+import io.troupe.node.cli.connection.CommonOptions;
+import io.troupe.node.cli.output.ByteSize;
+import io.troupe.node.cli.output.JsonOutput;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe status}. */
+@Command(
+    name = "status",
+    description = "Show the nodes, their roles and capacity, the volumes, and any problems.",
+    mixinStandardHelpOptions = true)
+public final class StatusCommand implements Callable<Integer> {
+  @ParentCommand private CommonOptions.@Nullable Provider parent;
+  @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
+
+  @Option(names = "--json", description = "print JSON")
+  private boolean json;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
+      DirectoryView view = troupe.await(troupe.admin().status());
+      List<PartitionStatus> partitions = troupe.await(troupe.admin().partitions());
+      List<String> concerns = ClusterHealthWarnings.of(view, partitions);
+      if (json) {
+        System.out.println(
+            JsonOutput.of(
+                Map.of(
+                    "services",
+                    view.services().stream()
+                        .filter(s -> !s.record().isGivenUp())
+                        .map(JsonOutput::service)
+                        .toList(),
+                    "volumes",
+                    view.volumes().stream().map(JsonOutput::volume).toList(),
+                    "copies",
+                    ReplicaSetHealth.of(view, partitions).json(),
+                    "concerns",
+                    concerns)));
+      } else {
+        print(view);
+        if (!concerns.isEmpty()) {
+          System.out.println();
+          concerns.forEach(c -> System.out.println("! " + c));
+        }
+      }
+    }
+    return 0;
+  }
+
+  private static void print(DirectoryView view) {
+    System.out.printf(
+        "%-36s  %-7s  %6s  %-21s  %-20s %10s %10s  %s%n",
+        "NODE", "STATUS", "SINCE", "ADDRESS", "ROLES", "CAPACITY", "FREE", "VERSION");
+    for (ServiceStatus s : view.services()) {
+      if (s.record().isGivenUp()) {
+        continue;
+      }
+      System.out.printf(
+          "%-36s  %-7s  %6s  %-21s  %-20s %10s %10s  %s%n",
+          s.record().node(),
+          s.online() ? "online" : "offline",
+          since(s),
+          s.record().address(),
+          String.join(",", s.record().roles().stream().map(Role::label).toList()),
+          ByteSize.format(s.record().capacityBytes()),
+          ByteSize.format(s.record().freeBytes()),
+          s.record().build().map(Build::version).orElse(""));
+    }
+    System.out.println();
+    System.out.println(
+        view.volumes().isEmpty()
+            ? "no volumes yet: create one with troupe mkvol"
+            : "volumes: "
+                + String.join(", ", view.volumes().stream().map(VolumeRecord::name).toList()));
+  }
+
+  /** Returns the node's uptime or the time it has been silent, or an empty string if unknown. */
+  private static String since(ServiceStatus s) {
+    if (!s.online()) {
+      return s.silentMillis() == Long.MAX_VALUE
+          ? ""
+          : formatDuration(Duration.ofMillis(s.silentMillis()));
+    }
+    return s.record()
+        .build()
+        .map(b -> formatDuration(Duration.between(b.started(), Instant.now())))
+        .orElse("");
+  }
+
+  /** Formats a duration in the largest unit that gives a value of at least two. */
+  static String formatDuration(Duration d) {
+    if (d.toDays() >= 2) {
+      return d.toDays() + "d";
+    }
+    if (d.toHours() >= 2) {
+      return d.toHours() + "h";
+    }
+    return d.toMinutes() >= 2 ? d.toMinutes() + "m" : Math.max(0, d.toSeconds()) + "s";
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * The output of subcommands: JSON, sizes, progress lines and error messages. A subcommand reports a
+ * failure by throwing {@link CommandFailure}.
+ */
+@NullMarked
+package io.troupe.node.cli.output;
+
+import org.jspecify.annotations.NullMarked;

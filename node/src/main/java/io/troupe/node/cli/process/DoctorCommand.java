@@ -1,0 +1,135 @@
+package io.troupe.node.cli.process;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.node.cli.cluster.ClusterHealthWarnings;
+import io.troupe.node.cli.connection.CliConnection;
+import io.troupe.node.cli.connection.ClusterAddressOptions;
+import io.troupe.node.cli.connection.CommonOptions;
+import io.troupe.node.cli.connection.TroupeMountTable;
+import io.troupe.sharding.NodeAddresses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe doctor}: checks that this machine can run a node and mount volumes. */
+@Command(
+    name = "doctor",
+    description =
+        "Check that this machine can run a node and mount volumes. Pass the options of"
+            + " troupe node to check them too. Exit status 1 if a requirement is missing.",
+    mixinStandardHelpOptions = true)
+public final class DoctorCommand implements Callable<Integer> {
+  @ParentCommand private CommonOptions.@Nullable Provider parent;
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description = "data directory to check (default: the one that troupe up uses, if it exists)")
+  private @Nullable Path data;
+
+  @Option(names = "--port", paramLabel = "PORT", description = "port on which a node is to listen")
+  private @Nullable Integer port;
+
+  @Option(
+      names = "--seed",
+      paramLabel = "HOST[:PORT]",
+      description = "check that this node is reachable; repeatable")
+  private List<String> seeds = new ArrayList<>();
+
+  @Option(
+      names = "--node",
+      paramLabel = "HOST[:PORT]",
+      description = "also check the health of this node's cluster")
+  private @Nullable String node;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Config config = CommonOptions.of(parent).load(ConfigFactory.empty());
+    PrerequisiteChecks prerequisiteChecks = new PrerequisiteChecks();
+    machine(prerequisiteChecks);
+    prerequisiteChecks.sharedMemory(Path.of(config.getString("troupe.stream.directory")));
+    prerequisiteChecks.clock();
+    prerequisiteChecks.hostName();
+    prerequisiteChecks.port(port == null ? config.getInt("troupe.node.port") : port);
+    if (data != null) {
+      prerequisiteChecks.data(data);
+    } else if (Files.isDirectory(SingleNodeUpCommand.defaultData())) {
+      prerequisiteChecks.data(SingleNodeUpCommand.defaultData());
+    }
+    for (String seed : seeds) {
+      prerequisiteChecks.node(NodeAddresses.hostPort(seed));
+    }
+    if (node != null) {
+      cluster(prerequisiteChecks, node, config);
+    }
+    return prerequisiteChecks.isHealthy() ? 0 : 1;
+  }
+
+  private static void machine(PrerequisiteChecks prerequisiteChecks) throws IOException {
+    String user = System.getProperty("user.name");
+    prerequisiteChecks.require(
+        Runtime.version().feature() >= 25, "Java " + Runtime.version(), "needs 25 or newer");
+    Path fuse = Path.of("/dev/fuse");
+    prerequisiteChecks.require(
+        Files.exists(fuse), fuse.toString(), "missing: load the kernel module fuse");
+    prerequisiteChecks.require(
+        Files.isWritable(fuse),
+        fuse + " can be opened",
+        "no permission: join its group, or run as root");
+    prerequisiteChecks.require(
+        "root".equals(user) || onPath("fusermount3"),
+        "mounting as " + user,
+        "needs fusermount3, package fuse3");
+    for (TroupeMountTable.Mount m : TroupeMountTable.read().mounts()) {
+      prerequisiteChecks.require(
+          Files.isReadable(m.directory()),
+          "mount " + m.directory() + " (" + m.volume() + ")",
+          "its process has exited: restart troupe up, or run umount -l " + m.directory());
+    }
+  }
+
+  private static void cluster(PrerequisiteChecks prerequisiteChecks, String node, Config config)
+      throws InterruptedException {
+    ClusterAddressOptions cluster = new ClusterAddressOptions();
+    cluster.node = node;
+    try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
+      DirectoryView view = troupe.await(troupe.admin().status());
+      Set<String> versions = new TreeSet<>();
+      view.services().stream()
+          .filter(ServiceStatus::online)
+          .map(s -> s.record().build().map(Build::version))
+          .flatMap(Optional::stream)
+          .forEach(versions::add);
+      prerequisiteChecks.recommend(
+          versions.size() <= 1,
+          "versions of the nodes: " + String.join(", ", versions),
+          "upgrade all nodes to the same version");
+      ClusterHealthWarnings.of(view, troupe.await(troupe.admin().partitions()))
+          .forEach(c -> prerequisiteChecks.recommend(false, "cluster", c));
+    }
+  }
+
+  private static boolean onPath(String program) {
+    String path = System.getenv("PATH");
+    for (String d : path == null ? new String[0] : path.split(":", -1)) {
+      if (Files.isExecutable(Path.of(d, program))) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

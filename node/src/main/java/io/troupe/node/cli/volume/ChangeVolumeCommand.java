@@ -1,0 +1,78 @@
+package io.troupe.node.cli.volume;
+
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.node.cli.connection.CliConnection;
+import io.troupe.node.cli.connection.ClusterAddressOptions;
+import io.troupe.node.cli.connection.CommonOptions;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code troupe chvol NAME}. */
+@Command(
+    name = "chvol",
+    description = "Change a volume's settings. The volume can stay in use.",
+    mixinStandardHelpOptions = true)
+public final class ChangeVolumeCommand implements Callable<Integer> {
+  @ParentCommand private CommonOptions.@Nullable Provider parent;
+  @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
+
+  @Parameters(paramLabel = "NAME", description = "name of the volume")
+  private String name = "";
+
+  @Option(
+      names = "--durability",
+      paramLabel = "WHEN",
+      converter = MakeVolumeCommand.DurabilityConverter.class,
+      description =
+          "when metadata changes and the data of closed files reach the disk: always (before they"
+              + " are acknowledged) or interval (within troupe.mrc.sync-interval, or at an fsync)")
+  private @Nullable MetadataDurability durability;
+
+  @Option(
+      names = "--audit",
+      paramLabel = "on|off",
+      description = "enable or disable the audit log, which troupe audit prints")
+  private @Nullable Switch audit;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  enum Switch {
+    ON,
+    OFF
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (durability == null && audit == null) {
+      throw new ParameterException(
+          spec.commandLine(), "nothing to change: specify --durability or --audit");
+    }
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
+      MetadataDurability wanted = durability;
+      if (wanted != null) {
+        troupe.awaitWithRetry(() -> troupe.admin().changeDurability(name, wanted));
+        System.out.printf(
+            "volume %s has durability %s; mounts apply it within a few seconds%n",
+            name, wanted.name().toLowerCase(Locale.ROOT));
+      }
+      if (audit != null) {
+        troupe.awaitWithRetry(() -> troupe.admin().changeAudit(name, audit == Switch.ON));
+        System.out.printf(
+            "volume %s %s its audit log within a few seconds%n",
+            name, audit == Switch.ON ? "begins" : "ends");
+      }
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,75 @@
+package io.troupe.node.cli.volume;
+
+import io.troupe.node.cli.connection.TroupeMountTable;
+import io.troupe.node.cli.output.CommandFailure;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserDefinedFileAttributeView;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code troupe info PATH}: shows the metadata and layout of a file in a mounted volume. */
+@Command(
+    name = "info",
+    description = "Show a file's inode, size, striping and replicas, and the OSD of each object.",
+    mixinStandardHelpOptions = true)
+public final class FileInfoCommand implements Callable<Integer> {
+  /** The virtual attribute of the FUSE bridge, without its {@code user.} prefix. */
+  private static final String ATTRIBUTE = "troupe.info";
+
+  @Parameters(paramLabel = "PATH", description = "file or directory in a mounted volume")
+  private Path path = Path.of("");
+
+  @Option(
+      names = "--inode",
+      paramLabel = "N",
+      description = "search below PATH for this inode; logs identify files by volume and inode")
+  private @Nullable Long inode;
+
+  @Option(
+      names = "--node",
+      paramLabel = "HOST[:PORT]",
+      description = "accepted and ignored, because the mount supplies the information")
+  @Nullable String node;
+
+  @Override
+  public Integer call() throws IOException {
+    Path real = inode == null ? path.toRealPath() : find(path.toRealPath(), inode);
+    TroupeMountTable.Mount mount =
+        TroupeMountTable.read()
+            .containing(real)
+            .orElseThrow(() -> new CommandFailure(path + " is not in a mounted Troupe volume"));
+    UserDefinedFileAttributeView view =
+        Files.getFileAttributeView(real, UserDefinedFileAttributeView.class);
+    // The value may grow between the size query and the read.
+    ByteBuffer text = ByteBuffer.allocate(2 * view.size(ATTRIBUTE));
+    view.read(ATTRIBUTE, text);
+    System.out.println("path       " + real);
+    System.out.println("volume     " + mount.volume());
+    System.out.print(new String(text.array(), 0, text.position(), StandardCharsets.UTF_8));
+    return 0;
+  }
+
+  /** Returns the first path found that has the given inode. */
+  private static Path find(Path below, long inode) throws IOException {
+    try (Stream<Path> all = Files.walk(below)) {
+      for (Path p : (Iterable<Path>) all::iterator) {
+        if (Files.getAttribute(p, "unix:ino", LinkOption.NOFOLLOW_LINKS).equals(inode)) {
+          return p;
+        }
+      }
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+    throw new CommandFailure("no file below " + below + " has inode " + inode);
+  }
+}

@@ -1,0 +1,351 @@
+package io.troupe.node.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.node.cli.volume.SetReplicaCountCommand;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the output of listing, draining and removing OSDs. */
+final class OsdAdminCommandTest {
+  private static final OsdSet SET =
+      new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
+
+  private static NodeId node(int number) {
+    return new NodeId(new UUID(0, number));
+  }
+
+  /** Returns an OSD with the given amount of unreplicated data. */
+  private static ServiceStatus osd(int number, boolean online, long unreplicatedBytes, long files) {
+    return new ServiceStatus(
+        new ServiceRecord(
+            node(number),
+            List.of(Role.OSD),
+            "h" + number + ":2551",
+            Optional.empty(),
+            8L << 30,
+            6L << 30,
+            Optional.empty(),
+            "",
+            Optional.of(unreplicatedBytes),
+            Optional.of(files),
+            0,
+            0,
+            Optional.empty(),
+            10 * number),
+        online,
+        0);
+  }
+
+  private static ServiceStatus osd(int number) {
+    return osd(number, true, 0, 0);
+  }
+
+  private static DirectoryView view(List<ServiceStatus> osds, OsdSet... sets) {
+    VolumeRecord volume =
+        new VolumeRecord(
+            new VolumeId(new UUID(1, 1)),
+            "v",
+            new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),
+            List.of(PartitionRecord.first(List.of(node(9)))),
+            VolumeRecord.State.ACTIVE);
+    return new DirectoryView(
+        new ViewVersion(1, 1), osds, List.of(volume), Optional.empty(), 3, List.of(sets));
+  }
+
+  /** Returns the given OSD, followed by other OSDs that are online. */
+  private static List<ServiceStatus> with(ServiceStatus first, int... others) {
+    return Stream.concat(Stream.of(first), Arrays.stream(others).mapToObj(OsdAdminCommandTest::osd))
+        .toList();
+  }
+
+  private static List<PartitionStatus> masterReports(int percent) {
+    return List.of(
+        new PartitionStatus(
+            OsdSet.log(1),
+            node(2),
+            1,
+            1,
+            List.of(
+                new MemberStatus(node(1), true, 100),
+                new MemberStatus(node(2), true, percent),
+                new MemberStatus(node(4), false, 30))));
+  }
+
+  @Test
+  void listsSetsAndLoadOfEachOsd() {
+    DirectoryView view =
+        view(
+            List.of(
+                osd(1, true, 3L << 20, 7).draining(true),
+                osd(2),
+                osd(3, false, 1, 0),
+                osd(4).draining(true)),
+            SET);
+
+    assertThat(
+            OsdTableRow.HEADER
+                + String.join(
+                    "",
+                    OsdTableRow.of(view, masterReports(100)).stream()
+                        .map(OsdTableRow::text)
+                        .toList()))
+        .isEqualToNormalizingNewlines(
+            """
+            NODE                                  STATUS   ADDRESS                ZONE         CAPACITY       FREE  SETS SERVES  ONLY HERE  LOAD
+            00000000-0000-0000-0000-000000000001  drains   h1:2551                              8.0 GiB    6.0 GiB     1      0  3.0 MiB    10 MiB/s
+            00000000-0000-0000-0000-000000000002  online   h2:2551                              8.0 GiB    6.0 GiB     1      1  0 B        20 MiB/s
+            00000000-0000-0000-0000-000000000003  offline  h3:2551                              8.0 GiB    6.0 GiB     1      0  little     ?
+            00000000-0000-0000-0000-000000000004  empty    h4:2551                              8.0 GiB    6.0 GiB     0      0  0 B        40 MiB/s
+            """);
+    assertThat(JsonOutput.of(OsdTableRow.of(view, masterReports(100)).getFirst().json()))
+        .contains(
+            "\"status\":\"drains\"",
+            "\"sets\":1",
+            "\"onlyHereFiles\":7",
+            "\"loadMibPerSecond\":10");
+  }
+
+  @Test
+  void replicaChangeNamesNodesThatNeedAnUpgrade() {
+    DirectoryView view = view(with(osd(1, false, 0, 0), 2));
+
+    SetReplicaCountCommand.requireProtocol(view, view.protocol());
+    assertThatThrownBy(() -> SetReplicaCountCommand.requireProtocol(view, view.protocol() + 1))
+        .hasMessageContaining(
+            "h1:2551 (offline), h2:2551; upgrade them, or run troupe decommission");
+  }
+
+  @Test
+  void allowsRemovingARedundantOsd() {
+    List<ServiceStatus> stopped = with(osd(1, false, 0, 0), 2, 3);
+
+    assertThat(OsdRemoveCommand.refusalReason(view(stopped), List.of(), node(1))).isEmpty();
+    assertThat(OsdRemoveCommand.refusalReason(view(stopped, SET), masterReports(100), node(1)))
+        .isEmpty();
+  }
+
+  @Test
+  void refusesRemovalThatWouldLoseData() {
+    assertThat(refusalReason(osd(1), List.of())).contains("stop its node first");
+    assertThat(refusalReason(osd(1, true, 7, 1), List.of())).contains("troupe osd drain");
+    assertThat(refusalReason(osd(1, false, 7, 1), List.of())).contains("unreplicated files");
+    assertThat(refusalReason(osd(1, false, 0, 0), masterReports(80), SET))
+        .contains("no other OSD is known to have a complete replica of 1 replica set");
+    assertThat(refusalReason(osd(1, false, 0, 0), List.of(), SET)).contains("troupe decommission");
+  }
+
+  @Test
+  void removalWaitsForFailover() {
+    DirectoryView dead = view(with(osd(1, false, 0, 0), 2, 3), SET);
+
+    assertThat(OsdRemoveCommand.isFailingOver(dead, masterReports(80), node(1))).isTrue();
+    assertThat(OsdRemoveCommand.isFailingOver(dead, masterReports(100), node(1))).isFalse();
+    assertThat(
+            OsdRemoveCommand.isFailingOver(
+                view(with(osd(1), 2, 3), SET), masterReports(80), node(1)))
+        .isFalse();
+  }
+
+  private static String refusalReason(
+      ServiceStatus osd, List<PartitionStatus> reports, OsdSet... sets) {
+    return OsdRemoveCommand.refusalReason(view(with(osd, 2, 3), sets), reports, node(1))
+        .orElseThrow();
+  }
+
+  /** Decommissioning the OSD would leave the other replica without a quorum. */
+  @Test
+  void refusesToRemoveOneOfTwoMembers() {
+    OsdSet two = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2))));
+
+    assertThat(refusalReason(osd(1, false, 0, 0), masterReports(100), two))
+        .startsWith("without it there is no quorum in 1 replica set")
+        .contains("restart it", "even after troupe decommission");
+  }
+
+  /** A new machine runs at the address of the OSD being removed. */
+  @Test
+  void repeatedRemovalRefersToTheSameOsd() {
+    ServiceStatus old = osd(1, false, 0, 0);
+    ServiceStatus decommissioned = new ServiceStatus(old.record().givenUp(), false, 0);
+    ServiceRecord r = old.record();
+    ServiceStatus next =
+        new ServiceStatus(
+            new ServiceRecord(
+                node(4),
+                r.roles(),
+                r.address(),
+                Optional.empty(),
+                r.capacityBytes(),
+                r.freeBytes(),
+                Optional.empty(),
+                "",
+                Optional.of(7L),
+                Optional.of(1L)),
+            true,
+            0);
+    List<ServiceStatus> both = List.of(decommissioned, next);
+
+    assertThat(PartitionName.resolveLeavingOsd(view(both, SET), "h1:2551")).isEqualTo(node(1));
+    assertThat(PartitionName.resolveLeavingOsd(view(both), "h1:2551")).isEqualTo(node(4));
+    assertThat(OsdRemoveCommand.refusalReason(view(both), List.of(), node(4)))
+        .hasValueSatisfying(
+            t -> assertThat(t).startsWith("the previous OSD at this address is already removed"));
+    ServiceStatus stopped = new ServiceStatus(next.record(), false, 0);
+    assertThat(
+            PartitionName.resolveLeavingOsd(view(List.of(decommissioned, stopped), SET), "h1:2551"))
+        .isEqualTo(node(4));
+  }
+
+  private static String evacuationText(List<ServiceStatus> osds, OsdSet... sets) {
+    return new OsdEvacuationStatus(view(osds, sets), masterReports(100), node(1)).text();
+  }
+
+  @Test
+  void reportsWhatEvacuationWaitsFor() {
+    OsdSet moving = SET.keptBy(SET.keepers().wanting(List.of(node(4), node(2), node(3))));
+    OsdSet other = new OsdSet(2, PartitionRecord.first(List.of(node(2), node(3), node(5))));
+    OsdSet otherMoves = other.keptBy(other.keepers().wanting(List.of(node(4), node(2), node(3))));
+
+    assertThat(evacuationText(with(osd(1), 2, 3, 4), moving))
+        .isEqualTo("1 replica set left to move; copying set 1 to h4:2551: 30 %");
+    assertThat(evacuationText(with(osd(1), 2, 3, 4), SET, otherMoves))
+        .endsWith("other sets are backfilled first");
+    assertThat(evacuationText(with(osd(1), 2, 3, 4), SET))
+        .endsWith("the next set starts in a few seconds");
+    assertThat(evacuationText(with(osd(1), 2, 3), SET))
+        .endsWith("no other OSD has enough free space: add an OSD");
+    assertThat(evacuationText(List.of(osd(1), osd(2), osd(3, false, 0, 0), osd(4)), SET))
+        .endsWith("waiting for offline OSD h3:2551 to return or be replaced");
+    assertThat(evacuationText(with(osd(1, false, 0, 0), 2, 3, 4), SET))
+        .contains("it is offline", "troupe osd remove");
+    assertThat(evacuationText(with(osd(1), 2, 3, 4), other))
+        .isEqualTo("no replica set needs it any more");
+  }
+
+  @Test
+  void isNotEmptyWhileUnreplicatedFilesRemain() {
+    assertThat(remainingManualStep(osd(1))).isEmpty();
+    assertThat(remainingManualStep(blockedOsd(3L << 20, 12, "no other OSD has room")))
+        .hasValueSatisfying(
+            t ->
+                assertThat(t)
+                    .endsWith(
+                        "is not empty: 12 files with one copy (3.0 MiB) remain on it: no other OSD"
+                            + " has room"));
+    assertThat(remainingManualStep(osd(1, true, 1, 1)))
+        .hasValueSatisfying(
+            t -> assertThat(t).contains("1 file with one copy (little)", "an older release"));
+    assertThat(remainingManualStep(blockedOsd(1, 0, "they are away")))
+        .hasValueSatisfying(t -> assertThat(t).contains("empty files remain on it"));
+  }
+
+  @Test
+  void drainWaitsForPendingMigrations() {
+    Build newest = new Build("1", ProtocolVersions.NEWEST, Instant.EPOCH);
+    Build earlier = new Build("1", ProtocolVersions.MOVES - 1, Instant.EPOCH);
+
+    assertThat(OsdDrainCommand.hasNoPendingMigrations(record(7, 2, newest, Optional.empty())))
+        .isFalse();
+    assertThat(OsdDrainCommand.hasNoPendingMigrations(record(7, 2, newest, Optional.of("full"))))
+        .isTrue();
+    assertThat(OsdDrainCommand.hasNoPendingMigrations(record(0, 0, newest, Optional.empty())))
+        .isTrue();
+    assertThat(OsdDrainCommand.hasNoPendingMigrations(record(7, 2, earlier, Optional.empty())))
+        .isTrue();
+  }
+
+  private static ServiceRecord record(long bytes, long files, Build build, Optional<String> stays) {
+    ServiceRecord r = osd(1).record();
+    return new ServiceRecord(
+        r.node(),
+        r.roles(),
+        r.address(),
+        r.stream(),
+        r.capacityBytes(),
+        r.freeBytes(),
+        Optional.of(build),
+        r.zone(),
+        Optional.of(bytes),
+        Optional.of(files),
+        0,
+        0,
+        stays);
+  }
+
+  private static ServiceStatus blockedOsd(long bytes, long files, String why) {
+    Build newest = new Build("1", ProtocolVersions.NEWEST, Instant.EPOCH);
+    return new ServiceStatus(record(bytes, files, newest, Optional.of(why)), true, 0);
+  }
+
+  /** Stopping the node would take the only replica of a volume's metadata offline. */
+  @Test
+  void doesNotSuggestStoppingANodeWithMetadata() {
+    ServiceStatus metadataNode = osd(9).draining(true);
+
+    assertThat(remainingManualStep(metadataNode))
+        .hasValueSatisfying(
+            t ->
+                assertThat(t)
+                    .contains(
+                        "stores metadata. Replace the node before you stop it",
+                        "partition replace"));
+    assertThat(OsdTableRow.of(view(List.of(metadataNode)), List.of()))
+        .singleElement()
+        .satisfies(row -> assertThat(row.text()).contains("drains").doesNotContain("empty"));
+    assertThat(OsdRemoveCommand.refusalReason(view(List.of(metadataNode)), List.of(), node(9)))
+        .hasValueSatisfying(t -> assertThat(t).contains("metadata").doesNotContain("stop"));
+  }
+
+  /** An unreplicated DIR has no member list. */
+  @Test
+  void doesNotSuggestStoppingTheOnlyDirNode() {
+    ServiceRecord r = osd(1).record();
+    ServiceStatus metadataNode =
+        new ServiceStatus(
+            new ServiceRecord(
+                r.node(),
+                List.of(Role.DIR, Role.OSD),
+                r.address(),
+                Optional.empty(),
+                r.capacityBytes(),
+                r.freeBytes(),
+                Optional.empty(),
+                "",
+                Optional.of(0L),
+                Optional.of(0L)),
+            true,
+            0);
+
+    assertThat(remainingManualStep(metadataNode))
+        .hasValueSatisfying(t -> assertThat(t).contains("directory replace"));
+  }
+
+  private static Optional<String> remainingManualStep(ServiceStatus osd) {
+    return OsdDrainCommand.remainingManualStep(
+        new OsdEvacuationStatus(view(List.of(osd)), List.of(), osd.record().node()));
+  }
+}

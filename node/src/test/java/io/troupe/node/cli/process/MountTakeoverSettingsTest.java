@@ -1,0 +1,101 @@
+package io.troupe.node.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.security.TlsKeyFile;
+import io.troupe.fuse.libc.MemoryFile;
+import io.troupe.fuse.takeover.MountRestartCommand;
+import io.troupe.fuse.takeover.MountSelfAccessGuard;
+import io.troupe.node.config.ConfigurationLoader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class MountTakeoverSettingsTest {
+  @TempDir Path dir;
+  private final List<MemoryFile> openFiles = new ArrayList<>();
+  private MountSelfAccessGuard mount;
+
+  @BeforeEach
+  void createMountPoint() throws IOException {
+    mount = new MountSelfAccessGuard(Files.createDirectory(dir.resolve("mnt")).toRealPath());
+  }
+
+  @AfterEach
+  void closeFiles() {
+    openFiles.forEach(MemoryFile::close);
+  }
+
+  @Test
+  void aLauncherInsideTheMountPreventsATakeover() {
+    Path launcher = mount.root().resolve("bin/troupe");
+
+    assertThat(obstacle(launcher))
+        .hasValue("a takeover needs " + launcher + ", which is below the mount point; move it");
+  }
+
+  @Test
+  void aLauncherOutsideTheMountAllowsATakeover() {
+    assertThat(obstacle(dir.resolve("bin/troupe"))).isEmpty();
+  }
+
+  @Test
+  void aKeyInsideTheMountIsCopiedForTheNextProcess() throws IOException {
+    Path key = Files.writeString(mount.root().resolve("client.pem"), "the key");
+
+    MountRestartCommand restart = save(key);
+    Files.delete(key); // the next process cannot reach it
+
+    Path copy = savedKey(restart);
+    assertThat(Files.readString(copy)).isEqualTo("the key");
+    assertThat(restart.files().stream().map(MemoryFile::path).toList()).contains(copy);
+    assertThat(restart.variables()).containsEntry("TROUPE_MAY_REREAD", "false");
+  }
+
+  @Test
+  void aKeyOutsideTheMountIsNotCopied() throws IOException {
+    Path key = Files.writeString(dir.resolve("client.pem"), "the key");
+
+    MountRestartCommand restart = save(key);
+
+    assertThat(savedKey(restart)).isEqualTo(key);
+    assertThat(restart.variables()).containsEntry("TROUPE_MAY_REREAD", "true");
+  }
+
+  private Optional<String> obstacle(Path launcher) {
+    return MountTakeoverSettings.obstacle(
+        mount, List.of(launcher.toString(), "mount"), config(Map.of()));
+  }
+
+  private MountRestartCommand save(Path key) throws IOException {
+    String localNodes = dir.resolve("nodes").toString();
+    Config config =
+        config(Map.of(TlsKeyFile.KEY, key.toString(), "troupe.tls.local-nodes", localNodes));
+    MountRestartCommand restart =
+        MountTakeoverSettings.save(mount, List.of("troupe"), config, Optional.empty(), "127.0.0.1");
+    openFiles.addAll(restart.files());
+    return restart;
+  }
+
+  private static Config config(Map<String, String> keys) {
+    return ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.parseMap(keys));
+  }
+
+  /** The key file that the saved settings name. */
+  private static Path savedKey(MountRestartCommand restart) throws IOException {
+    String settings = Objects.requireNonNull(restart.variables().get("TROUPE_SAVED_SETTINGS"));
+    Config saved = ConfigFactory.parseString(Files.readString(Path.of(settings)));
+    return Path.of(saved.getString(TlsKeyFile.KEY));
+  }
+}

@@ -1,5 +1,0 @@
-/** Resolves inode numbers, which are all that an OSD knows of files, to paths for operators. */
-@NullMarked
-package io.troupe.osd.names;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,148 @@
+package io.troupe.osd.replicaset;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.id.NodeId;
+import io.troupe.osd.store.RecoverySource;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/** The members from which this one fetches blocks. Thread-safe. */
+final class RecoverySourceSelector {
+  private final ReplicaSetClient replicaSetClient;
+
+  /** The latest report of each peer. It only affects the order of the peers and the throttling. */
+  private final Map<NodeId, ReplicaStatusReport> reports = new ConcurrentHashMap<>();
+
+  private final Set<NodeId> asking = ConcurrentHashMap.newKeySet();
+
+  private record RemotePeer(
+      ReplicaSetClient replicaSetClient, NodeId node, boolean isLost, boolean isOnline)
+      implements RecoverySource {
+    @Override
+    public CompletionStage<Void> read(int segment, long offset, MemorySegment into) {
+      return ReplicatedSegmentFile.startOrFail(
+              () -> replicaSetClient.read(node, segment, offset, into))
+          .exceptionallyCompose(this::failed);
+    }
+
+    /** A bad sector is final. A disk that fails as a whole may return with the only copy. */
+    private CompletionStage<Void> failed(Throwable failure) {
+      Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+      if (!(cause instanceof FsException error && error.errno() == Errno.EIO)) {
+        return CompletableFuture.failedFuture(failure);
+      }
+      return replicaSetClient
+          .report(node)
+          .handle(
+              (report, silence) -> {
+                throw silence == null && report.health() != StorageHealthMonitor.State.FAILING
+                    ? error
+                    : new FsException(Errno.EBUSY, "the disk of OSD " + node + " fails");
+              });
+    }
+
+    @Override
+    public boolean holds(long below) {
+      try {
+        return ReplicatedSegmentFile.await(replicaSetClient.report(node)).progress().completeTo()
+            >= below;
+      } catch (IOException e) {
+        return false;
+      }
+    }
+  }
+
+  /**
+   * A member that the master knows, and this node's view of the DIR does not. It has just left, or
+   * the view is stale. It counts as lost, which leaves the decision to the master.
+   */
+  private record UnlistedPeer(NodeId node) implements RecoverySource {
+    @Override
+    public boolean isLost() {
+      return true;
+    }
+
+    @Override
+    public boolean isOnline() {
+      return false;
+    }
+
+    @Override
+    public CompletionStage<Void> read(int segment, long offset, MemorySegment into) {
+      return CompletableFuture.failedFuture(
+          new FsException(Errno.EBUSY, "the DIR does not list OSD " + node + " in the set"));
+    }
+
+    @Override
+    public boolean holds(long below) {
+      return false;
+    }
+  }
+
+  RecoverySourceSelector(ReplicaSetClient replicaSetClient) {
+    this.replicaSetClient = replicaSetClient;
+  }
+
+  /** The members that the DIR lists, followed by any others that the master knows. */
+  List<RecoverySource> list(Set<NodeId> knownToMaster) {
+    List<RecoverySource> listed = listed();
+    Stream<RecoverySource> unlisted =
+        knownToMaster.stream()
+            .filter(
+                node ->
+                    listed.stream().noneMatch(recoverySource -> recoverySource.node().equals(node)))
+            .map(UnlistedPeer::new);
+    return Stream.concat(listed.stream(), unlisted).toList();
+  }
+
+  /** Reachable, healthy and more complete members come first. */
+  private List<RecoverySource> listed() {
+    Map<NodeId, Long> rank = new HashMap<>();
+    reports.forEach(
+        (node, r) ->
+            rank.put(
+                node, r.health() == StorageHealthMonitor.State.OK ? r.progress().examinedTo() : 0));
+    return replicaSetClient.peers().stream()
+        .sorted(
+            Comparator.comparing(ReplicaSetClient.Member::isReachable)
+                .thenComparing(m -> rank.getOrDefault(m.node(), -1L))
+                .reversed())
+        .<RecoverySource>map(
+            m -> new RemotePeer(replicaSetClient, m.node(), m.isLost(), m.isReachable()))
+        .toList();
+  }
+
+  /** Asks for new reports, without waiting for them. */
+  void refresh() {
+    List<NodeId> nodes =
+        replicaSetClient.peers().stream().map(ReplicaSetClient.Member::node).toList();
+    reports.keySet().retainAll(nodes);
+    for (NodeId node : nodes) {
+      if (asking.add(node)) {
+        var unused =
+            ReplicatedSegmentFile.startOrFail(() -> replicaSetClient.report(node))
+                .whenComplete(
+                    (report, failure) -> {
+                      reports.compute(node, (n, old) -> report);
+                      asking.remove(node);
+                    });
+      }
+    }
+  }
+
+  /** Whether clients use a disk that healing may read. */
+  boolean isAnyBusy() {
+    return reports.values().stream().anyMatch(ReplicaStatusReport::isBusy);
+  }
+}

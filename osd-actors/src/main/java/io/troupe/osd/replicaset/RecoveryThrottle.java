@@ -1,0 +1,90 @@
+package io.troupe.osd.replicaset;
+
+import io.troupe.osd.store.DiskActivityMonitor;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Throttles the recovery of all sets of an OSD. Blocks are fetched in bursts, and each burst is
+ * synced. A client's sync waits for everything queued on the disk, so under client load the bursts
+ * are small and have pauses between them. Thread-safe; times come from {@link System#nanoTime}.
+ */
+public final class RecoveryThrottle {
+  /** A few milliseconds of disk time. */
+  static final long BUSY_BURST_BYTES = 2L << 20;
+
+  /** Large enough to make the cost of the sync negligible. */
+  static final long IDLE_BURST_BYTES = 64L << 20;
+
+  /** Keeps a low rate limit accurate within one second. */
+  private static final int MIN_BURSTS_PER_SECOND = 4;
+
+  /** A longer burst has waited for an unreachable member, and did not use the disk. */
+  private static final long MAX_CHARGED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long SOURCE_BUSY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private final long bytesPerSecond;
+  private final int sharePercent;
+  private final DiskActivityMonitor diskActivityMonitor;
+
+  /** When the data fetched so far would have been transferred at the rate limit. */
+  private long freeAt;
+
+  private long sourceBusyUntil;
+
+  /**
+   * Creates a throttle.
+   *
+   * @param sharePercent share of the time that a set's recovery may take while clients use the OSD
+   * @param clientOperations counts the client operations so far
+   */
+  public RecoveryThrottle(
+      long bytesPerSecond, int sharePercent, LongSupplier clientOperations, long now) {
+    this.bytesPerSecond = bytesPerSecond;
+    this.sharePercent = sharePercent;
+    this.diskActivityMonitor =
+        new DiskActivityMonitor(clientOperations, TimeUnit.NANOSECONDS.toMillis(now));
+    this.freeAt = now;
+    this.sourceBusyUntil = now;
+  }
+
+  /** Returns a throttle that never pauses. */
+  public static RecoveryThrottle unbounded() {
+    return new RecoveryThrottle(Long.MAX_VALUE, 100, () -> 0, System.nanoTime());
+  }
+
+  /** Whether clients use this OSD. */
+  boolean isBusy(long now) {
+    return diskActivityMonitor.isBusy(TimeUnit.NANOSECONDS.toMillis(now));
+  }
+
+  /** Clients use an OSD that this one reads from. It counts like local use for a few seconds. */
+  synchronized void sourceIsBusy(long now) {
+    sourceBusyUntil = now + SOURCE_BUSY_NANOS;
+  }
+
+  private synchronized boolean yieldsToClients(long now) {
+    return sharePercent < 100 && (isBusy(now) || now - sourceBusyUntil < 0);
+  }
+
+  /** Returns how many bytes to fetch before the next sync and pause. */
+  long burstBytes(long now) {
+    return Math.min(
+        yieldsToClients(now) ? BUSY_BURST_BYTES : IDLE_BURST_BYTES,
+        bytesPerSecond / MIN_BURSTS_PER_SECOND);
+  }
+
+  /**
+   * Returns the pause after a burst.
+   *
+   * @param begun when the burst started
+   */
+  synchronized Duration pauseAfter(long bytes, long begun, long now) {
+    freeAt = (freeAt - begun > 0 ? freeAt : begun) + (long) (1e9 * bytes / bytesPerSecond);
+    long worked = Math.min(now - begun, MAX_CHARGED_NANOS);
+    long forClients = yieldsToClients(now) ? worked * (100 - sharePercent) / sharePercent : 0;
+    return Duration.ofNanos(Math.max(forClients, freeAt - now));
+  }
+}

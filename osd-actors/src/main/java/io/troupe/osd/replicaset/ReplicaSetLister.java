@@ -1,0 +1,27 @@
+package io.troupe.osd.replicaset;
+
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.sharding.group.GroupMembershipReconciler;
+import java.util.List;
+
+/**
+ * Lists the DIR's replica sets as replication groups. A set created while this process runs counts
+ * as new: the node cannot have lost its state, so it may bootstrap the set even if its store lost
+ * data earlier.
+ */
+final class ReplicaSetLister {
+  /** Later sets have higher numbers. Negative until the first listing. */
+  private int newestAtStart = -1;
+
+  List<GroupMembershipReconciler.CatalogEntry> of(List<OsdSet> sets) {
+    if (newestAtStart < 0) {
+      newestAtStart = sets.stream().mapToInt(OsdSet::number).max().orElse(0);
+    }
+    return sets.stream()
+        .map(
+            s ->
+                new GroupMembershipReconciler.CatalogEntry(
+                    OsdSet.log(s.number()), s.keepers(), s.number() > newestAtStart, s.witnesses()))
+        .toList();
+  }
+}

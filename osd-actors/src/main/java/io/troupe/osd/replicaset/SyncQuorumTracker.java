@@ -1,0 +1,144 @@
+package io.troupe.osd.replicaset;
+
+import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.actors.id.NodeId;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Counts the members that have completed a sync. This node always counts as one of them.
+ * Thread-safe.
+ */
+final class SyncQuorumTracker {
+  private enum SyncReply {
+    NOTHING,
+    HAS,
+    LACKS,
+    FULL
+  }
+
+  private List<ReplicaSetClient.Member> members;
+  private final Map<NodeId, SyncReply> replies = new HashMap<>();
+
+  SyncQuorumTracker(List<ReplicaSetClient.Member> members) {
+    this.members = members;
+    members.forEach(m -> replies.put(m.node(), SyncReply.NOTHING));
+  }
+
+  synchronized void updateMembers(List<ReplicaSetClient.Member> others) {
+    members = others;
+    others.forEach(m -> replies.putIfAbsent(m.node(), SyncReply.LACKS));
+  }
+
+  synchronized List<NodeId> others() {
+    return members.stream().map(ReplicaSetClient.Member::node).toList();
+  }
+
+  synchronized void recordReply(NodeId member, boolean has) {
+    if (replies.get(member) != SyncReply.HAS) {
+      replies.put(member, has ? SyncReply.HAS : SyncReply.LACKS);
+      notifyAll();
+    }
+  }
+
+  /** The member has refused the blocks for lack of space. */
+  synchronized void refusedAsFull(NodeId member) {
+    replies.put(member, SyncReply.FULL);
+  }
+
+  /** Whether the full members would complete a majority. */
+  synchronized boolean lacksOnlySpace() {
+    return isMajority(EnumSet.of(SyncReply.HAS, SyncReply.FULL));
+  }
+
+  @Override
+  public synchronized String toString() {
+    return replies.toString();
+  }
+
+  /** Returns the members that need a resend. */
+  synchronized List<NodeId> lacking() {
+    return others().stream()
+        .filter(m -> replies.get(m) == SyncReply.LACKS || replies.get(m) == SyncReply.FULL)
+        .toList();
+  }
+
+  synchronized boolean isMajority() {
+    return isMajority(EnumSet.of(SyncReply.HAS));
+  }
+
+  /** Whether the outstanding replies could complete a majority without a resend. */
+  synchronized boolean mayBeMajority() {
+    return isMajority(EnumSet.of(SyncReply.HAS, SyncReply.NOTHING));
+  }
+
+  private boolean isMajority(Set<SyncReply> counted) {
+    long voters = 1 + members.stream().filter(ReplicaSetClient.Member::isVoter).count();
+    long have =
+        1
+            + members.stream()
+                .filter(m -> m.isVoter() && counted.contains(replies.get(m.node())))
+                .count();
+    return 2 * have > voters;
+  }
+
+  /** Whether a member is joining or leaving. */
+  synchronized boolean isMembershipChanging() {
+    return members.stream().anyMatch(m -> !m.isVoter() || !m.isStaying());
+  }
+
+  private boolean haveAllReplied() {
+    return members.stream()
+        .filter(m -> m.isReachable() && m.isStaying())
+        .noneMatch(m -> replies.get(m.node()) == SyncReply.NOTHING);
+  }
+
+  /**
+   * Waits up to the given time for a majority.
+   *
+   * @return whether a majority has synced
+   */
+  boolean awaitMajority(Duration pause) {
+    return await(this::isMajority, pause);
+  }
+
+  /**
+   * Waits for the reachable members that stay in the set.
+   *
+   * @return whether all of them have replied
+   */
+  boolean awaitAll(Duration limit) {
+    return await(this::haveAllReplied, limit);
+  }
+
+  void sleep(Duration time) {
+    boolean ignored = await(() -> false, time);
+  }
+
+  private boolean await(BooleanSupplier condition, Duration limit) {
+    CallerRunsThread.beforeWaiting();
+    long end = System.nanoTime() + limit.toNanos();
+    boolean interrupted = false;
+    synchronized (this) {
+      for (long left = end - System.nanoTime();
+          !condition.getAsBoolean() && left > 0;
+          left = end - System.nanoTime()) {
+        try {
+          TimeUnit.NANOSECONDS.timedWait(this, left);
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+      return condition.getAsBoolean();
+    }
+  }
+}

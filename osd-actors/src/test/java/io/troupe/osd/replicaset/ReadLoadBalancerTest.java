@@ -1,0 +1,123 @@
+package io.troupe.osd.replicaset;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.stream.ReadRedirectState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Tests which replica serves a read. */
+final class ReadLoadBalancerTest {
+  private static final int BYTES = 1 << 20;
+  private static final NodeId ONE = new NodeId(new UUID(0, 1));
+  private static final NodeId TWO = new NodeId(new UUID(0, 2));
+  private static final int READER = 7;
+  private static final int ANOTHER = 8;
+
+  private final ReadLoadBalancer sharing = new ReadLoadBalancer(true);
+  private long now = -1L << 60; // System.nanoTime may be negative
+
+  private Optional<NodeId> read(ReadLoadBalancer by, int client, long near, NodeId... candidates) {
+    now += 1_000_000;
+    by.recordRead(BYTES, now);
+    return by.choose(
+            new ReadRedirectState(ReadRedirectState.Step.ASKS, client, near),
+            BYTES,
+            () -> List.of(candidates),
+            now)
+        .map(ReadLoadBalancer.RedirectTarget::member);
+  }
+
+  private Optional<NodeId> read(int client, long near, NodeId... candidates) {
+    return read(sharing, client, near, candidates);
+  }
+
+  @Test
+  void loneReaderIsNotRedirected() {
+    for (int i = 0; i < 100; i++) {
+      assertThat(read(READER, 0, ONE, TWO)).isEmpty();
+    }
+    now += ReadLoadBalancer.WINDOW_NANOS;
+    assertThat(read(ANOTHER, 0, ONE, TWO)).as("after the other one has ended").isEmpty();
+  }
+
+  @Test
+  void theCopyOnTheReadersHostIsTheFirstChoice() {
+    assertThat(read(READER, 2, ONE, TWO)).contains(TWO);
+    assertThat(read(READER, 2, ONE)).as("it does not have all of it").isEmpty();
+  }
+
+  @Test
+  void concurrentReadersAreSpreadRoundRobin() {
+    List<Optional<NodeId>> by = new ArrayList<>();
+    assertThat(read(READER, 0, ONE, TWO)).isEmpty();
+    for (int i = 0; i < 30; i++) {
+      by.add(read(i % 2 == 0 ? ANOTHER : READER, 0, ONE, TWO));
+    }
+
+    for (Optional<NodeId> each :
+        List.of(Optional.of(ONE), Optional.of(TWO), Optional.<NodeId>empty())) {
+      assertThat(by).filteredOn(each::equals).hasSize(10);
+    }
+
+    now += ReadLoadBalancer.WINDOW_NANOS;
+    assertThat(read(READER, 0, ONE, TWO)).isEmpty();
+    assertThat(read(READER, 0, ONE, TWO)).as("alone again").isEmpty();
+  }
+
+  @Test
+  void backsOffFromAnUnresponsiveMember() {
+    sharing.redirectFailed(2, now);
+    assertThat(read(READER, 2, ONE, TWO)).isEmpty();
+
+    now += ReadLoadBalancer.BACKOFF_NANOS;
+    assertThat(read(READER, 2, ONE, TWO)).contains(TWO);
+  }
+
+  @Test
+  void memberMuchBusierThanTheMasterRefuses() {
+    ReadLoadBalancer follower = new ReadLoadBalancer(true);
+    follower.recordRead(BYTES, now);
+    assertThat(follower.acceptsRedirect(0, BYTES, now)).as("it has nothing else to do").isTrue();
+
+    for (int i = 0; i < 100; i++) {
+      follower.recordRead(BYTES, now);
+    }
+    assertThat(follower.acceptsRedirect(10L * BYTES, BYTES, now)).isFalse();
+    assertThat(follower.acceptsRedirect(80L * BYTES, BYTES, now)).as("about as much").isTrue();
+    assertThat(follower.acceptsRedirect(BYTES, BYTES, now + 10 * ReadLoadBalancer.WINDOW_NANOS))
+        .isTrue();
+    assertThat(follower.redirectedReads()).isEqualTo(3);
+  }
+
+  /** One thread receives all requests of the OSD. */
+  @Test
+  void candidateLookupDoesNotBlockTheReceiverThread() {
+    Optional<ReadLoadBalancer.RedirectTarget> choice =
+        sharing.choose(
+            new ReadRedirectState(ReadRedirectState.Step.ASKS, READER, 2),
+            BYTES,
+            () -> {
+              assertThat(CompletableFuture.runAsync(() -> sharing.recordRead(BYTES, now)))
+                  .succeedsWithin(Duration.ofSeconds(30));
+              return List.of(TWO);
+            },
+            now);
+
+    assertThat(choice).map(ReadLoadBalancer.RedirectTarget::member).contains(TWO);
+  }
+
+  @Test
+  void canBeSwitchedOff() {
+    ReadLoadBalancer off = new ReadLoadBalancer(false);
+    for (int i = 0; i < 10; i++) {
+      assertThat(read(off, i, 2, ONE, TWO)).isEmpty();
+    }
+  }
+}

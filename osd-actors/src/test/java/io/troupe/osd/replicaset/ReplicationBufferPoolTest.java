@@ -1,0 +1,48 @@
+package io.troupe.osd.replicaset;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Callers block on an empty pool, so no buffer may leak. */
+@Timeout(60)
+final class ReplicationBufferPoolTest {
+  private static final int MAX_BUFFERS = 4;
+
+  private final ReplicationBufferPool replicationBufferPool =
+      new ReplicationBufferPool(MAX_BUFFERS);
+
+  private static MemorySegment closed() {
+    try (Arena arena = Arena.ofConfined()) {
+      return arena.allocate(4096);
+    }
+  }
+
+  @Test
+  void failedCopyLeaksNoBuffer() {
+    MemorySegment closed = closed();
+    for (int i = 0; i <= MAX_BUFFERS; i++) {
+      assertThatThrownBy(() -> replicationBufferPool.copy(closed, 1))
+          .isInstanceOf(IllegalStateException.class);
+      assertThatThrownBy(() -> CoalescedWrite.begin(replicationBufferPool, 0, closed))
+          .isInstanceOf(IllegalStateException.class);
+    }
+
+    assertThat(replicationBufferPool.tryAcquireSpare()).isPresent();
+  }
+
+  @Test
+  void coalescedWritesUseAtMostHalfOfThePool() {
+    MemorySegment block = MemorySegment.ofArray(new byte[4096]);
+    for (int i = 0; i < MAX_BUFFERS / 2; i++) {
+      assertThat(CoalescedWrite.begin(replicationBufferPool, 0, block)).isPresent();
+    }
+
+    assertThat(CoalescedWrite.begin(replicationBufferPool, 0, block)).isEmpty();
+    replicationBufferPool.copy(block, 1).release();
+  }
+}

@@ -1,0 +1,107 @@
+package io.troupe.sharding;
+
+import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.id.NodeId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.actor.typed.ExtensionId;
+import org.jspecify.annotations.Nullable;
+
+/** The newest view of the DIR that this process has seen. Thread-safe, with lock-free reads. */
+public final class ClusterViewCache implements Extension {
+  private static final Id ID = new Id();
+
+  private final LatestClusterView view = new LatestClusterView();
+  private volatile List<NodeId> lastKnownDirMembers = List.of();
+  private volatile @Nullable NodeId self;
+  private volatile Supplier<CompletionStage<DirectoryNews>> refresher =
+      () ->
+          CompletableFuture.failedFuture(
+              new IllegalStateException("this process has not joined a cluster yet"));
+
+  private ClusterViewCache() {}
+
+  public static ClusterViewCache get(ActorSystem<?> system) {
+    return system.registerExtension(ID);
+  }
+
+  public DirectoryView view() {
+    return view.get();
+  }
+
+  /** The node that this process is. Throws {@link IllegalStateException} before it has joined. */
+  public NodeId self() {
+    NodeId node = self;
+    if (node == null) {
+      throw new IllegalStateException("this process is not a cluster node");
+    }
+    return node;
+  }
+
+  /**
+   * The known voting members of the DIR; empty if they are unknown or the DIR is not replicated.
+   */
+  public List<NodeId> dirMembers() {
+    return view().keepers().map(PartitionRecord::members).orElse(lastKnownDirMembers);
+  }
+
+  /** Sets the DIR members from this node's last run, which apply until a view arrives. */
+  public void assumeDirMembers(List<NodeId> nodes) {
+    lastKnownDirMembers = List.copyOf(nodes);
+  }
+
+  /** True unless the DIR says that the node is offline or does not know it. */
+  public boolean isOnline(NodeId node) {
+    return view().isOnline(node);
+  }
+
+  /** Whether the node has been declared permanently lost. */
+  public boolean isDecommissioned(NodeId node) {
+    return view().service(node).filter(s -> s.record().isGivenUp()).isPresent();
+  }
+
+  /**
+   * Fetches a view no older than this call, or fails with {@link
+   * io.troupe.actors.errors.FsException} EIO if the DIR does not answer in time.
+   */
+  public CompletionStage<DirectoryView> refresh() {
+    return refresher
+        .get()
+        .thenApply(
+            answer -> {
+              apply(answer);
+              return view();
+            });
+  }
+
+  /** Adopts a view unless a newer one is known. */
+  public void publish(DirectoryView received) {
+    view.update(received);
+  }
+
+  void apply(DirectoryNews news) {
+    view.update(news);
+  }
+
+  /** Sets this node's id. Must be called before any component needs it. */
+  void setSelf(NodeId node) {
+    self = node;
+  }
+
+  void setRefresher(Supplier<CompletionStage<DirectoryNews>> ask) {
+    refresher = ask;
+  }
+
+  private static final class Id extends ExtensionId<ClusterViewCache> {
+    @Override
+    public ClusterViewCache createExtension(ActorSystem<?> system) {
+      return new ClusterViewCache();
+    }
+  }
+}

@@ -1,0 +1,593 @@
+package io.troupe.sharding.directory;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.KeepersStatus;
+import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionChange;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.PendingLeadershipTransfers;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.lsm.pekko.Fenced;
+import io.troupe.lsm.pekko.LsmStores;
+import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.joining.FencedNodes;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.persistence.typed.PersistenceId;
+import org.apache.pekko.persistence.typed.SnapshotAdapter;
+import org.apache.pekko.persistence.typed.state.RecoveryCompleted;
+import org.apache.pekko.persistence.typed.state.javadsl.CommandHandler;
+import org.apache.pekko.persistence.typed.state.javadsl.DurableStateBehavior;
+import org.apache.pekko.persistence.typed.state.javadsl.Effect;
+import org.apache.pekko.persistence.typed.state.javadsl.SignalHandler;
+
+/**
+ * The DIR's behavior on its master: executes the decisions of {@link DirServiceStateMachine} and
+ * persists the catalog. To create or remove a volume, it records the intent, asks the Volume
+ * entities until they succeed, and records the outcome. After a restart it resumes from the
+ * recorded state.
+ */
+final class ClusterCatalogBehavior
+    extends DurableStateBehavior<DirServiceCommand, ClusterCatalogState> {
+  /** The retry interval for partitions that have not replied. */
+  private static final Duration RETRY = Duration.ofSeconds(1);
+
+  /** The retry delay for an MRC that does not know the volume yet. */
+  private static final Duration EAGAIN_RETRY_DELAY = Duration.ofMillis(100);
+
+  private record Retry() implements DirServiceCommand.Local {}
+
+  /** Repeats a request that a partition could not execute yet. */
+  private record RetryPartition(VolumeRecord asked, PartitionId partition)
+      implements DirServiceCommand.Local {}
+
+  /** The first command after recovery; others are stashed until it completes. */
+  private record Open() implements DirServiceCommand.Local {}
+
+  private final ActorContext<DirServiceCommand> context;
+  private final DirServiceStateMachine core;
+  private final GroupLeadership leadership;
+  private final Clock clock;
+
+  /** The clock that measures how long services have been silent. */
+  private final InstantSource time;
+
+  private final PendingVolumeReplies<VolumeRecord> creators = new PendingVolumeReplies<>();
+  private final PendingVolumeReplies<Done> removers = new PendingVolumeReplies<>();
+  private final TimerScheduler<DirServiceCommand> timers;
+  private final MasterBalancer masterBalancer;
+  private final VolumeLifecycleRequester work;
+  private boolean opened;
+
+  ClusterCatalogBehavior(
+      ActorContext<DirServiceCommand> context,
+      TimerScheduler<DirServiceCommand> timers,
+      BiConsumer<PartitionId, VolumeCommand> volumes,
+      DirServiceSettings limits,
+      GroupLeadership leadership,
+      Clock clock) {
+    super(PersistenceId.ofUniqueId(DirServiceEntity.PERSISTENCE_ID));
+    this.context = context;
+    this.timers = timers;
+    this.work = new VolumeLifecycleRequester(context, volumes);
+    this.core =
+        leadership.isSole() // no other master has published a view
+            ? new DirServiceStateMachine(limits, clock.instant())
+            : new DirServiceStateMachine(
+                limits, clock.instant(), ClusterViewCache.get(context.getSystem()).view());
+    this.masterBalancer = new MasterBalancer(limits.balanceInterval(), clock.instant());
+    this.leadership = leadership;
+    this.clock = clock;
+    this.time = new JumpFilteringClock(clock, limits.offlineAfter());
+    timers.startTimerWithFixedDelay(new Retry(), RETRY);
+  }
+
+  @Override
+  public ClusterCatalogState emptyState() {
+    return ClusterCatalogState.EMPTY;
+  }
+
+  @Override
+  public SnapshotAdapter<ClusterCatalogState> snapshotAdapter() {
+    return new SnapshotAdapter<>() {
+      @Override
+      public Object toJournal(ClusterCatalogState state) {
+        return new Fenced(leadership.epoch().number(), state);
+      }
+
+      @Override
+      public ClusterCatalogState fromJournal(Object stored) {
+        return ClusterCatalogState.read(stored);
+      }
+    };
+  }
+
+  @Override
+  public SignalHandler<ClusterCatalogState> signalHandler() {
+    return newSignalHandlerBuilder()
+        .onSignal(RecoveryCompleted.class, (state, done) -> context.getSelf().tell(new Open()))
+        .build();
+  }
+
+  @Override
+  public CommandHandler<DirServiceCommand, ClusterCatalogState> commandHandler() {
+    return newCommandHandlerBuilder()
+        .forAnyState()
+        .onCommand(DirServiceEntity.Stop.class, (state, s) -> Effect().stop())
+        .onCommand(command -> !leadership.isCurrent(), this::stopOnEpochChange)
+        .onCommand(
+            command -> !mayServe(command),
+            (state, command) -> {
+              DirServiceEntity.refuse(command);
+              return Effect().none();
+            })
+        .onCommand(DirServiceEntity.Begin.class, (state, b) -> Effect().none())
+        .onCommand(Open.class, this::open)
+        .onCommand(command -> !opened, (state, command) -> Effect().stash())
+        .onCommand(DirServiceCommand.Heartbeat.class, this::heartbeat)
+        .onCommand(
+            DirServiceCommand.GetNews.class,
+            (state, c) ->
+                Effect().reply(c.replyTo(), core.changesSince(state, c.known(), time.instant())))
+        .onCommand(DirServiceCommand.CreateVolume.class, this::create)
+        .onCommand(DirServiceCommand.RemoveVolume.class, this::remove)
+        .onCommand(
+            DirServiceCommand.ChangeDurability.class,
+            (state, c) -> persistAndReply(state.changed(c.volume(), c.durability()), c.replyTo()))
+        .onCommand(
+            DirServiceCommand.ChangeFeature.class,
+            (state, c) ->
+                persistAndReply(state.changed(c.volume(), c.feature(), c.isOn()), c.replyTo()))
+        .onCommand(DirServiceCommand.MakeSets.class, this::makeSets)
+        .onCommand(DirServiceCommand.ChangePartition.class, this::change)
+        .onCommand(DirServiceCommand.ReportPartitions.class, this::onMasterReport)
+        .onCommand(
+            DirServiceCommand.GetPartitions.class,
+            (state, c) ->
+                Effect()
+                    .reply(c.replyTo(), Result.ok(masterBalancer.currentReports(time.instant()))))
+        .onCommand(DirServiceCommand.ChangeKeepers.class, this::changeDirMembers)
+        .onCommand(
+            DirServiceCommand.GiveUpNode.class,
+            (state, c) ->
+                persistAndReply(core.decommission(state, c.node(), time.instant()), c.replyTo()))
+        .onCommand(
+            DirServiceCommand.DrainOsd.class,
+            (state, c) ->
+                persistAndReply(
+                    core.drain(state, c.node(), c.drains(), time.instant()), c.replyTo()))
+        .onCommand(
+            DirServiceCommand.GetKeepers.class,
+            (state, c) -> Effect().reply(c.replyTo(), dirStatus(state)))
+        .onCommand(VolumeLifecycleRequester.PartitionReply.class, this::onPartitionReply)
+        .onCommand(Retry.class, this::retry)
+        .onCommand(
+            RetryPartition.class,
+            (state, again) -> {
+              if (isStillRequested(state, again.asked())) {
+                work.ask(again.asked(), again.partition());
+              }
+              return Effect().none();
+            })
+        .build();
+  }
+
+  /**
+   * Stops, because another master may have changed the state. The next command restarts the entity.
+   */
+  private Effect<ClusterCatalogState> stopOnEpochChange(
+      ClusterCatalogState state, DirServiceCommand command) {
+    DirServiceEntity.refuse(command);
+    context.getLog().info("epoch={} event=directory-ends", leadership.epoch().number());
+    return Effect().stop();
+  }
+
+  /**
+   * Remote requests are served only under a valid lease, when no other node can have changed the
+   * catalog.
+   */
+  private boolean mayServe(DirServiceCommand command) {
+    return command instanceof DirServiceCommand.Local || leadership.holdsLease();
+  }
+
+  /**
+   * Persists the state once and stamps views with that write's unique revision, so that they are
+   * newer than all earlier views.
+   */
+  private Effect<ClusterCatalogState> open(ClusterCatalogState state, Open command) {
+    long incarnation = lastSequenceNumber(context) + 1;
+    return Effect()
+        .persist(state)
+        .thenRun(
+            same -> {
+              core.begin(incarnation);
+              opened = true;
+            })
+        .thenUnstashAll();
+  }
+
+  private Effect<ClusterCatalogState> retry(ClusterCatalogState state, Retry command) {
+    state.volumes().forEach(work::ask);
+    Optional<ClusterCatalogState> withNewMembers =
+        CatalogMembershipUpdates.reported(state, leadership.group().status());
+    if (withNewMembers.isPresent()) {
+      return Effect().persist(withNewMembers.get()).thenRun(this::publish);
+    }
+    for (NodeId fenced : FencedNodes.get(context.getSystem()).nodes()) {
+      if (core.decommission(state, fenced, time.instant())
+              instanceof
+              Result.Ok<Optional<ClusterCatalogState>>(Optional<ClusterCatalogState> next)
+          && next.isPresent()) {
+        return Effect().persist(next.get()).thenRun(this::publish);
+      }
+    }
+    Optional<ClusterCatalogState> otherSets =
+        core.repairSets(state, masterBalancer::bytes, time.instant())
+            .or(() -> core.addSets(state, masterBalancer::bytes, time.instant()));
+    if (otherSets.isPresent()) {
+      return Effect().persist(otherSets.get()).thenRun(this::publish);
+    }
+    Optional<ClusterCatalogState> fewer = core.dropSilentServices(state, time.instant());
+    if (fewer.isEmpty()) {
+      return Effect().none();
+    }
+    context
+        .getLog()
+        .info(
+            "event=forgot-services number={}",
+            state.services().size() - fewer.get().services().size());
+    return Effect().persist(fewer.get());
+  }
+
+  private Effect<ClusterCatalogState> heartbeat(
+      ClusterCatalogState state, DirServiceCommand.Heartbeat beat) {
+    if (FencedNodes.get(context.getSystem()).contains(beat.service().node())) {
+      return Effect().none(); // a view would make it delete its replicas
+    }
+    Result<Optional<ClusterCatalogState>> noted =
+        core.heartbeat(state, beat.service(), time.instant());
+    beat.clock().ifPresent(c -> core.recordClock(beat.service().node(), c, clock.instant()));
+    beat.service()
+        .build()
+        .ifPresent(b -> masterBalancer.recordStart(beat.service().node(), b.started()));
+    if (noted
+            instanceof
+            Result.Ok<Optional<ClusterCatalogState>>(Optional<ClusterCatalogState> changed)
+        && changed.isPresent()) {
+      return Effect()
+          .persist(changed.get())
+          .thenReply(beat.replyTo(), next -> core.changesSince(next, beat.known(), time.instant()));
+    }
+    if (noted instanceof Result.Failed<Optional<ClusterCatalogState>>(Errno errno, String detail)) {
+      context
+          .getLog()
+          .warn("node={} event=not-registered detail={}", beat.service().node(), detail);
+    }
+    return Effect().reply(beat.replyTo(), core.changesSince(state, beat.known(), time.instant()));
+  }
+
+  private Effect<ClusterCatalogState> create(
+      ClusterCatalogState state, DirServiceCommand.CreateVolume command) {
+    Optional<VolumeRecord> earlier =
+        state
+            .volume(command.name())
+            .filter(
+                v ->
+                    command.requestId() != 0
+                        && v.id().uuid().getLeastSignificantBits() == command.requestId()
+                        && v.state() != VolumeRecord.State.REMOVING);
+    if (earlier.isPresent()) {
+      return onRepeatedCreate(earlier.get(), command.replyTo());
+    }
+    // Only new volumes are refused. Other changes are needed to serve, and use the store's reserve.
+    if (!LsmStores.get(context.getSystem()).store().hasRoom() || !leadership.group().hasSpace()) {
+      return Effect().reply(command.replyTo(), noSpace());
+    }
+    Result<List<OsdSet>> sets = core.planSets(state, command.policy(), time.instant());
+    if (!(sets instanceof Result.Ok<List<OsdSet>>(List<OsdSet> missing))) {
+      return Effect().reply(command.replyTo(), ((Result.Failed<List<OsdSet>>) sets).as());
+    }
+    Result<VolumeRecord> plan =
+        core.planVolume(
+            state.with(missing),
+            command.name(),
+            withDefaultDurability(command.policy()),
+            command.metadataReplicas(),
+            command.partitions(),
+            newVolumeId(command.requestId()),
+            time.instant());
+    return switch (plan) {
+      case Result.Failed<VolumeRecord> f -> Effect().reply(command.replyTo(), f);
+      case Result.Ok<VolumeRecord>(VolumeRecord volume) ->
+          Effect()
+              .persist(state.with(missing).with(volume))
+              .thenRun(
+                  next -> {
+                    creators.add(volume.id(), command.replyTo());
+                    publish(next);
+                    work.ask(volume);
+                  });
+    };
+  }
+
+  /**
+   * Creates a volume id whose lower half is the random request id, so that a retry finds its
+   * volume.
+   */
+  private static VolumeId newVolumeId(long requestId) {
+    UUID random = UUID.randomUUID();
+    return new VolumeId(
+        requestId == 0 ? random : new UUID(random.getMostSignificantBits(), requestId));
+  }
+
+  private Effect<ClusterCatalogState> onRepeatedCreate(
+      VolumeRecord volume, ActorRef<Result<VolumeRecord>> replyTo) {
+    if (volume.state() == VolumeRecord.State.ACTIVE) {
+      return Effect().reply(replyTo, Result.ok(volume));
+    }
+    if (!creators.isFull(volume.id())) { // otherwise a later retry gets the reply
+      creators.add(volume.id(), replyTo);
+    }
+    return Effect().none();
+  }
+
+  private Effect<ClusterCatalogState> makeSets(
+      ClusterCatalogState state, DirServiceCommand.MakeSets command) {
+    return switch (core.planSets(state, command.replicas(), command.width(), time.instant())) {
+      case Result.Failed<List<OsdSet>> f -> Effect().reply(command.replyTo(), f.as());
+      case Result.Ok<List<OsdSet>>(List<OsdSet> missing) when missing.isEmpty() ->
+          Effect().reply(command.replyTo(), Result.ok(Done.DONE));
+      case Result.Ok<List<OsdSet>>(List<OsdSet> missing) ->
+          Effect()
+              .persist(state.with(missing))
+              .thenRun(this::publish)
+              .thenReply(command.replyTo(), next -> Result.ok(Done.DONE));
+    };
+  }
+
+  private Result<VolumeRecord> noSpace() {
+    return leadership.group().isHandingOverForSpace()
+        ? Result.failed(
+            Errno.EAGAIN, "a node with free space is about to take over the DIR; try again")
+        : Result.failed(
+            Errno.ENOSPC,
+            "the disk of the node that serves the DIR is nearly full, or the disks of most"
+                + " DIR members are");
+  }
+
+  /**
+   * Fixes the durability in the policy, so that clients and MRCs agree regardless of their own
+   * configuration.
+   */
+  private VolumePolicy withDefaultDurability(VolumePolicy policy) {
+    Config config = context.getSystem().settings().config();
+    return policy.durability().isPresent() || !config.hasPath("troupe.mrc.durability")
+        ? policy
+        : policy.with(MetadataDurability.ofNew(config.getConfig("troupe.mrc")));
+  }
+
+  private Effect<ClusterCatalogState> remove(
+      ClusterCatalogState state, DirServiceCommand.RemoveVolume command) {
+    Optional<VolumeRecord> volume = state.volume(command.name());
+    if (volume.isEmpty()) {
+      return Effect()
+          .reply(command.replyTo(), Result.failed(Errno.ENOENT, "no volume " + command.name()));
+    }
+    VolumeRecord removing = volume.get().in(VolumeRecord.State.REMOVING);
+    boolean already = removing.equals(volume.get());
+    if (removers.isFull(removing.id()) || (!already && core.isBusy(state))) {
+      return Effect()
+          .reply(
+              command.replyTo(),
+              Result.failed(Errno.EAGAIN, "too many volume removals are in progress"));
+    }
+    if (already) {
+      removers.add(removing.id(), command.replyTo());
+      return Effect().none();
+    }
+    return Effect()
+        .persist(state.with(removing))
+        .thenRun(
+            next -> {
+              creators.complete(
+                  removing.id(),
+                  Result.failed(
+                      Errno.ENOENT,
+                      "volume " + command.name() + " was removed before it could be used"));
+              removers.add(removing.id(), command.replyTo());
+              publish(next);
+              work.ask(removing);
+            });
+  }
+
+  private Effect<ClusterCatalogState> change(
+      ClusterCatalogState state, DirServiceCommand.ChangePartition command) {
+    Result<Optional<ClusterCatalogState>> changed =
+        CatalogMembershipUpdates.change(
+            state,
+            command.volume(),
+            command.partition(),
+            command.change(),
+            core.confirmedOnline(state, Role.MRC, time.instant())::contains);
+    if (changed instanceof Result.Ok
+        && command.change() instanceof PartitionChange.MoveMaster(NodeId to)) {
+      state
+          .volume(command.volume())
+          .map(v -> new PartitionId(v.id(), command.partition()))
+          .ifPresent(partition -> masterBalancer.requestMove(partition, to, time.instant()));
+    }
+    return persistAndReply(changed, command.replyTo());
+  }
+
+  private Effect<ClusterCatalogState> changeDirMembers(
+      ClusterCatalogState state, DirServiceCommand.ChangeKeepers command) {
+    Result<Optional<ClusterCatalogState>> changed =
+        CatalogMembershipUpdates.changeDirMembers(
+            state,
+            command.change(),
+            core.confirmedOnline(state, Role.DIR, time.instant())::contains);
+    if (changed instanceof Result.Ok
+        && command.change() instanceof PartitionChange.MoveMaster(NodeId to)) {
+      leadership.group().moveTo(to, () -> {});
+    }
+    return persistAndReply(changed, command.replyTo());
+  }
+
+  /** Persists a change before acknowledging it. */
+  private Effect<ClusterCatalogState> persistAndReply(
+      Result<Optional<ClusterCatalogState>> changed, ActorRef<Result<Done>> replyTo) {
+    return switch (changed) {
+      case Result.Failed<Optional<ClusterCatalogState>> f -> Effect().reply(replyTo, f.as());
+      case Result.Ok<Optional<ClusterCatalogState>>(Optional<ClusterCatalogState> next) ->
+          next.isEmpty()
+              ? Effect().reply(replyTo, Result.ok(Done.DONE))
+              : Effect()
+                  .persist(next.get())
+                  .thenRun(this::publish)
+                  .thenReply(replyTo, noted -> Result.ok(Done.DONE));
+    };
+  }
+
+  private Result<KeepersStatus> dirStatus(ClusterCatalogState state) {
+    NodeId self = ClusterViewCache.get(context.getSystem()).self();
+    PartitionRecord keepers =
+        state.dirGroup().orElseGet(() -> PartitionRecord.first(List.of(self)));
+    List<MemberStatus> members = leadership.group().status().members();
+    if (keepers.isReplicated() && members.isEmpty()) {
+      return Result.failed(
+          Errno.EAGAIN, "the DIR's membership is not known yet; try again in a few seconds");
+    }
+    return Result.ok(
+        new KeepersStatus(
+            self,
+            keepers,
+            keepers.isReplicated() ? members : List.of(new MemberStatus(self, true, 100))));
+  }
+
+  private Effect<ClusterCatalogState> onMasterReport(
+      ClusterCatalogState state, DirServiceCommand.ReportPartitions report) {
+    Instant now = time.instant();
+    masterBalancer.reported(report.partitions(), now);
+    Set<NodeId> online = core.masterCandidates(state, now);
+    PendingLeadershipTransfers answer =
+        new PendingLeadershipTransfers(
+            masterBalancer.handoversFor(
+                report.master(), state.unreplicatedPartitionCounts(), online::contains, now));
+    Optional<ClusterCatalogState> changed =
+        CatalogMembershipUpdates.reported(state, report.partitions());
+    return changed.isEmpty()
+        ? Effect().reply(report.replyTo(), answer)
+        : Effect()
+            .persist(changed.get())
+            .thenRun(this::publish)
+            .thenReply(report.replyTo(), noted -> answer);
+  }
+
+  /**
+   * Publishes the view locally without waiting for a heartbeat, since it determines where volumes
+   * run.
+   */
+  private void publish(ClusterCatalogState state) {
+    ClusterViewCache.get(context.getSystem()).publish(core.view(state, time.instant()));
+  }
+
+  /**
+   * Whether the partition still has to succeed. One reply is enough; other requests may have been
+   * lost.
+   */
+  private boolean isPending(
+      ClusterCatalogState state, VolumeLifecycleRequester.PartitionReply answer) {
+    return isStillRequested(state, answer.asked()) && work.isPending(answer);
+  }
+
+  private static boolean isStillRequested(ClusterCatalogState state, VolumeRecord asked) {
+    return state.volume(asked.id()).filter(v -> v.state() == asked.state()).isPresent();
+  }
+
+  /**
+   * Fails a creation with ENOSPC and removes the volume, so that it does not appear later when
+   * there is space.
+   */
+  private Effect<ClusterCatalogState> abortCreation(
+      ClusterCatalogState state, VolumeRecord volume, String why) {
+    VolumeRecord removing = volume.in(VolumeRecord.State.REMOVING);
+    return Effect()
+        .persist(state.with(removing))
+        .thenRun(
+            next -> {
+              creators.complete(volume.id(), Result.failed(Errno.ENOSPC, why));
+              publish(next);
+              work.ask(removing);
+            });
+  }
+
+  private Effect<ClusterCatalogState> onPartitionReply(
+      ClusterCatalogState state, VolumeLifecycleRequester.PartitionReply answer) {
+    VolumeRecord asked = answer.asked();
+    if (answer.result() instanceof Result.Failed<Done>(Errno errno, String detail)) {
+      if (errno == Errno.ENOSPC
+          && asked.state() == VolumeRecord.State.CREATING
+          && isPending(state, answer)) {
+        return abortCreation(state, asked, detail);
+      }
+      // The retry asks again; a caller that cannot wait has its own timeout.
+      if (errno == Errno.EAGAIN) {
+        // Retry only this partition, since each unanswered request keeps an actor waiting for a
+        // long time.
+        timers.startSingleTimer(
+            answer.partition(), new RetryPartition(asked, answer.partition()), EAGAIN_RETRY_DELAY);
+      } else if (isPending(state, answer)) {
+        context
+            .getLog()
+            .warn(
+                "volume={} partition={} state={} errno={} detail={}",
+                asked.name(),
+                answer.partition().number(),
+                asked.state(),
+                errno,
+                detail);
+      }
+      return Effect().none();
+    }
+    if (!work.acknowledge(answer)) {
+      return Effect().none();
+    }
+    Optional<ClusterCatalogState> changed = core.completeTransition(state, asked);
+    if (changed.isEmpty()) {
+      return Effect().none();
+    }
+    return Effect()
+        .persist(changed.get())
+        .thenRun(
+            next -> {
+              publish(next);
+              next.volume(asked.id())
+                  .ifPresentOrElse(
+                      active -> creators.complete(active.id(), Result.ok(active)),
+                      () -> removers.complete(asked.id(), Result.ok(Done.DONE)));
+            });
+  }
+}

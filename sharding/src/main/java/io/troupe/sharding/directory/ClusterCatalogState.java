@@ -1,0 +1,231 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.KryoSerializable;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.lsm.pekko.Essential;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * The DIR's durable state, or catalog.
+ *
+ * @param dirGroup the DIR's own members; empty if it is not replicated
+ * @param protocol the {@link ProtocolVersions} that the cluster uses
+ * @param sets the replica sets
+ * @param draining the OSDs being drained
+ */
+public record ClusterCatalogState(
+    List<ServiceRecord> services,
+    List<VolumeRecord> volumes,
+    Optional<PartitionRecord> dirGroup,
+    @Added int protocol,
+    @Added List<OsdSet> sets,
+    @Added List<NodeId> draining)
+    implements KryoSerializable, Essential {
+  /** The legacy format, without the DIR's membership. */
+  record Former(List<ServiceRecord> services, List<VolumeRecord> volumes)
+      implements KryoSerializable {}
+
+  /** Estimated size of one record, without its strings. */
+  private static final int SERVICE_BYTES = 100;
+
+  private static final int VOLUME_BYTES = 110;
+  private static final int PARTITION_BYTES = 20;
+  private static final int MEMBER_BYTES = 30;
+
+  static final ClusterCatalogState EMPTY =
+      new ClusterCatalogState(
+          List.of(), List.of(), Optional.empty(), ProtocolVersions.FIRST, List.of(), List.of());
+
+  public ClusterCatalogState {
+    services = List.copyOf(services);
+    volumes = List.copyOf(volumes);
+    protocol = Math.max(protocol, ProtocolVersions.FIRST);
+    sets = List.copyOf(sets);
+    draining = List.copyOf(draining);
+  }
+
+  /** Converts a stored state of either format. */
+  static ClusterCatalogState read(Object stored) {
+    return stored instanceof Former f
+        ? new ClusterCatalogState(
+            f.services(),
+            f.volumes(),
+            Optional.empty(),
+            ProtocolVersions.FIRST,
+            List.of(),
+            List.of())
+        : (ClusterCatalogState) stored;
+  }
+
+  /** An upper bound on the serialized size. */
+  long sizeBytes() {
+    long size = dirGroup.map(ClusterCatalogState::bytes).orElse(0L);
+    for (ServiceRecord s : services) {
+      size += SERVICE_BYTES + bytes(s.address());
+      size += bytes(s.zone());
+      size += s.stream().map(e -> bytes(e.hostId() + e.driverDirectory() + e.udp())).orElse(0L);
+    }
+    for (VolumeRecord v : volumes) {
+      size += VOLUME_BYTES + bytes(v.name());
+      for (PartitionRecord p : v.partitions()) {
+        size += bytes(p);
+      }
+    }
+    size += (long) MEMBER_BYTES * draining.size();
+    for (OsdSet s : sets) {
+      size += bytes(s.keepers()) + (long) MEMBER_BYTES * s.witnesses().size();
+    }
+    return size;
+  }
+
+  private static long bytes(PartitionRecord p) {
+    return PARTITION_BYTES + (long) MEMBER_BYTES * (p.members().size() + p.wanted().size());
+  }
+
+  private static long bytes(String text) {
+    return text.getBytes(StandardCharsets.UTF_8).length;
+  }
+
+  /** The number of unreplicated partitions on each MRC. */
+  Map<NodeId, Long> unreplicatedPartitionCounts() {
+    return volumes.stream()
+        .flatMap(v -> v.partitions().stream())
+        .filter(p -> !p.isReplicated())
+        .collect(Collectors.groupingBy(p -> p.members().getFirst(), Collectors.counting()));
+  }
+
+  /** Finds a volume by name, preferring one that is not being removed. */
+  Optional<VolumeRecord> volume(String name) {
+    return volumes.stream()
+        .filter(v -> v.name().equals(name))
+        .min(Comparator.comparing(v -> v.state() == VolumeRecord.State.REMOVING));
+  }
+
+  ClusterCatalogState with(VolumeRecord volume) {
+    List<VolumeRecord> next = new ArrayList<>(volumes);
+    next.removeIf(v -> v.id().equals(volume.id()));
+    next.add(volume);
+    return new ClusterCatalogState(services, next, dirGroup, protocol, sets, draining);
+  }
+
+  /** Changes a volume's durability; empty if it is unchanged. */
+  Result<Optional<ClusterCatalogState>> changed(String name, MetadataDurability durability) {
+    return changed(
+        name,
+        ProtocolVersions.DURABILITY,
+        "changing the durability",
+        policy -> policy.with(durability));
+  }
+
+  /** Switches a volume's feature on or off; empty if it is unchanged. */
+  Result<Optional<ClusterCatalogState>> changed(String name, VolumeFeature feature, boolean isOn) {
+    return changed(
+        name,
+        ProtocolVersions.GRANTS,
+        "changing this feature",
+        policy -> policy.with(feature, isOn));
+  }
+
+  private Result<Optional<ClusterCatalogState>> changed(
+      String name, int needed, String what, UnaryOperator<VolumePolicy> change) {
+    Optional<VolumeRecord> found = volume(name).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
+    if (found.isEmpty()) {
+      return Result.failed(Errno.ENOENT, "no volume " + name);
+    }
+    if (protocol < needed) {
+      return Result.failed(
+          Errno.EAGAIN,
+          what + " needs a newer version of Troupe than some of the registered nodes run");
+    }
+    return Result.ok(
+        found
+            .map(v -> v.with(change.apply(v.policy())))
+            .filter(v -> !v.equals(found.get()))
+            .map(this::with));
+  }
+
+  ClusterCatalogState without(VolumeRecord volume) {
+    return new ClusterCatalogState(
+        services,
+        volumes.stream().filter(v -> !v.id().equals(volume.id())).toList(),
+        dirGroup,
+        protocol,
+        sets,
+        draining);
+  }
+
+  Optional<VolumeRecord> volume(VolumeId id) {
+    return volumes.stream().filter(v -> v.id().equals(id)).findFirst();
+  }
+
+  /** Adds or replaces replica sets. */
+  ClusterCatalogState with(List<OsdSet> changed) {
+    List<OsdSet> next = new ArrayList<>(sets);
+    next.removeIf(s -> changed.stream().anyMatch(c -> c.number() == s.number()));
+    next.addAll(changed);
+    return new ClusterCatalogState(services, volumes, dirGroup, protocol, next, draining);
+  }
+
+  ClusterCatalogState withServices(List<ServiceRecord> others) {
+    return new ClusterCatalogState(others, volumes, dirGroup, protocol, sets, draining);
+  }
+
+  ClusterCatalogState draining(NodeId node, boolean now) {
+    List<NodeId> next = new ArrayList<>(draining);
+    next.remove(node);
+    if (now) {
+      next.add(node);
+    }
+    return new ClusterCatalogState(services, volumes, dirGroup, protocol, sets, next);
+  }
+
+  ClusterCatalogState withDirGroup(PartitionRecord others) {
+    return new ClusterCatalogState(
+        services, volumes, Optional.of(others), protocol, sets, draining);
+  }
+
+  /**
+   * Raises the protocol to the newest that all nodes support, including offline ones, which will
+   * need it later.
+   *
+   * @param isAbandoned selects the nodes that are not expected to return
+   */
+  ClusterCatalogState withCommonProtocol(Predicate<ServiceRecord> isAbandoned) {
+    int common =
+        services.stream()
+            .filter(s -> !s.isGivenUp() && !isAbandoned.test(s))
+            .mapToInt(ServiceRecord::protocol)
+            .min()
+            .orElse(protocol);
+    return common <= protocol
+        ? this
+        : new ClusterCatalogState(services, volumes, dirGroup, common, sets, draining);
+  }
+
+  ClusterCatalogState with(ServiceRecord service) {
+    List<ServiceRecord> next = new ArrayList<>(services);
+    next.removeIf(s -> s.node().equals(service.node()));
+    next.add(service);
+    return withServices(next);
+  }
+}

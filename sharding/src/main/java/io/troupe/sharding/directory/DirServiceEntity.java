@@ -1,0 +1,92 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.sharding.group.DirStorageKeys;
+import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.ReplicationGroup;
+import java.time.Clock;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/** The DIR's entity. While its node is master, it behaves as {@link ClusterCatalogBehavior}. */
+public final class DirServiceEntity {
+  static final String PERSISTENCE_ID = DirStorageKeys.PERSISTENCE_ID;
+
+  /** Tells the entity to stop. */
+  public record Stop() implements DirServiceCommand.Local {}
+
+  /** Starts serving without waiting for a request, so that background work resumes. */
+  public record Begin() implements DirServiceCommand.Local {}
+
+  private DirServiceEntity() {}
+
+  /**
+   * Creates the behavior of one member of the DIR. It loads its state only when the node is master,
+   * since only then does the store have all acknowledged changes.
+   *
+   * @param volumes sends a command to a volume's partition
+   */
+  public static Behavior<DirServiceCommand> create(
+      BiConsumer<PartitionId, VolumeCommand> volumes,
+      DirServiceSettings limits,
+      Supplier<ReplicationGroup> group,
+      Clock clock) {
+    GroupLeadership leadership = new GroupLeadership(group, clock);
+    Behavior<DirServiceCommand> catalog =
+        Behaviors.setup(
+            context ->
+                Behaviors.withTimers(
+                    timers ->
+                        new ClusterCatalogBehavior(
+                            context, timers, volumes, limits, leadership, clock)));
+    if (leadership.isSole()) {
+      return catalog; // there is no election to wait for
+    }
+    return Behaviors.receive(
+        (context, command) -> {
+          if (command instanceof Stop) {
+            return Behaviors.stopped();
+          }
+          if (!leadership.tryBegin()) {
+            refuse(command);
+            return Behaviors.same();
+          }
+          context.getLog().info("epoch={} event=directory-serves", leadership.epoch().number());
+          context.getSelf().tell(command);
+          return catalog;
+        });
+  }
+
+  /**
+   * Refuses a command with EAGAIN. Heartbeats, reports and view requests get no reply, because
+   * their senders repeat them.
+   */
+  static void refuse(DirServiceCommand command) {
+    String why = "this node does not serve the DIR";
+    switch (command) {
+      case DirServiceCommand.CreateVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.RemoveVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.ChangePartition c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.GetPartitions c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.ChangeKeepers c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.GiveUpNode c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.DrainOsd c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.GetKeepers c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.MakeSets c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.ChangeDurability c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.ChangeFeature c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirServiceCommand.ReportPartitions c -> {}
+      case DirServiceCommand.Heartbeat c -> {}
+      case DirServiceCommand.GetNews c -> {}
+      case DirServiceCommand.Local c -> {}
+    }
+  }
+}

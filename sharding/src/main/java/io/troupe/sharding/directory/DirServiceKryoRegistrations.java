@@ -1,0 +1,13 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.serialization.KryoRegistrations;
+
+/** Kryo numbers 430–439. */
+public final class DirServiceKryoRegistrations implements KryoRegistrations {
+  @Override
+  public void register(Registrar registrar) {
+    registrar.add(430, ClusterCatalogState.Former.class);
+    registrar.add(431, DirServiceBootstrapActor.Standing.class);
+    registrar.add(432, ClusterCatalogState.class);
+  }
+}

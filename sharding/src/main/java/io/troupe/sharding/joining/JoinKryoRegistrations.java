@@ -1,0 +1,14 @@
+package io.troupe.sharding.joining;
+
+import io.troupe.actors.serialization.KryoRegistrations;
+
+/** Kryo numbers 470–479. */
+public final class JoinKryoRegistrations implements KryoRegistrations {
+  @Override
+  public void register(Registrar registrar) {
+    registrar.add(470, PeerDiscoveryEndpoint.Hello.class);
+    registrar.add(471, PeerProbeResult.Node.class);
+    registrar.add(472, PeerProbeResult.Resident.class);
+    registrar.add(473, ClusterJoinPhase.class);
+  }
+}

@@ -1,0 +1,72 @@
+package io.troupe.sharding.joining;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.KryoSerializable;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/** The result of probing an address for a node. */
+sealed interface PeerProbeResult {
+  /** The host name does not resolve. */
+  record NoSuchHost() implements PeerProbeResult {}
+
+  /** The host is down or unreachable. */
+  record Unreachable() implements PeerProbeResult {}
+
+  /** The host is up, but no process listens. */
+  record NotListening() implements PeerProbeResult {}
+
+  /** A process listens but does not reply: it is hung, or not a node. */
+  record NoReply() implements PeerProbeResult {}
+
+  /**
+   * A node's description of itself.
+   *
+   * @param process distinguishes this incarnation from earlier ones
+   * @param cluster empty if the node does not know its cluster's id yet
+   * @param members the members of its cluster; empty until it has joined
+   * @param protocol the {@link io.troupe.actors.directory.ProtocolVersions} that its cluster uses
+   * @param waitsFor what it is waiting for, as text for the operator; empty once it serves
+   * @param fenced see {@link FencedNodes}
+   */
+  record Node(
+      NodeId node,
+      long process,
+      ClusterJoinPhase stage,
+      Optional<UUID> cluster,
+      List<Resident> members,
+      @Added int protocol,
+      @Added String waitsFor,
+      @Added List<Resident> fenced)
+      implements PeerProbeResult, KryoSerializable {
+    public Node {
+      members = List.copyOf(members);
+      fenced = List.copyOf(fenced);
+    }
+
+    /** A node that knows of no fenced nodes. */
+    public Node(
+        NodeId node,
+        long process,
+        ClusterJoinPhase stage,
+        Optional<UUID> cluster,
+        List<Resident> members,
+        int protocol,
+        String waitsFor) {
+      this(node, process, stage, cluster, members, protocol, waitsFor, List.of());
+    }
+
+    boolean isMember() {
+      return !members.isEmpty();
+    }
+  }
+
+  /**
+   * A member of the cluster.
+   *
+   * @param address {@code host:port}
+   */
+  record Resident(NodeId node, String address) implements KryoSerializable {}
+}

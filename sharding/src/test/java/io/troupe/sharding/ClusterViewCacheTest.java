@@ -1,0 +1,48 @@
+package io.troupe.sharding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ViewVersion;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class ClusterViewCacheTest {
+  private final ActorTestKit kit = ActorTestKit.create();
+  private final ClusterViewCache dirViewCache = ClusterViewCache.get(kit.system());
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  private static DirectoryView view(long incarnation, long number) {
+    return new DirectoryView(new ViewVersion(incarnation, number), List.of(), List.of());
+  }
+
+  @Test
+  void ignoresOlderViews() {
+    dirViewCache.publish(view(2, 5));
+    dirViewCache.publish(view(2, 4));
+    dirViewCache.publish(view(1, 9));
+    assertThat(dirViewCache.view()).isEqualTo(view(2, 5));
+
+    dirViewCache.publish(view(3, 1));
+    assertThat(dirViewCache.view()).isEqualTo(view(3, 1));
+  }
+
+  @Test
+  void refreshReturnsNewestViewDespiteStaleReply() {
+    dirViewCache.setRefresher(
+        () -> {
+          dirViewCache.publish(view(1, 2));
+          return CompletableFuture.completedFuture(DirectoryNews.none(new ViewVersion(1, 1)));
+        });
+
+    assertThat(dirViewCache.refresh().toCompletableFuture().join()).isEqualTo(view(1, 2));
+  }
+}

@@ -1,0 +1,449 @@
+package io.troupe.sharding.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.id.MasterEpoch;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.lsm.pekko.LsmPluginConfig;
+import io.troupe.sharding.group.GroupMasterLease;
+import io.troupe.sharding.group.ReplicationGroup;
+import io.troupe.testkit.Eventually;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
+import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the DIR on a real store, with a probe in place of the Volume entities. */
+final class DirServiceEntityTest {
+  private static final Duration LIMIT = Duration.ofSeconds(15);
+  private static final Duration QUIET = Duration.ofMillis(100);
+  private static final VolumePolicy POLICY =
+      new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
+
+  @TempDir Path dir;
+  private ActorTestKit kit;
+  private TestProbe<VolumeCommand> volumes;
+  private ActorRef<DirServiceCommand> directory;
+
+  @BeforeEach
+  void start() {
+    kit =
+        ActorTestKit.create(
+            "directory",
+            LsmPluginConfig.forDirectory(dir)
+                .withFallback(
+                    ConfigFactory.parseString(
+                        "lsm-journal.store { wal-segment-size = 1MiB, memtable-size = 2MiB,"
+                            + " reserve = 8MiB }"))
+                .withFallback(ConfigFactory.load()));
+    volumes = kit.createTestProbe(VolumeCommand.class);
+    directory =
+        kit.spawn(
+            DirServiceEntity.create(
+                (partition, command) -> volumes.ref().tell(command),
+                new DirServiceSettings(
+                    Duration.ofMinutes(1),
+                    Duration.ofDays(1),
+                    100,
+                    Duration.ZERO,
+                    Duration.ofMinutes(10)),
+                () -> ReplicationGroup.SOLE,
+                Clock.systemUTC()));
+    register();
+  }
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  private void register() {
+    TestProbe<DirectoryNews> probe = kit.createTestProbe(DirectoryNews.class);
+    directory.tell(
+        new DirServiceCommand.Heartbeat(
+            new ServiceRecord(
+                new NodeId(new UUID(0, 1)),
+                List.of(Role.MRC, Role.OSD),
+                "h:1",
+                Optional.empty(),
+                1_000,
+                10),
+            ViewVersion.NONE,
+            probe.ref()));
+    assertThat(probe.receiveMessage(LIMIT).services()).hasSize(1);
+  }
+
+  private DirectoryView view() {
+    TestProbe<DirectoryNews> probe = kit.createTestProbe(DirectoryNews.class);
+    directory.tell(new DirServiceCommand.GetNews(ViewVersion.NONE, probe.ref()));
+    return DirectoryView.EMPTY.with(probe.receiveMessage(LIMIT));
+  }
+
+  private TestProbe<Result<VolumeRecord>> create(String name) {
+    TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
+    directory.tell(new DirServiceCommand.CreateVolume(name, POLICY, 1, creator.ref()));
+    return creator;
+  }
+
+  private TestProbe<Result<Done>> remove(String name) {
+    TestProbe<Result<Done>> remover = kit.createTestProbe();
+    directory.tell(new DirServiceCommand.RemoveVolume(name, remover.ref()));
+    return remover;
+  }
+
+  private <T extends VolumeCommand> T expectRequest(Class<T> type) {
+    VolumeCommand next = volumes.receiveMessage(LIMIT);
+    while (!type.isInstance(next)) {
+      next = volumes.receiveMessage(LIMIT);
+    }
+    return type.cast(next);
+  }
+
+  private void createActiveVolume(String name) {
+    TestProbe<Result<VolumeRecord>> creator = create(name);
+    expectRequest(VolumeCommand.Initialize.class).replyTo().tell(Result.ok(Done.DONE));
+    assertThat(creator.receiveMessage(LIMIT).orThrow().state())
+        .isEqualTo(VolumeRecord.State.ACTIVE);
+  }
+
+  @Test
+  void creationIsAbortedIfMrcIsFull() {
+    TestProbe<Result<VolumeRecord>> creator = create("v");
+
+    expectRequest(VolumeCommand.Initialize.class)
+        .replyTo()
+        .tell(Result.failed(Errno.ENOSPC, "the MRC's disk is full"));
+
+    assertThat(creator.receiveMessage(LIMIT))
+        .isEqualTo(Result.failed(Errno.ENOSPC, "the MRC's disk is full"));
+    expectRequest(VolumeCommand.Destroy.class).replyTo().tell(Result.ok(Done.DONE));
+    Eventually.holds("the volume to go", LIMIT, () -> view().volumes().isEmpty());
+    createActiveVolume("v");
+  }
+
+  @Test
+  void lateInitializeReplyDoesNotCompleteRemoval() {
+    TestProbe<Result<VolumeRecord>> creator = create("v");
+    VolumeCommand.Initialize initialize = expectRequest(VolumeCommand.Initialize.class);
+    TestProbe<Result<Done>> remover = remove("v");
+    VolumeCommand.Destroy destroy = expectRequest(VolumeCommand.Destroy.class);
+
+    initialize.replyTo().tell(Result.ok(Done.DONE));
+
+    remover.expectNoMessage(QUIET);
+    assertThat(view().volume("v").orElseThrow().state()).isEqualTo(VolumeRecord.State.REMOVING);
+    assertThat(creator.receiveMessage(LIMIT))
+        .isInstanceOfSatisfying(
+            Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.ENOENT));
+    destroy.replyTo().tell(Result.ok(Done.DONE));
+    assertThat(remover.receiveMessage(LIMIT)).isEqualTo(Result.ok(Done.DONE));
+    assertThat(view().volumes()).isEmpty();
+    creator.expectNoMessage(QUIET);
+  }
+
+  @Test
+  void volumeBecomesActiveAfterAllPartitions() {
+    TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
+    directory.tell(new DirServiceCommand.CreateVolume("wide", POLICY, 1, 3, creator.ref()));
+
+    for (int i = 0; i < 3; i++) {
+      assertThat(view().volume("wide").orElseThrow().state())
+          .isEqualTo(VolumeRecord.State.CREATING);
+      expectRequest(VolumeCommand.Initialize.class).replyTo().tell(Result.ok(Done.DONE));
+    }
+
+    assertThat(creator.receiveMessage(LIMIT).orThrow().partitions()).hasSize(3);
+  }
+
+  @Test
+  void silentPartitionIsRetriedLessOftenThanBusyOne() {
+    LongAdder busy = new LongAdder();
+    LongAdder silent = new LongAdder();
+    kit.stop(directory);
+    directory =
+        kit.spawn(
+            DirServiceEntity.create(
+                (partition, command) -> {
+                  if (partition.number() == 0
+                      && command instanceof VolumeCommand.Initialize initialize) {
+                    busy.increment();
+                    initialize.replyTo().tell(Result.failed(Errno.EAGAIN));
+                  } else {
+                    silent.increment();
+                  }
+                },
+                new DirServiceSettings(
+                    Duration.ofMinutes(1),
+                    Duration.ofDays(1),
+                    100,
+                    Duration.ZERO,
+                    Duration.ofMinutes(10)),
+                () -> ReplicationGroup.SOLE,
+                Clock.systemUTC()));
+    register();
+    TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
+    directory.tell(new DirServiceCommand.CreateVolume("wide", POLICY, 1, 2, creator.ref()));
+
+    Eventually.holds("requests", LIMIT, () -> busy.sum() >= 12);
+
+    assertThat(silent.sum()).isBetween(1L, busy.sum() / 2);
+  }
+
+  @Test
+  void timeoutIsNotLoggedAfterRetrySucceeded() {
+    TestProbe<Result<VolumeRecord>> creator = create("v");
+    VolumeCommand.Initialize lost = expectRequest(VolumeCommand.Initialize.class);
+    VolumeCommand.Initialize again = expectRequest(VolumeCommand.Initialize.class);
+    again.replyTo().tell(Result.ok(Done.DONE));
+    creator.receiveMessage(LIMIT).orThrow();
+
+    LoggingTestKit.warn("volume=v")
+        .withOccurrences(0)
+        .expect(
+            kit.system(),
+            () -> {
+              lost.replyTo().tell(Result.failed(Errno.ETIMEDOUT));
+              return Done.DONE;
+            });
+  }
+
+  @Test
+  void everyRemoverIsAnsweredOnceAndTooManyAreRefused() {
+    createActiveVolume("v");
+    List<TestProbe<Result<Done>>> removers =
+        java.util.stream.IntStream.range(0, PendingVolumeReplies.MAX_PER_VOLUME)
+            .mapToObj(i -> remove("v"))
+            .toList();
+
+    assertThat(remove("v").receiveMessage(LIMIT))
+        .isInstanceOfSatisfying(
+            Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EAGAIN));
+    VolumeCommand.Destroy destroy = expectRequest(VolumeCommand.Destroy.class);
+    destroy.replyTo().tell(Result.ok(Done.DONE));
+
+    for (TestProbe<Result<Done>> remover : removers) {
+      assertThat(remover.receiveMessage(LIMIT)).isEqualTo(Result.ok(Done.DONE));
+    }
+    removers.getFirst().expectNoMessage(QUIET);
+  }
+
+  @Test
+  void restartResumesRemovalAndPublishesNewerViews() {
+    createActiveVolume("stays");
+    TestProbe<Result<Done>> unanswered = remove("stays");
+    expectRequest(VolumeCommand.Destroy.class);
+    unanswered.expectNoMessage(QUIET);
+    DirectoryView before = view();
+
+    stop();
+    start();
+
+    DirectoryView after = view();
+    assertThat(after.version()).isGreaterThan(before.version());
+    assertThat(after.volumes()).isEqualTo(before.volumes());
+    TestProbe<Result<Done>> remover = remove("stays");
+    expectRequest(VolumeCommand.Destroy.class).replyTo().tell(Result.ok(Done.DONE));
+    assertThat(remover.receiveMessage(LIMIT)).isEqualTo(Result.ok(Done.DONE));
+    assertThat(view().volumes()).isEmpty();
+  }
+
+  private static GroupMasterLease mastershipOf(long epoch) {
+    return new GroupMasterLease(new MasterEpoch(epoch), Instant.MAX);
+  }
+
+  private Result<VolumeRecord> refusal() {
+    return create("refused").receiveMessage(LIMIT);
+  }
+
+  private ActorRef<DirServiceCommand> member(AtomicReference<GroupMasterLease> mastership) {
+    return member(() -> Objects.requireNonNull(mastership.get()));
+  }
+
+  private ActorRef<DirServiceCommand> member(ReplicationGroup group) {
+    return kit.spawn(
+        DirServiceEntity.create(
+            (partition, command) -> volumes.ref().tell(command),
+            new DirServiceSettings(
+                Duration.ofMinutes(1),
+                Duration.ofDays(1),
+                100,
+                Duration.ZERO,
+                Duration.ofMinutes(10)),
+            () -> group,
+            Clock.systemUTC()));
+  }
+
+  /** The master of a replicated DIR whose disks are nearly full. */
+  private record FullDiskGroup(boolean isHandingOverForSpace) implements ReplicationGroup {
+    @Override
+    public GroupMasterLease mastership() {
+      return mastershipOf(7);
+    }
+
+    @Override
+    public boolean hasSpace() {
+      return false;
+    }
+  }
+
+  @Test
+  void fullMasterReturnsEagainWhileHandingOver() {
+    kit.stop(directory);
+
+    directory = member(new FullDiskGroup(true));
+    assertThat(((Result.Failed<VolumeRecord>) refusal()).errno()).isEqualTo(Errno.EAGAIN);
+    kit.stop(directory);
+
+    directory = member(new FullDiskGroup(false));
+    assertThat(((Result.Failed<VolumeRecord>) refusal()).errno()).isEqualTo(Errno.ENOSPC);
+  }
+
+  @Test
+  void memberServesOnlyWhileMaster() {
+    AtomicReference<GroupMasterLease> mastership = new AtomicReference<>(GroupMasterLease.NONE);
+    kit.stop(directory);
+    directory = member(mastership);
+    assertThat(refusal()).isInstanceOf(Result.Failed.class);
+
+    mastership.set(mastershipOf(7));
+    directory.tell(new DirServiceEntity.Begin());
+    register();
+    createActiveVolume("v");
+    DirectoryView before = view();
+
+    mastership.set(new GroupMasterLease(new MasterEpoch(7), Instant.EPOCH));
+    assertThat(refusal()).isInstanceOf(Result.Failed.class);
+    TestProbe<DirectoryNews> unanswered = kit.createTestProbe(DirectoryNews.class);
+    directory.tell(new DirServiceCommand.GetNews(ViewVersion.NONE, unanswered.ref()));
+    unanswered.expectNoMessage(QUIET);
+
+    mastership.set(mastershipOf(7));
+    assertThat(view().version().incarnation()).isEqualTo(before.version().incarnation());
+
+    mastership.set(mastershipOf(8));
+    directory.tell(new DirServiceEntity.Begin());
+    kit.createTestProbe().expectTerminated(directory, LIMIT);
+    directory = member(mastership);
+    DirectoryView after = view();
+    assertThat(after.version().incarnation()).isGreaterThan(before.version().incarnation());
+    assertThat(after.volumes()).isEqualTo(before.volumes());
+    assertThat(after.services()).allMatch(ServiceStatus::online);
+  }
+
+  @Test
+  void readsLegacyStateFormat() {
+    createActiveVolume("v");
+    kit.stop(directory);
+    DurableStateUpdateStore<Object> store = store();
+    GetObjectResult<Object> now = store.getObject("Directory").toCompletableFuture().join();
+    ClusterCatalogState state = (ClusterCatalogState) now.value().orElseThrow();
+
+    store
+        .upsertObject(
+            "Directory",
+            now.revision() + 1,
+            new ClusterCatalogState.Former(state.services(), state.volumes()),
+            "")
+        .toCompletableFuture()
+        .join();
+    directory = member(new AtomicReference<>(mastershipOf(1)));
+
+    assertThat(view().volumes()).isEqualTo(state.volumes());
+  }
+
+  @SuppressWarnings("unchecked") // the registry is untyped
+  private DurableStateUpdateStore<Object> store() {
+    return DurableStateStoreRegistry.get(kit.system().classicSystem())
+        .getDurableStateStoreFor(
+            DurableStateUpdateStore.class,
+            kit.system().settings().config().getString("pekko.persistence.state.plugin"));
+  }
+
+  @Test
+  void theSizeOfTheStateIsNotUnderestimated() {
+    String text = "x".repeat(50);
+    ClusterCatalogState state = ClusterCatalogState.EMPTY;
+    for (int n = 0; n < 50; n++) {
+      NodeId node = new NodeId(UUID.randomUUID());
+      state =
+          state
+              .with(
+                  new ServiceRecord(
+                      node,
+                      List.of(Role.values()),
+                      text,
+                      Optional.of(new StreamEndpoint(text, text, text)),
+                      Long.MAX_VALUE,
+                      Long.MAX_VALUE))
+              .with(
+                  new VolumeRecord(
+                      new VolumeId(UUID.randomUUID()),
+                      text,
+                      new VolumePolicy(new StripingPolicy(1 << 20, 256), 0777, -1, -1),
+                      List.of(PartitionRecord.first(List.of(node, node, node))),
+                      VolumeRecord.State.REMOVING));
+    }
+
+    byte[] serialized =
+        SerializationExtension.get(kit.system().classicSystem()).serialize(state).get();
+
+    assertThat(state.sizeBytes()).isBetween((long) serialized.length, 2L * serialized.length);
+  }
+
+  @Test
+  void aRepeatedRequestGetsTheSameVolumeFromTheNextDir() {
+    TestProbe<Result<VolumeRecord>> lost = kit.createTestProbe();
+    directory.tell(new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, lost.ref(), 7));
+    VolumeId id = view().volume("v").orElseThrow().id();
+    stop();
+    start();
+
+    TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
+    var again = new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, creator.ref(), 7);
+    directory.tell(again);
+    expectRequest(VolumeCommand.Initialize.class).replyTo().tell(Result.ok(Done.DONE));
+
+    assertThat(creator.receiveMessage(LIMIT).orThrow().id()).isEqualTo(id);
+    directory.tell(again);
+    assertThat(creator.receiveMessage(LIMIT).orThrow().id()).isEqualTo(id);
+    directory.tell(new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, creator.ref(), 8));
+    assertThat(creator.receiveMessage(LIMIT))
+        .isEqualTo(Result.failed(Errno.EEXIST, "volume v exists"));
+  }
+}
