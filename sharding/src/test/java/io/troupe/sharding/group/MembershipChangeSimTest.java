@@ -51,7 +51,7 @@ final class MembershipChangeSimTest {
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void eachMutantIsDetected(MembershipProtocolMutant mutant) {
     // Few seeds detect this mutant, so the search starts near the first of them.
-    long before = mutant == MembershipProtocolMutant.SAME_MEMBER_AGAIN ? 1_810 : 0;
+    long before = mutant == MembershipProtocolMutant.SAME_MEMBER_AGAIN ? 172 : 0;
     assertThat(SeededSimulationRunner.anyFails(MUTANTS, seed -> run(before + seed, mutant)))
         .isTrue();
   }

@@ -34,7 +34,7 @@ final class DelegationSimTest {
           "CLAIM_FREE_NAMES",
           1820,
           "MIND_CHANGES_TO_COME",
-          8145);
+          11293);
 
   @Test
   void noMountServesStaleMetadata() {
