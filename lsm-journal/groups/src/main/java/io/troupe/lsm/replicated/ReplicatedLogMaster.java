@@ -448,9 +448,9 @@ final class ReplicatedLogMaster {
    */
   private void commit(long index) {
     long membershipIndex = state.logSummary.membershipIndex();
-    boolean commitsMembership = state.committed() < membershipIndex && membershipIndex <= index;
-    state.commit(index);
-    if (commitsMembership) {
+    boolean wasPending = state.committed() < membershipIndex;
+    state.commit(index); // stops at the last entry that is durable here
+    if (wasPending && membershipIndex <= state.committed()) {
       followers.forEach((member, progress) -> sendHeartbeat(member, progress, state.now()));
     }
   }

@@ -122,6 +122,27 @@ final class ReplicatedLogMasterTest {
     assertThat(state.takeEffects()).containsExactly(new ReplicatedLogAction.Commit(5));
   }
 
+  /** Each announcement is acknowledged, so repeating it would multiply the messages. */
+  @Test
+  void aMembershipIsAnnouncedOnceEvenIfTheMastersDiskLags() {
+    dropAll();
+    GroupMemberId third = new GroupMemberId("c");
+    master.onPropose(
+        new ReplicatedLogEntry.Members(VoterConfiguration.of(SELF, OTHER).with(third)), now);
+    List<ReplicatedLogAction> proposal = state.takeEffects();
+
+    master.onAppended(OTHER, new LogReplicationMessage.Appended(EPOCH, 4, 3, true), now);
+    master.onAppended(third, new LogReplicationMessage.Appended(EPOCH, 4, 3, true), now);
+    assertThat(state.takeEffects()).isEmpty();
+
+    proposal.forEach(state::effect);
+    persistAll();
+    master.onAppended(OTHER, new LogReplicationMessage.Appended(EPOCH, 4, 4, true), now);
+    assertThat(state.takeEffects())
+        .filteredOn(ReplicatedLogAction.Ship.class::isInstance)
+        .hasSize(2);
+  }
+
   /** The dead member was up to date too. */
   @Test
   void handsOverToResponsiveMember() {
