@@ -14,7 +14,8 @@ public interface FileDataLocator {
   FileDataLocator UNKNOWN =
       file ->
           CompletableFuture.completedFuture(
-              Result.failed(Errno.EAGAIN, "no locator is configured"));
+              Result.failed(
+                  Errno.EAGAIN, "cannot look up the file's OSDs: this client has no MRC to ask"));
 
   /** Looks up the location, without retries. */
   CompletionStage<Result<ReplicaLocationList>> locate(FileId file);

@@ -90,9 +90,6 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
   /** All disks hang until this time, although the nodes stay alive. */
   private long stalledUntilNanos;
 
-  /** Whether lost object requests time out, and are therefore retried. */
-  boolean silent;
-
   /** The view of the last object request. */
   int viewVersion;
 
@@ -646,7 +643,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
     }
     viewVersion = r.viewVersion();
     return later(
-        silent ? Errno.ETIMEDOUT : Errno.EIO,
+        Errno.EIO,
         () -> {
           Osd osd = osd(id);
           if (osd.broken) {
