@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.VolumeCommand;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -27,5 +31,31 @@ final class TakeoverSimTest {
 
     assertThat(Duration.ofNanos(run.in(0) - killedNanos).toMillis())
         .isBetween(cacheMillis, cacheMillis + 400);
+  }
+
+  @Test
+  void writesAreRecoveredWhileTheKernelCacheExpires() throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File file = run.open(run.first);
+    file.store(1);
+    run.await(file.write(2)).orThrow();
+    run.first.cachesExpireIn = Duration.ofSeconds(2);
+    List<VolumeCommand> requests = new ArrayList<>();
+
+    run.first.killFor(Duration.ZERO);
+    run.cluster.mrc.rewriteRequests(
+        request -> {
+          requests.add(request instanceof VolumeCommand.Once once ? once.command() : request);
+          return request;
+        });
+    run.pass(1);
+
+    assertThat(requests)
+        .hasAtLeastOneElementOfType(VolumeCommand.ReportSize.class)
+        .noneMatch(
+            r ->
+                r instanceof VolumeCommand.EndTerm end
+                    && end.number() != VolumeCommand.EndTerm.CLAIMS_ONLY);
+    assertThat(run.await(run.open(run.second).read()).orThrow()).isEqualTo(2);
   }
 }
