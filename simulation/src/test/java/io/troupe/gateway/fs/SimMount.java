@@ -452,7 +452,12 @@ final class SimMount implements OuterCache {
   void mountAgain() {
     server.die();
     server = new Client();
-    var unused = server.takeover().metadataWriteBack().recover(backlogStore, OptionalLong.empty());
+    var takeover = server.takeover();
+    var unused =
+        takeover
+            .mrc()
+            .mailbox()
+            .call(() -> takeover.metadataWriteBack().recover(backlogStore, OptionalLong.empty()));
   }
 
   /** The machine dies with its programs. It is mounted again within that time. */
