@@ -233,7 +233,12 @@ public final class VolumeQuotas {
       if (limit.isNone()) {
         return;
       }
-      await(VolumeFeatureSwitch.change(cluster, known.name(), VolumeFeature.QUOTAS, true));
+      await(
+          mrc.mailbox()
+              .call(
+                  () ->
+                      VolumeFeatureSwitch.change(
+                          cluster, known.name(), VolumeFeature.QUOTAS, true)));
       Thread.sleep(PROPAGATION_DELAY);
     }
     // Reverse order: until the first partition has the limit, it lends any amount to the others.
