@@ -30,16 +30,16 @@ final class CleanNodeLifecycleTest {
   private static final Duration SHORT = Duration.ofMillis(500);
 
   @TempDir Path dir;
-  private final Deque<NodeAddressesFixture> nodes = new ArrayDeque<>();
+  private final Deque<ClusterNodeFixture> nodes = new ArrayDeque<>();
 
   @AfterEach
   void stopAll() {
-    NodeAddressesFixture.closeAll(nodes);
+    ClusterNodeFixture.closeAll(nodes);
   }
 
-  private NodeAddressesFixture node(int number, Set<Role> roles, String... seeds)
+  private ClusterNodeFixture node(int number, Set<Role> roles, String... seeds)
       throws InterruptedException {
-    NodeAddressesFixture n = new NodeAddressesFixture(number, roles, dir, 0, "", seeds);
+    ClusterNodeFixture n = new ClusterNodeFixture(number, roles, dir, 0, "", seeds);
     nodes.push(n);
     return n;
   }
@@ -51,29 +51,29 @@ final class CleanNodeLifecycleTest {
     log.start();
     root.addAppender(log);
     try {
-      NodeAddressesFixture head = node(1, Set.of(Role.DIR, Role.OSD));
-      NodeAddressesFixture second = node(2, Set.of(Role.OSD), head.address());
+      ClusterNodeFixture head = node(1, Set.of(Role.DIR, Role.OSD));
+      ClusterNodeFixture second = node(2, Set.of(Role.OSD), head.address());
       Eventually.holds(
           "served by their owners",
-          NodeAddressesFixture.LIMIT,
+          ClusterNodeFixture.LIMIT,
           () -> head.getsReplyFrom(1) && head.getsReplyFrom(2));
-      assertThat(NodeAddressesFixture.await(second.askReplica(1, NodeAddressesFixture.LIMIT)))
+      assertThat(ClusterNodeFixture.await(second.askReplica(1, ClusterNodeFixture.LIMIT)))
           .isEqualTo(1);
 
       second.leave();
-      Eventually.holds("the leaver is gone", NodeAddressesFixture.LIMIT, () -> !head.sees(2));
+      Eventually.holds("the leaver is gone", ClusterNodeFixture.LIMIT, () -> !head.sees(2));
       long before = System.nanoTime();
       assertThatThrownBy(
-              () -> NodeAddressesFixture.await(head.askReplica(2, NodeAddressesFixture.LIMIT)))
+              () -> ClusterNodeFixture.await(head.askReplica(2, ClusterNodeFixture.LIMIT)))
           .isInstanceOf(FsException.class)
           .hasMessageContaining("is not in the cluster now");
       assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(5));
       // For a node that never existed, the coordinator leaves the shard unallocated.
-      assertThatThrownBy(() -> NodeAddressesFixture.await(head.askReplicaViaRegion(9, SHORT)))
+      assertThatThrownBy(() -> ClusterNodeFixture.await(head.askReplicaViaRegion(9, SHORT)))
           .isInstanceOf(TimeoutException.class);
 
       node(2, Set.of(Role.OSD), head.address());
-      Eventually.holds("served again", NodeAddressesFixture.LIMIT, () -> head.getsReplyFrom(2));
+      Eventually.holds("served again", ClusterNodeFixture.LIMIT, () -> head.getsReplyFrom(2));
 
       List<ILoggingEvent> errors =
           List.copyOf(log.list).stream()
@@ -95,13 +95,13 @@ final class CleanNodeLifecycleTest {
         .start(
             () -> {
               Eventually.holds(
-                  "it waits to join", NodeAddressesFixture.LIMIT, () -> isJoining(starter));
+                  "it waits to join", ClusterNodeFixture.LIMIT, () -> isJoining(starter));
               starter.interrupt();
             });
     assertThatThrownBy(() -> node(2, Set.of(Role.OSD), "127.0.0.1:1"))
         .isInstanceOf(InterruptedException.class);
 
-    Eventually.holds("threads are gone", NodeAddressesFixture.LIMIT, () -> systems() <= before);
+    Eventually.holds("threads are gone", ClusterNodeFixture.LIMIT, () -> systems() <= before);
   }
 
   private static boolean isJoining(Thread starter) {

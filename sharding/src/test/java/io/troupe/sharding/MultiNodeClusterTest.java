@@ -32,28 +32,28 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 final class MultiNodeClusterTest {
   @TempDir Path dir;
-  private final Deque<NodeAddressesFixture> nodes = new ArrayDeque<>();
+  private final Deque<ClusterNodeFixture> nodes = new ArrayDeque<>();
 
   @AfterEach
   void stopAll() {
-    NodeAddressesFixture.closeAll(nodes);
+    ClusterNodeFixture.closeAll(nodes);
   }
 
-  private NodeAddressesFixture node(
+  private ClusterNodeFixture node(
       int number, Set<Role> roles, int port, String keys, String... seeds)
       throws InterruptedException {
-    NodeAddressesFixture n = new NodeAddressesFixture(number, roles, dir, port, keys, seeds);
+    ClusterNodeFixture n = new ClusterNodeFixture(number, roles, dir, port, keys, seeds);
     nodes.push(n);
     return n;
   }
 
-  private NodeAddressesFixture node(int number, Set<Role> roles, String... seeds)
+  private ClusterNodeFixture node(int number, Set<Role> roles, String... seeds)
       throws InterruptedException {
     return node(number, roles, 0, "", seeds);
   }
 
   private static void eventually(String what, BooleanSupplier condition) {
-    long end = System.nanoTime() + NodeAddressesFixture.LIMIT.toNanos();
+    long end = System.nanoTime() + ClusterNodeFixture.LIMIT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime()).as(what).isLessThan(end);
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
@@ -62,9 +62,9 @@ final class MultiNodeClusterTest {
 
   @Test
   void survivorStaysUpAndDirNodeRejoins() throws Exception {
-    NodeAddressesFixture head = node(1, Set.of(Role.DIR));
+    ClusterNodeFixture head = node(1, Set.of(Role.DIR));
     int port = head.port();
-    NodeAddressesFixture survivor = node(2, Set.of(Role.OSD), head.address());
+    ClusterNodeFixture survivor = node(2, Set.of(Role.OSD), head.address());
     eventually("registered", () -> survivor.registry().isOnline(survivor.id));
     ViewVersion before = survivor.awaitFreshView().version();
 
@@ -77,7 +77,7 @@ final class MultiNodeClusterTest {
     eventually("the head is missed", () -> !survivor.reaches(1));
     // Waits for twice the eviction timeout.
     assertThatThrownBy(survivor::awaitTermination).isInstanceOf(TimeoutException.class);
-    NodeAddressesFixture again = node(1, Set.of(Role.DIR), port, "", survivor.address());
+    ClusterNodeFixture again = node(1, Set.of(Role.DIR), port, "", survivor.address());
     eventually("one cluster", () -> again.sees(2) && again.registry().isOnline(survivor.id));
     assertThat(survivor.isTerminated()).isFalse();
     assertThat(survivor.awaitFreshView().version()).isGreaterThan(before);
@@ -87,10 +87,10 @@ final class MultiNodeClusterTest {
   @Test
   void osdIsReachableWithoutShardCoordinator() throws Exception {
     // No node has role dir, so no node is evicted.
-    NodeAddressesFixture head = node(1, Set.of(Role.GATEWAY));
-    NodeAddressesFixture oldest = node(2, Set.of(Role.OSD), head.address());
+    ClusterNodeFixture head = node(1, Set.of(Role.GATEWAY));
+    ClusterNodeFixture oldest = node(2, Set.of(Role.OSD), head.address());
     eventually("the head has heard of all shards so far", () -> isServedByRegion(head, 2));
-    NodeAddressesFixture other = node(3, Set.of(Role.OSD), head.address());
+    ClusterNodeFixture other = node(3, Set.of(Role.OSD), head.address());
     eventually(
         "its shard is placed before any request", () -> other.hosts(ShardedEntityTypes.REPLICA));
 
@@ -99,7 +99,7 @@ final class MultiNodeClusterTest {
     eventually("the other one answers", () -> head.getsReplyFrom(3));
   }
 
-  private static boolean isServedByRegion(NodeAddressesFixture asker, int owner) {
+  private static boolean isServedByRegion(ClusterNodeFixture asker, int owner) {
     return asker
         .askReplicaViaRegion(owner, Duration.ofMillis(500))
         .handle((number, failure) -> failure == null)
@@ -109,9 +109,9 @@ final class MultiNodeClusterTest {
 
   @Test
   void dirEvictsCrashedNode() throws Exception {
-    NodeAddressesFixture head = node(1, Set.of(Role.DIR));
-    NodeAddressesFixture second = node(2, Set.of(Role.OSD), head.address());
-    NodeAddressesFixture third = node(3, Set.of(Role.OSD), head.address());
+    ClusterNodeFixture head = node(1, Set.of(Role.DIR));
+    ClusterNodeFixture second = node(2, Set.of(Role.OSD), head.address());
+    ClusterNodeFixture third = node(3, Set.of(Role.OSD), head.address());
 
     second.crash();
 
@@ -122,8 +122,8 @@ final class MultiNodeClusterTest {
   /** The operator's decision overrides the TCP probe. */
   @Test
   void decommissionedNodeIsEvictedImmediately() throws Throwable {
-    NodeAddressesFixture head = node(1, Set.of(Role.DIR), 0, "troupe.node.stuck-after = 1h");
-    NodeAddressesFixture second = node(2, Set.of(Role.OSD), head.address());
+    ClusterNodeFixture head = node(1, Set.of(Role.DIR), 0, "troupe.node.stuck-after = 1h");
+    ClusterNodeFixture second = node(2, Set.of(Role.OSD), head.address());
     eventually("registered", () -> head.registry().isOnline(second.id));
     int port = second.port();
     second.crash();
@@ -135,8 +135,8 @@ final class MultiNodeClusterTest {
       CompletionStage<Result<Done>> answer =
           head.entities.ask(
               (ActorRef<Result<Done>> r) -> new DirServiceCommand.GiveUpNode(second.id, r),
-              NodeAddressesFixture.LIMIT);
-      NodeAddressesFixture.await(answer).orThrow();
+              ClusterNodeFixture.LIMIT);
+      ClusterNodeFixture.await(answer).orThrow();
 
       eventually("taken out", () -> !head.sees(2));
     }
@@ -144,7 +144,7 @@ final class MultiNodeClusterTest {
 
   @Test
   void nodeAtNewAddressReplacesItsPreviousIncarnation() throws Exception {
-    NodeAddressesFixture head = node(1, Set.of(Role.DIR), 0, "troupe.node.down-after = 1h");
+    ClusterNodeFixture head = node(1, Set.of(Role.DIR), 0, "troupe.node.down-after = 1h");
     node(2, Set.of(Role.OSD), head.address()).crash();
 
     node(2, Set.of(Role.OSD), head.address());
@@ -155,13 +155,13 @@ final class MultiNodeClusterTest {
   /** This happens if a data directory was copied. */
   @Test
   void refusesASecondProcessOfANodeThatRuns() throws Exception {
-    NodeAddressesFixture head = node(1, Set.of(Role.DIR));
-    NodeAddressesFixture original = node(2, Set.of(Role.OSD), head.address());
+    ClusterNodeFixture head = node(1, Set.of(Role.DIR));
+    ClusterNodeFixture original = node(2, Set.of(Role.OSD), head.address());
     eventually("served", () -> head.getsReplyFrom(2));
 
     assertThatThrownBy(
             () ->
-                new NodeAddressesFixture(
+                new ClusterNodeFixture(
                         2, Set.of(Role.OSD), dir.resolve("copy"), 0, "", head.address())
                     .close())
         .isInstanceOf(IllegalStateException.class)
@@ -174,8 +174,8 @@ final class MultiNodeClusterTest {
 
   @Test
   void refusesSecondDir() throws Exception {
-    NodeAddressesFixture head = node(1, Set.of(Role.DIR));
-    NodeAddressesFixture other = node(2, Set.of(Role.OSD), head.address());
+    ClusterNodeFixture head = node(1, Set.of(Role.DIR));
+    ClusterNodeFixture other = node(2, Set.of(Role.OSD), head.address());
     assertThatThrownBy(() -> node(3, Set.of(Role.DIR), head.address()))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("has role dir already");

@@ -62,7 +62,7 @@ final class MultiNodeGroupTest {
   private static final int LAST = Integer.MAX_VALUE;
 
   @TempDir static Path dir;
-  private static final List<NodeAddressesFixture> nodes = new ArrayList<>();
+  private static final List<ClusterNodeFixture> nodes = new ArrayList<>();
   private static final List<ReplicationGroupHost> all = new ArrayList<>();
   private static final List<FaultInjectingGroupStore> stores = new ArrayList<>();
   private static int tests;
@@ -89,7 +89,7 @@ final class MultiNodeGroupTest {
   @BeforeAll
   static void start() throws Exception {
     for (int i = 0; i < 3; i++) {
-      NodeAddressesFixture n = started(i);
+      ClusterNodeFixture n = started(i);
       nodes.add(n);
       FaultInjectingGroupStore store = new FaultInjectingGroupStore(store(n.system));
       stores.add(store);
@@ -104,7 +104,7 @@ final class MultiNodeGroupTest {
           replicationGroupHost
               .join(spec, () -> {})
               .toCompletableFuture()
-              .get(NodeAddressesFixture.LIMIT.toSeconds(), TimeUnit.SECONDS));
+              .get(ClusterNodeFixture.LIMIT.toSeconds(), TimeUnit.SECONDS));
     }
     // The shard coordinator may be on the node that crashes, which this test never evicts.
     eventually(
@@ -112,10 +112,10 @@ final class MultiNodeGroupTest {
         () -> nodes.stream().allMatch(n -> n.hosts(ShardedEntityTypes.LEASE)));
   }
 
-  private static NodeAddressesFixture started(int i) throws InterruptedException {
+  private static ClusterNodeFixture started(int i) throws InterruptedException {
     Set<Role> roles = i == 0 ? Set.of(Role.DIR, Role.OSD) : Set.of(Role.OSD);
     String[] seeds = i == 0 ? new String[0] : new String[] {nodes.getFirst().address()};
-    return new NodeAddressesFixture(i, roles, dir, 0, CONFIG, seeds);
+    return new ClusterNodeFixture(i, roles, dir, 0, CONFIG, seeds);
   }
 
   /** Removes the group before the next test. */
@@ -126,7 +126,7 @@ final class MultiNodeGroupTest {
       stores.get(i).full(false);
       if (!nodes.get(i).isTerminated()) {
         assertThat(all.get(i).leave(spec.id(), spec.ranges(), Integer.MAX_VALUE))
-            .succeedsWithin(NodeAddressesFixture.LIMIT)
+            .succeedsWithin(ClusterNodeFixture.LIMIT)
             .isEqualTo(true);
       }
     }
@@ -134,7 +134,7 @@ final class MultiNodeGroupTest {
 
   @AfterAll
   static void stop() {
-    NodeAddressesFixture.closeAll(nodes);
+    ClusterNodeFixture.closeAll(nodes);
   }
 
   private static Store store(ActorSystem<?> system) {
@@ -142,7 +142,7 @@ final class MultiNodeGroupTest {
   }
 
   private static void eventually(String what, BooleanSupplier condition) throws Exception {
-    long end = System.nanoTime() + NodeAddressesFixture.LIMIT.toNanos();
+    long end = System.nanoTime() + ClusterNodeFixture.LIMIT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime()).as("waited for " + what).isLessThan(end);
       TimeUnit.MILLISECONDS.sleep(20);
@@ -181,7 +181,7 @@ final class MultiNodeGroupTest {
       all.add(propose(at, prefix + i, prefix));
     }
     for (int i = 0; i < count; i++) {
-      all.get(i).get(NodeAddressesFixture.LIMIT.toSeconds(), TimeUnit.SECONDS);
+      all.get(i).get(ClusterNodeFixture.LIMIT.toSeconds(), TimeUnit.SECONDS);
       written.put(prefix + i, prefix);
     }
   }
@@ -248,13 +248,13 @@ final class MultiNodeGroupTest {
     write(master, "b", 1); // in flight when they became full
     eventually("the master to know", () -> !members.get(master).hasSpace());
     assertThat(propose(master, "c", "c"))
-        .failsWithin(NodeAddressesFixture.LIMIT)
+        .failsWithin(ClusterNodeFixture.LIMIT)
         .withThrowableOfType(ExecutionException.class)
         .withMessageContaining("nearly full");
     Index index = store(nodes.get(master).system).index("t");
     WriteBatch delete = new WriteBatch().delete(index, "a0".getBytes(UTF_8));
     assertThat(members.get(master).propose(delete, members.get(master).mastership().epoch()))
-        .succeedsWithin(NodeAddressesFixture.LIMIT);
+        .succeedsWithin(ClusterNodeFixture.LIMIT);
 
     stores.forEach(s -> s.full(false));
     eventually("room", () -> members.get(master).hasSpace());
@@ -267,7 +267,7 @@ final class MultiNodeGroupTest {
     write(first, "a", 20);
 
     stores.get(first).breakOnce();
-    assertThat(propose(first, "x", "x")).failsWithin(NodeAddressesFixture.LIMIT);
+    assertThat(propose(first, "x", "x")).failsWithin(ClusterNodeFixture.LIMIT);
     write(awaitMaster(first), "b", 20);
 
     eventually("the state at the first", () -> contents(first).equals(written));
@@ -279,10 +279,10 @@ final class MultiNodeGroupTest {
     write(first, "a", 20);
 
     stores.get(first).breakOnce();
-    assertThat(propose(first, "x", "x")).failsWithin(NodeAddressesFixture.LIMIT);
+    assertThat(propose(first, "x", "x")).failsWithin(ClusterNodeFixture.LIMIT);
 
     assertThat(all.get(first).leave(spec.id(), spec.ranges(), Integer.MAX_VALUE))
-        .succeedsWithin(NodeAddressesFixture.LIMIT)
+        .succeedsWithin(ClusterNodeFixture.LIMIT)
         .isEqualTo(true);
     assertThat(contents(first)).isEmpty();
   }
@@ -322,13 +322,13 @@ final class MultiNodeGroupTest {
     CompletableFuture<Long> refused = propose(other, "a", "a");
 
     assertThat(refused)
-        .failsWithin(NodeAddressesFixture.LIMIT)
+        .failsWithin(ClusterNodeFixture.LIMIT)
         .withThrowableOfType(ExecutionException.class)
         .withMessageContaining("is not the master");
     long epoch = members.get(master).mastership().epoch().number();
     for (long another : new long[] {epoch - 1, epoch + 1}) {
       assertThat(propose(master, "b", "b", new MasterEpoch(another)))
-          .failsWithin(NodeAddressesFixture.LIMIT)
+          .failsWithin(ClusterNodeFixture.LIMIT)
           .withThrowableOfType(ExecutionException.class)
           .withMessageContaining("not served under epoch " + another);
     }
@@ -344,7 +344,7 @@ final class MultiNodeGroupTest {
     GroupLeadership old = leaderships.get(first);
     GroupLeadership next = leaderships.get(second);
     assertThat(leaderships).filteredOn(GroupLeadership::tryBegin).containsExactly(old);
-    assertThat(commit(first, "a", old)).succeedsWithin(NodeAddressesFixture.LIMIT);
+    assertThat(commit(first, "a", old)).succeedsWithin(ClusterNodeFixture.LIMIT);
     eventually("the successor to catch up", () -> contents(second).containsKey("a"));
 
     old.group().moveTo(node(second), () -> {});
@@ -353,10 +353,10 @@ final class MultiNodeGroupTest {
     assertThat(leaderships).filteredOn(GroupLeadership::serves).containsExactly(next);
     for (int at : List.of(first, second)) {
       assertThat(commit(at, "late", old))
-          .failsWithin(NodeAddressesFixture.LIMIT)
+          .failsWithin(ClusterNodeFixture.LIMIT)
           .withThrowableOfType(ExecutionException.class);
     }
-    assertThat(commit(second, "b", next)).succeedsWithin(NodeAddressesFixture.LIMIT);
+    assertThat(commit(second, "b", next)).succeedsWithin(ClusterNodeFixture.LIMIT);
     assertThat(contents(second)).containsOnlyKeys("a", "b");
   }
 

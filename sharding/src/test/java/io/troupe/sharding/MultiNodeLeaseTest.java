@@ -50,7 +50,7 @@ final class MultiNodeLeaseTest {
   private record TimedReply(LeaseReply reply, Instant at) {}
 
   @TempDir Path dir;
-  private final Deque<NodeAddressesFixture> nodes = new ArrayDeque<>();
+  private final Deque<ClusterNodeFixture> nodes = new ArrayDeque<>();
   private final List<BlockingQueue<TimedReply>> replies = new ArrayList<>();
   private LeaseParticipantView view = LeaseParticipantView.ALONE;
 
@@ -60,7 +60,7 @@ final class MultiNodeLeaseTest {
     List<NodeId> members = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       Set<Role> roles = i == 0 ? Set.of(Role.DIR, Role.OSD) : Set.of(Role.OSD);
-      NodeAddressesFixture n = new NodeAddressesFixture(i, roles, dir, 0, CONFIG, seeds);
+      ClusterNodeFixture n = new ClusterNodeFixture(i, roles, dir, 0, CONFIG, seeds);
       nodes.add(n);
       members.add(new NodeId(new UUID(0, i)));
       seeds = new String[] {nodes.getFirst().address()};
@@ -71,10 +71,10 @@ final class MultiNodeLeaseTest {
 
   @AfterEach
   void stop() {
-    NodeAddressesFixture.closeAll(nodes);
+    ClusterNodeFixture.closeAll(nodes);
   }
 
-  private NodeAddressesFixture node(int i) {
+  private ClusterNodeFixture node(int i) {
     return nodes.stream()
         .filter(n -> n.id.equals(new NodeId(new UUID(0, i))))
         .findFirst()
@@ -83,7 +83,7 @@ final class MultiNodeLeaseTest {
 
   /** Requests the lease with automatic renewal, and releases it on demand. */
   private void hold(int i) {
-    NodeAddressesFixture n = node(i);
+    ClusterNodeFixture n = node(i);
     Behavior<LeaseReply> watcher =
         Behaviors.receive(
             (context, reply) -> {
@@ -118,7 +118,7 @@ final class MultiNodeLeaseTest {
   private LeaseReply.Granted held() throws InterruptedException {
     hold(1);
     // The nodes have just started, so they are in the mute period.
-    TimedReply first = await(1, LeaseReply.Granted.class, NodeAddressesFixture.LIMIT);
+    TimedReply first = await(1, LeaseReply.Granted.class, ClusterNodeFixture.LIMIT);
     hold(2);
     await(2, LeaseReply.Refused.class, FAILOVER_TIMEOUT);
     return (LeaseReply.Granted) first.reply();
@@ -160,13 +160,13 @@ final class MultiNodeLeaseTest {
     assertThat(replies.get(1)).noneMatch(t -> t.reply() instanceof LeaseReply.Lost);
   }
 
-  private static void partition(NodeAddressesFixture a, NodeAddressesFixture b) {
+  private static void partition(ClusterNodeFixture a, ClusterNodeFixture b) {
     blackhole(a, b);
     blackhole(b, a);
   }
 
   @SuppressWarnings("deprecation") // the class is deprecated, but Artery's test mode still uses it
-  private static void blackhole(NodeAddressesFixture from, NodeAddressesFixture to) {
+  private static void blackhole(ClusterNodeFixture from, ClusterNodeFixture to) {
     RemoteActorRefProvider provider =
         (RemoteActorRefProvider)
             ((org.apache.pekko.actor.ExtendedActorSystem) from.system.classicSystem()).provider();

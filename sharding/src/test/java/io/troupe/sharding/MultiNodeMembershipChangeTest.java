@@ -54,7 +54,7 @@ final class MultiNodeMembershipChangeTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   @TempDir Path dir;
-  private final List<NodeAddressesFixture> nodes = new ArrayList<>();
+  private final List<ClusterNodeFixture> nodes = new ArrayList<>();
   private final List<ReplicationGroupHost> groups = new ArrayList<>();
   private final List<ReplicationGroupHandle> members = new ArrayList<>();
   private final Map<String, String> written = new TreeMap<>();
@@ -68,7 +68,7 @@ final class MultiNodeMembershipChangeTest {
     for (int i = 0; i < 3; i++) {
       Set<Role> roles = i == 0 ? Set.of(Role.DIR, Role.OSD) : Set.of(Role.OSD);
       String[] seeds = i == 0 ? new String[0] : new String[] {nodes.getFirst().address()};
-      NodeAddressesFixture n = new NodeAddressesFixture(i, roles, dir, 0, CONFIG, seeds);
+      ClusterNodeFixture n = new ClusterNodeFixture(i, roles, dir, 0, CONFIG, seeds);
       nodes.add(n);
       groups.add(ReplicationGroupHost.start(n.system, n.id, n.entities, store(i)));
     }
@@ -76,7 +76,7 @@ final class MultiNodeMembershipChangeTest {
 
   @AfterEach
   void stop() {
-    NodeAddressesFixture.closeAll(nodes);
+    ClusterNodeFixture.closeAll(nodes);
   }
 
   private Store store(int at) {

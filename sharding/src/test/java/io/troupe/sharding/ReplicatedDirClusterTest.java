@@ -49,33 +49,33 @@ final class ReplicatedDirClusterTest {
       """;
 
   @TempDir Path dir;
-  private final List<NodeAddressesFixture> nodes = new ArrayList<>();
+  private final List<ClusterNodeFixture> nodes = new ArrayList<>();
 
   @AfterEach
   void stopAll() {
-    NodeAddressesFixture.closeAll(nodes);
+    ClusterNodeFixture.closeAll(nodes);
   }
 
-  private NodeAddressesFixture node(int number, Set<Role> roles, String... seeds)
+  private ClusterNodeFixture node(int number, Set<Role> roles, String... seeds)
       throws InterruptedException {
-    NodeAddressesFixture n = new NodeAddressesFixture(number, roles, dir, 0, CONFIG, seeds);
+    ClusterNodeFixture n = new ClusterNodeFixture(number, roles, dir, 0, CONFIG, seeds);
     nodes.add(n);
     return n;
   }
 
   private static void eventually(String what, BooleanSupplier condition) {
-    long end = System.nanoTime() + NodeAddressesFixture.LIMIT.toNanos();
+    long end = System.nanoTime() + ClusterNodeFixture.LIMIT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime()).as(what).isLessThan(end);
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
     }
   }
 
-  private static boolean participates(NodeAddressesFixture n) {
+  private static boolean participates(ClusterNodeFixture n) {
     return n.dirJoined.toCompletableFuture().isDone();
   }
 
-  private static boolean reachesDir(NodeAddressesFixture n) {
+  private static boolean reachesDir(ClusterNodeFixture n) {
     try {
       n.refreshed();
       return true;
@@ -88,7 +88,7 @@ final class ReplicatedDirClusterTest {
    * Requests a volume until the master has had heartbeats from OSDs and MRCs. The record appears
    * even though no MRC initializes the volume.
    */
-  private static void create(NodeAddressesFixture n, String name) {
+  private static void create(ClusterNodeFixture n, String name) {
     eventually(
         "volume " + name,
         () -> {
@@ -106,7 +106,7 @@ final class ReplicatedDirClusterTest {
     return view.volume(volume).isPresent();
   }
 
-  private NodeAddressesFixture master(NodeAddressesFixture asker) {
+  private ClusterNodeFixture master(ClusterNodeFixture asker) {
     List<NodeId> ids = nodes.stream().map(n -> n.id).toList();
     List<NodeId> found = new ArrayList<>();
     // The cached announcement expires during a stall, and the next one arrives asynchronously.
@@ -120,12 +120,12 @@ final class ReplicatedDirClusterTest {
     return nodes.stream().filter(n -> n.id.equals(id)).findFirst().orElseThrow();
   }
 
-  private NodeAddressesFixture startCluster() throws InterruptedException {
-    NodeAddressesFixture first = node(1, ROLES);
+  private ClusterNodeFixture startCluster() throws InterruptedException {
+    ClusterNodeFixture first = node(1, ROLES);
     node(2, ROLES, first.address());
     assertThat(participates(first)).isFalse();
     node(3, ROLES, first.address());
-    NodeAddressesFixture user = node(4, Set.of(Role.OSD), first.address());
+    ClusterNodeFixture user = node(4, Set.of(Role.OSD), first.address());
     eventually("all are registered", () -> reachesDir(user) && online(user) == 4);
     // A majority can serve before the third member has finished joining.
     eventually(
@@ -134,13 +134,13 @@ final class ReplicatedDirClusterTest {
     return user;
   }
 
-  private static long online(NodeAddressesFixture n) {
+  private static long online(ClusterNodeFixture n) {
     return n.registry().view().services().stream().filter(ServiceStatus::online).count();
   }
 
   @Test
   void newMasterHasFullCatalogAfterFailover() throws Exception {
-    NodeAddressesFixture user = startCluster();
+    ClusterNodeFixture user = startCluster();
     create(user, "a");
     DirectoryView before = user.awaitFreshView();
 
@@ -170,13 +170,13 @@ final class ReplicatedDirClusterTest {
 
   @Test
   void majorityServesAfterFullOutage() throws Exception {
-    NodeAddressesFixture user = startCluster();
+    ClusterNodeFixture user = startCluster();
     create(user, "a");
     ViewVersion before = user.awaitFreshView().version();
-    nodes.forEach(NodeAddressesFixture::crash);
+    nodes.forEach(ClusterNodeFixture::crash);
     nodes.clear();
 
-    NodeAddressesFixture second = node(2, ROLES);
+    ClusterNodeFixture second = node(2, ROLES);
     node(3, ROLES, second.address());
 
     eventually("the directory is served", () -> reachesDir(second));
@@ -185,7 +185,7 @@ final class ReplicatedDirClusterTest {
   }
 
   /** Retries a change until it is accepted, and waits for the DIR to have the given members. */
-  private void change(NodeAddressesFixture asker, PartitionChange change, NodeId... members) {
+  private void change(ClusterNodeFixture asker, PartitionChange change, NodeId... members) {
     boolean[] noted = {false};
     eventually(
         change + " to have been done",
@@ -198,7 +198,7 @@ final class ReplicatedDirClusterTest {
         });
   }
 
-  private static boolean isAccepted(NodeAddressesFixture asker, PartitionChange change) {
+  private static boolean isAccepted(ClusterNodeFixture asker, PartitionChange change) {
     CompletionStage<Result<Done>> answer =
         asker.entities.ask(
             (ActorRef<Result<Done>> r) -> new DirServiceCommand.ChangeKeepers(change, r),
@@ -207,21 +207,21 @@ final class ReplicatedDirClusterTest {
         instanceof Result.Ok;
   }
 
-  private static boolean hasGroup(NodeAddressesFixture n) {
+  private static boolean hasGroup(ClusterNodeFixture n) {
     return GroupMemberStorage.exists(
         ReplicationGroupStore.of(LsmStores.get(n.system).store()), ReplicationGroupIdFactory.DIR);
   }
 
   @Test
   void replacingLostNodeRestoresFaultTolerance() throws Exception {
-    NodeAddressesFixture user = startCluster();
+    ClusterNodeFixture user = startCluster();
     create(user, "a");
-    NodeAddressesFixture lost = master(user);
+    ClusterNodeFixture lost = master(user);
     lost.crash();
-    NodeAddressesFixture fresh = node(5, ROLES, user.address());
+    ClusterNodeFixture fresh = node(5, ROLES, user.address());
     eventually("it waits", () -> participates(fresh));
     assertThat(hasGroup(fresh)).isFalse();
-    List<NodeAddressesFixture> left = nodes.subList(0, 3).stream().filter(n -> n != lost).toList();
+    List<ClusterNodeFixture> left = nodes.subList(0, 3).stream().filter(n -> n != lost).toList();
 
     change(
         user,
@@ -236,7 +236,7 @@ final class ReplicatedDirClusterTest {
     assertThat(has(user.registry().view(), "a") && has(user.registry().view(), "b")).isTrue();
 
     // The returning node missed the change, and its log still lists it as a member.
-    NodeAddressesFixture back =
+    ClusterNodeFixture back =
         node((int) lost.id.uuid().getLeastSignificantBits(), ROLES, user.address());
     eventually("it has nothing of the directory any more", () -> !hasGroup(back));
     create(user, "d");
@@ -245,11 +245,11 @@ final class ReplicatedDirClusterTest {
 
   @Test
   void membershipChangeSurvivesMasterFailure() throws Exception {
-    NodeAddressesFixture user = startCluster();
-    NodeAddressesFixture serves = master(user);
-    List<NodeAddressesFixture> others =
+    ClusterNodeFixture user = startCluster();
+    ClusterNodeFixture serves = master(user);
+    List<ClusterNodeFixture> others =
         nodes.subList(0, 3).stream().filter(n -> n != serves).toList();
-    NodeAddressesFixture fresh = node(5, ROLES, user.address());
+    ClusterNodeFixture fresh = node(5, ROLES, user.address());
     eventually("it is registered", () -> reachesDir(user) && online(user) == 5);
     PartitionChange change = new PartitionChange.Replace(others.getFirst().id, fresh.id);
     eventually("it is noted", () -> isAccepted(user, change));
@@ -261,23 +261,23 @@ final class ReplicatedDirClusterTest {
 
   @Test
   void singleNodeDirGrowsToThreeMembers() throws Exception {
-    NodeAddressesFixture alone =
-        new NodeAddressesFixture(1, ROLES, dir, 0, CONFIG + "troupe.directory.replicas = 1");
+    ClusterNodeFixture alone =
+        new ClusterNodeFixture(1, ROLES, dir, 0, CONFIG + "troupe.directory.replicas = 1");
     nodes.add(alone);
     create(alone, "a");
     alone.crash();
-    NodeAddressesFixture first = node(1, ROLES);
-    NodeAddressesFixture waiting = node(2, ROLES, first.address());
-    NodeAddressesFixture another = node(3, ROLES, first.address());
-    NodeAddressesFixture user = node(4, Set.of(Role.OSD), first.address());
+    ClusterNodeFixture first = node(1, ROLES);
+    ClusterNodeFixture waiting = node(2, ROLES, first.address());
+    ClusterNodeFixture another = node(3, ROLES, first.address());
+    ClusterNodeFixture user = node(4, Set.of(Role.OSD), first.address());
     eventually("they wait", () -> participates(waiting) && participates(another));
 
     // They are not members yet, so the only DIR member can evict them alone.
     waiting.crash();
     another.crash();
     eventually("they are taken out", () -> !first.sees(2) && !first.sees(3));
-    NodeAddressesFixture second = node(2, ROLES, first.address());
-    NodeAddressesFixture third = node(3, ROLES, first.address());
+    ClusterNodeFixture second = node(2, ROLES, first.address());
+    ClusterNodeFixture third = node(3, ROLES, first.address());
 
     change(user, new PartitionChange.Add(second.id), first.id, second.id);
     change(user, new PartitionChange.Add(third.id), first.id, second.id, third.id);
@@ -289,17 +289,17 @@ final class ReplicatedDirClusterTest {
 
   @Test
   void refusesMismatchedReplicaCount() throws Exception {
-    NodeAddressesFixture first = node(1, ROLES);
+    ClusterNodeFixture first = node(1, ROLES);
     assertThatThrownBy(
             () ->
                 nodes.add(
-                    new NodeAddressesFixture(
+                    new ClusterNodeFixture(
                         2, ROLES, dir, 0, "troupe.directory.replicas = 5", first.address())))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("troupe.directory.replicas is 5 here, but 3 on node");
     assertThatThrownBy(
             () ->
-                new NodeAddressesFixture(
+                new ClusterNodeFixture(
                     2, ROLES, dir, 0, "troupe.directory.replicas = 2", first.address()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("must be 1, 3, 5 or 7, not 2");

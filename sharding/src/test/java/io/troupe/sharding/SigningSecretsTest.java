@@ -15,34 +15,34 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which members may fetch the secrets that sign capabilities. */
 final class SigningSecretsTest {
-  private final Deque<NodeAddressesFixture> nodes = new ArrayDeque<>();
+  private final Deque<ClusterNodeFixture> nodes = new ArrayDeque<>();
 
   @AfterEach
   void stopAll() {
-    NodeAddressesFixture.closeAll(nodes);
+    ClusterNodeFixture.closeAll(nodes);
   }
 
   @Test
   void onlyOsdsMayFetchSecrets(@TempDir Path dir) throws Throwable {
-    NodeAddressesFixture head = new NodeAddressesFixture(1, Set.of(Role.DIR), dir, 0, "");
+    ClusterNodeFixture head = new ClusterNodeFixture(1, Set.of(Role.DIR), dir, 0, "");
     nodes.push(head);
-    NodeAddressesFixture osd =
-        new NodeAddressesFixture(2, Set.of(Role.OSD), dir, 0, "", head.address());
+    ClusterNodeFixture osd =
+        new ClusterNodeFixture(2, Set.of(Role.OSD), dir, 0, "", head.address());
     nodes.push(osd);
     CapabilitySigner ofHead = CapabilitySigner.start(head.system, head.id);
     CapabilitySigner ofOsd = CapabilitySigner.start(osd.system, osd.id);
 
     Eventually.holds(
         "the OSD learns that there is no such secret",
-        NodeAddressesFixture.LIMIT,
+        ClusterNodeFixture.LIMIT,
         () -> fails(ofOsd, head, Errno.ENOENT));
     Eventually.holds(
         "the other node is refused",
-        NodeAddressesFixture.LIMIT,
+        ClusterNodeFixture.LIMIT,
         () -> fails(ofHead, osd, Errno.EAGAIN));
   }
 
-  private static boolean fails(CapabilitySigner asker, NodeAddressesFixture owner, Errno errno) {
+  private static boolean fails(CapabilitySigner asker, ClusterNodeFixture owner, Errno errno) {
     return asker.secret(owner.id, 1).toCompletableFuture().join() instanceof Result.Failed<byte[]> f
         && f.errno() == errno;
   }

@@ -52,7 +52,7 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
  * A node in this JVM, with the shipped configuration but shorter timeouts. Its stub Replicas reply
  * with the node's number.
  */
-final class NodeAddressesFixture implements AutoCloseable {
+final class ClusterNodeFixture implements AutoCloseable {
   static final Duration LIMIT = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(500);
 
@@ -78,7 +78,7 @@ final class NodeAddressesFixture implements AutoCloseable {
   final CompletionStage<Done> dirJoined;
 
   /** Starts a node, with configuration overrides that take precedence over all other settings. */
-  NodeAddressesFixture(
+  ClusterNodeFixture(
       int number, Set<Role> roles, Path data, int port, String overrides, String... seeds)
       throws InterruptedException {
     id = new NodeId(new UUID(0, number));
@@ -275,9 +275,9 @@ final class NodeAddressesFixture implements AutoCloseable {
   }
 
   /** Closes the nodes concurrently, since closing is mostly waiting. */
-  static void closeAll(Collection<NodeAddressesFixture> nodes) {
+  static void closeAll(Collection<ClusterNodeFixture> nodes) {
     nodes.forEach(n -> n.system.terminate());
-    nodes.forEach(NodeAddressesFixture::close);
+    nodes.forEach(ClusterNodeFixture::close);
   }
 
   @Override
