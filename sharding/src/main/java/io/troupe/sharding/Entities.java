@@ -98,6 +98,7 @@ public final class Entities {
   private final Optional<SystemActorRouter<ShardingEnvelope<FileCommand>>> files;
   private final Optional<SystemActorRouter<ShardingEnvelope<ReplicaCommand>>> replicas;
   private final Optional<SystemActorRouter<ShardingEnvelope<DirServiceCommand>>> dirRoutes;
+  private final Optional<SystemActorRouter<ShardingEnvelope<LeaseCommand>>> leaseRoutes;
 
   private Entities(ActorSystem<?> system, Optional<ReachabilityTracker> presence) {
     this.system = system;
@@ -106,6 +107,7 @@ public final class Entities {
     this.volumes = presence.map(p -> routes(ShardedEntityTypes.VOLUME));
     this.files = presence.map(p -> routes(ShardedEntityTypes.FILE));
     this.replicas = presence.map(p -> routes(ShardedEntityTypes.REPLICA));
+    this.leaseRoutes = presence.map(p -> routes(ShardedEntityTypes.LEASE));
     this.dirRoutes = presence.map(p -> routes(ShardedEntityTypes.DIRECTORY));
   }
 
@@ -309,11 +311,7 @@ public final class Entities {
 
   private void tell(NodeId node, OsdId osd, FileId file, ReplicaCommand command) {
     String id = ShardedEntityIds.replica(osd, node, file);
-    if (replicas.isEmpty() || node.equals(dirViewCache.self())) {
-      send(ShardedEntityTypes.REPLICA, id, command);
-    } else {
-      replicaAt(node).ifPresent(r -> r.tell(new ShardingEnvelope<>(id, command)));
-    }
+    sendTo(node, ShardedEntityTypes.REPLICA, replicas, id, command);
   }
 
   /** Sends to the local Replica, which refuses unless this node has the data. */
@@ -330,9 +328,8 @@ public final class Entities {
   }
 
   public void tell(NodeId node, LeasedResourceId cell, LeaseCommand command) {
-    if (isReachable(node)) {
-      send(ShardedEntityTypes.LEASE, ShardedEntityIds.lease(node, cell), command);
-    }
+    sendTo(
+        node, ShardedEntityTypes.LEASE, leaseRoutes, ShardedEntityIds.lease(node, cell), command);
   }
 
   /** Sends directly to this node's lease actor, bypassing sharding and persistence. */
@@ -625,6 +622,23 @@ public final class Entities {
         (ActorRef<R> replyTo) -> new ShardingEnvelope<M>(entityId, command.apply(replyTo)),
         limit,
         system);
+  }
+
+  /**
+   * Sends straight to a node's region, so that the message never waits for the shard coordinator.
+   */
+  private <M> void sendTo(
+      NodeId node,
+      EntityTypeKey<M> type,
+      Optional<SystemActorRouter<ShardingEnvelope<M>>> routes,
+      String entityId,
+      M message) {
+    if (routes.isEmpty() || node.equals(dirViewCache.self())) {
+      send(type, entityId, message);
+    } else {
+      regionAt(node, type, routes)
+          .ifPresent(r -> r.tell(new ShardingEnvelope<>(entityId, message)));
+    }
   }
 
   /** Drops messages that arrive before the region has started; their senders retry. */

@@ -9,6 +9,9 @@ import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.LeasedResourceId;
+import io.troupe.actors.lease.LeaseCommand;
+import io.troupe.actors.lease.LeaseReply;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -16,12 +19,15 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +103,39 @@ final class MultiNodeClusterTest {
     oldest.crash();
 
     eventually("the other one answers", () -> head.getsReplyFrom(3));
+  }
+
+  /** A membership change pauses its group until other nodes have closed the lease's old view. */
+  @Test
+  void aLeaseViewIsClosedWithoutShardCoordinator() throws Exception {
+    ClusterNodeFixture oldest = node(1, Set.of(Role.GATEWAY));
+    ClusterNodeFixture master = node(2, Set.of(Role.OSD), oldest.address());
+    eventually("the master's shard is placed", () -> master.hosts(ShardedEntityTypes.LEASE));
+    ClusterNodeFixture voter = node(3, Set.of(Role.OSD), oldest.address());
+    eventually("the voter's shard is placed", () -> voter.hosts(ShardedEntityTypes.LEASE));
+    CompletableFuture<LeaseReply> reply = new CompletableFuture<>();
+    ActorRef<LeaseReply> replyTo =
+        master.system.systemActorOf(
+            Behaviors.<LeaseReply>receiveMessage(
+                message -> {
+                  reply.complete(message);
+                  return Behaviors.same();
+                }),
+            "closer",
+            Props.empty());
+    LeasedResourceId cell = new LeasedResourceId("group");
+
+    oldest.crash();
+
+    eventually(
+        "the voter answers",
+        () -> {
+          master.entities.tell(voter.id, cell, new LeaseCommand.Close(cell, 1, replyTo));
+          return reply.isDone();
+        });
+    assertThat(reply.join())
+        .isInstanceOfSatisfying(
+            LeaseReply.Closed.class, closed -> assertThat(closed.node()).isEqualTo(voter.id));
   }
 
   private static boolean isServedByRegion(ClusterNodeFixture asker, int owner) {
