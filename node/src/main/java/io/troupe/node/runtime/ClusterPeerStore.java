@@ -162,32 +162,45 @@ final class ClusterPeerStore implements ClusterIdentityStore {
     system.systemActorOf(watcher(cluster), "peers", DispatcherSelector.blocking());
   }
 
-  private Behavior<ClusterEvent.MemberEvent> watcher(Cluster cluster) {
+  /**
+   * Requests a snapshot after each event. Another subscriber updates {@link Cluster#state}, which
+   * may therefore still lack a new member, and no later event need follow.
+   */
+  private Behavior<Object> watcher(Cluster cluster) {
     return Behaviors.setup(
         context -> {
           cluster.subscribe(
               Adapter.toClassic(context.getSelf()),
-              ClusterEvent.initialStateAsEvents(),
+              ClusterEvent.initialStateAsSnapshot(),
               ClusterEvent.MemberEvent.class);
-          write(cluster);
-          return Behaviors.receive(ClusterEvent.MemberEvent.class)
-              .onAnyMessage(
-                  e -> {
-                    write(cluster);
+          return Behaviors.receive(Object.class)
+              .onMessage(
+                  ClusterEvent.MemberEvent.class,
+                  event -> {
+                    cluster.sendCurrentClusterState(Adapter.toClassic(context.getSelf()));
+                    return Behaviors.same();
+                  })
+              .onMessage(
+                  ClusterEvent.CurrentClusterState.class,
+                  state -> {
+                    write(cluster, state);
                     return Behaviors.same();
                   })
               .build();
         });
   }
 
-  private void write(Cluster cluster) {
+  private void write(Cluster cluster, ClusterEvent.CurrentClusterState state) {
+    boolean isUp = false;
     List<String> others = new ArrayList<>();
-    for (Member m : cluster.state().getMembers()) {
+    for (Member m : state.getMembers()) {
       if (!m.address().equals(cluster.selfAddress())) {
         others.add(NodeAddresses.hostPort(m.address()));
+      } else if (m.uniqueAddress().equals(cluster.selfUniqueAddress())) {
+        isUp = m.status().equals(MemberStatus.up());
       }
     }
-    recordPeers(others, cluster.selfMember().status().equals(MemberStatus.up()));
+    recordPeers(others, isUp);
   }
 
   /**

@@ -91,6 +91,7 @@ final class UntrustedClientFaultTest {
         assertThat(file.write(ByteBuffer.wrap(new byte[] {1}))).isOne();
         file.force(true);
 
+        assertThat(dir.resolve("head/peers")).content().isNotBlank().doesNotContain("gone");
         multiTenantClusterFixture.head.kill();
         multiTenantClusterFixture.cluster.startHead(
             TEST_JVM, "is running", "-Dtroupe.mrc.lock-grace=15s");
@@ -112,6 +113,9 @@ final class UntrustedClientFaultTest {
           kept.force(true);
         }
         assertThat(isLocked(other.resolve("unwanted"))).isTrue();
+      } catch (IOException e) {
+        throw new AssertionError(
+            "mount:\n" + sleeper.output() + "\nOSD:\n" + multiTenantClusterFixture.osd.output(), e);
       }
 
       assertThat(Files.readAllBytes(other.resolve("open"))).containsExactly(1, 2);
