@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -336,9 +337,6 @@ final class ReplicaSetMaster {
   private void awaitEpoch() throws InterruptedException {
     Deadline deadline = Deadline.after(EPOCH_TIMEOUT);
     while (!leadership.serves() && !leadership.hasEnded() && !deadline.hasExpired()) {
-      if (leadership.leasedEpoch().filter(e -> !resume(e)).isPresent()) {
-        return;
-      }
       Thread.sleep(PAUSE);
     }
   }
@@ -364,6 +362,11 @@ final class ReplicaSetMaster {
    */
   void close(Optional<NodeId> next) {
     scrubber.remove(store);
+    // The host no longer resumes this set, and a membership change may interrupt its last commits.
+    CompletableFuture<Void> following =
+        CompletableFuture.runAsync(
+            () -> leadership.followEpochs(this::resume, PAUSE),
+            Thread.ofPlatform().name("osd-set-" + set + "-closing").daemon()::start);
     try {
       stopMonitor();
       awaitEpoch();
@@ -383,6 +386,7 @@ final class ReplicaSetMaster {
     } finally {
       leadership.end();
       disk.member().endLeadership(monitor);
+      following.join();
     }
   }
 }

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -133,6 +134,21 @@ public final class GroupLeadership {
       resumed = new CompletableFuture<>();
     }
     waiting.complete(now); // outside the lock, because the waiters take other locks
+  }
+
+  /**
+   * Polls for new epochs until the leadership ends, for a role that is no longer notified of them.
+   * Blocks.
+   *
+   * @param tryResume resumes in the given epoch, or returns false to end the leadership
+   */
+  public void followEpochs(Predicate<MasterEpoch> tryResume, Duration interval) {
+    while (!ended) {
+      if (leasedEpoch().filter(now -> !now.equals(epoch) && !tryResume.test(now)).isPresent()) {
+        end();
+      }
+      retryEpoch(epoch, interval).exceptionally(hasEnded -> epoch).toCompletableFuture().join();
+    }
   }
 
   /** Ends the leadership for good, so that it cannot resume. */

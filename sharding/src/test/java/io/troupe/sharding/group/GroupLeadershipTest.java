@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** {@code MultiNodeGroupTest} also tests leaderships, on three real members. */
 final class GroupLeadershipTest {
@@ -153,6 +154,30 @@ final class GroupLeadershipTest {
     leadership.resume(leadership.leasedEpoch().orElseThrow());
     assertThat(leadership.serves()).isTrue();
     assertThat(retry).isCompletedWithValue(new MasterEpoch(3));
+  }
+
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void followsNewEpochsUntilAnotherMemberHasServed() {
+    GroupLeadership leadership = masterIn(2);
+    CompletionStage<MasterEpoch> interruptedCommit =
+        leadership.retryEpoch(new MasterEpoch(2), NEVER);
+    member.elect(3);
+
+    leadership.followEpochs(
+        epoch -> {
+          if (epoch.number() > 3) {
+            return false;
+          }
+          leadership.resume(epoch);
+          member.elect(5);
+          return true;
+        },
+        Duration.ZERO);
+
+    assertThat(interruptedCommit).isCompletedWithValue(new MasterEpoch(3));
+    assertThat(leadership.epoch()).isEqualTo(new MasterEpoch(3));
+    assertThat(leadership.hasEnded()).isTrue();
   }
 
   @Test
