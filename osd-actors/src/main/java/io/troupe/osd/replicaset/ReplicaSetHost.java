@@ -110,9 +110,13 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
    * A set that is closed here while its next master starts.
    *
    * @param closed still knows which members are complete
-   * @param epoch the epoch in which this node was master
    */
-  private record PendingHandover(ReplicaSetMaster closed, MasterEpoch epoch) {}
+  private record PendingHandover(ReplicaSetMaster closed) {
+    /** The last epoch in which the set was open here. It can advance while the set closes. */
+    MasterEpoch epoch() {
+      return closed.leadership().epoch();
+    }
+  }
 
   /**
    * Creates the host of an OSD.
@@ -367,7 +371,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    PendingHandover leaving = new PendingHandover(before, before.leadership().epoch());
+    PendingHandover leaving = new PendingHandover(before);
     handingOver.put(set, leaving);
     served.remove(set);
     try {
