@@ -161,12 +161,23 @@ final class ReplicaSetHealth {
             .toList();
   }
 
+  /** A new master reports every replica at 0 %, its own too, until it has checked them. */
+  private boolean isUnchecked(OsdSet set) {
+    PartitionStatus status = statusBySet.get(set.number());
+    return status != null && status.members().stream().allMatch(m -> m.isWitness() || m.percent() == 0);
+  }
+
   private String backfillSummary() {
+    if (degraded.stream().allMatch(this::isUnchecked)) {
+      return "their masters have not checked the replicas yet, which is normal for a few seconds"
+          + " after a start or failover";
+    }
     String backfilling =
         degraded.stream()
+            .filter(s -> !isUnchecked(s))
             .flatMap(
                 s ->
-                    backfilling(s).stream()
+                    backfilling(s).stream().min(Comparator.comparingInt(MemberStatus::percent)).stream()
                         .map(m -> "set %d at %d %%".formatted(s.number(), m.percent())))
             .collect(Collectors.joining(", "));
     if (!backfilling.isEmpty()) {
