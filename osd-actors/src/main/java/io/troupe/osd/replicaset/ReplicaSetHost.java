@@ -95,8 +95,8 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
 
   private final Map<Integer, ReplicaSetMaster> served = new ConcurrentHashMap<>();
 
-  /** The sets that another member is about to take over. */
-  private final Map<Integer, PendingHandover> handingOver = new ConcurrentHashMap<>();
+  /** The closed masters of sets that another member is about to take over. They still know which members are complete. */
+  private final Map<Integer, ReplicaSetMaster> handingOver = new ConcurrentHashMap<>();
 
   /** Held while a set's store is opened or closed. Other tasks retry later. */
   private final Map<Integer, ReentrantLock> locks = new ConcurrentHashMap<>();
@@ -105,18 +105,6 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   private volatile boolean closed;
 
   private final ReplicaSetLister listed = new ReplicaSetLister();
-
-  /**
-   * A set that is closed here while its next master starts.
-   *
-   * @param closed still knows which members are complete
-   */
-  private record PendingHandover(ReplicaSetMaster closed) {
-    /** The last epoch in which the set was open here. It can advance while the set closes. */
-    MasterEpoch epoch() {
-      return closed.leadership().epoch();
-    }
-  }
 
   /**
    * Creates the host of an OSD.
@@ -271,10 +259,10 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
 
   /** Returns how much of a set a member has, in percent, or 0 until the set's store is open. */
   private int recoveredPercent(int set, NodeId node, GroupMemberId member) {
-    PendingHandover leaving = handingOver.get(set);
+    ReplicaSetMaster leaving = handingOver.get(set);
     return leaving == null
         ? serving(set).map(s -> s.recoveredPercent(node, member)).orElse(0)
-        : leaving.closed().recoveredPercent(node, member);
+        : leaving.recoveredPercent(node, member);
   }
 
   @Override
@@ -308,8 +296,8 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       return;
     }
     MasterEpoch epoch = group.mastership().epoch();
-    PendingHandover leaving = handingOver.get(set);
-    if (leaving != null && leaving.epoch().equals(epoch)) {
+    ReplicaSetMaster leaving = handingOver.get(set);
+    if (leaving != null && leaving.leadership().epoch().equals(epoch)) {
       return;
     }
     handingOver.remove(set); // no other member has taken over
@@ -371,13 +359,12 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    PendingHandover leaving = new PendingHandover(before);
-    handingOver.put(set, leaving);
+    handingOver.put(set, before);
     served.remove(set);
     try {
       before.close(Optional.of(to));
     } finally {
-      Runnable resume = () -> locked(set, () -> cancelHandOver(set, leaving));
+      Runnable resume = () -> locked(set, () -> cancelHandOver(set, before));
       group.moveTo(to, () -> blocking.execute(resume));
       CompletableFuture.delayedExecutor(
               HANDOVER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS, blocking)
@@ -386,7 +373,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   }
 
   /** Resumes serving if no other member has taken over. */
-  private void cancelHandOver(int set, PendingHandover leaving) {
+  private void cancelHandOver(int set, ReplicaSetMaster leaving) {
     if (handingOver.remove(set, leaving)) {
       serveIfMaster(set);
     }
