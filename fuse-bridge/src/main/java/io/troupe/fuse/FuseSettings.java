@@ -125,9 +125,9 @@ public record FuseSettings(
     };
   }
 
-  private static void check(boolean holds, String otherwise) {
-    if (!holds) {
-      throw new IllegalArgumentException("troupe.fuse: " + otherwise);
+  private static void check(boolean condition, String message) {
+    if (!condition) {
+      throw new IllegalArgumentException("troupe.fuse: " + message);
     }
   }
 }

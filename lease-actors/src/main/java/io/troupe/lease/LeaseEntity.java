@@ -120,13 +120,13 @@ public final class LeaseEntity {
 
     private Effect<PersistedLeaseState> acquire(PersistedLeaseState state, LeaseCommand.Acquire m) {
       open(state.memory());
-      boolean alone = m.view().isAlone();
-      if (alone) {
+      boolean isSoleMember = m.view().isAlone();
+      if (isSoleMember) {
         pendingRequesters.add(m.replyTo());
       }
       leases.tell(
           new LeaseNodeActor.Acquire(
-              cell, m.view(), m.duration(), alone ? replyAdapter : m.replyTo()));
+              cell, m.view(), m.duration(), isSoleMember ? replyAdapter : m.replyTo()));
       return Effect().none();
     }
 

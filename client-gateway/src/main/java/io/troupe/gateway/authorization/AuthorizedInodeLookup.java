@@ -110,9 +110,9 @@ record AuthorizedInodeLookup(
     SearchPermissionCache.Key key =
         new SearchPermissionCache.Key(
             client.id(), identity.name(), new FileId(volume, child.parent()));
-    OptionalLong known = searchPermissions.verifiedAt(key);
-    if (known.isPresent()) {
-      return AsyncResults.ok(known.getAsLong());
+    OptionalLong verifiedAt = searchPermissions.verifiedAt(key);
+    if (verifiedAt.isPresent()) {
+      return AsyncResults.ok(verifiedAt.getAsLong());
     }
     return findUnchecked(child.parent())
         .thenCompose(

@@ -149,7 +149,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
             .toList();
     return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
         .thenApply(
-            over -> {
+            ignored -> {
               List<Result<SessionOpenCount>> all =
                   lookups.stream().map(CompletableFuture::join).toList();
               return all.stream()

@@ -111,11 +111,11 @@ final class SessionProxyRegistry {
       }
       return dead.actor();
     }
-    SessionProxy known = active.computeIfAbsent(name, n -> createProxy(n, "", client, eventSink));
-    if (!refreshIfOwner(known, client, eventSink)) {
+    SessionProxy existing = active.computeIfAbsent(name, n -> createProxy(n, "", client, eventSink));
+    if (!refreshIfOwner(existing, client, eventSink)) {
       throw new SerializationException("the session of another client");
     }
-    return known.actor;
+    return existing.actor;
   }
 
   private boolean isAtLimit(CertificateSubject client) {

@@ -254,7 +254,7 @@ record UntrustedConnectionHandler(
             authorized,
             capabilityScope ->
                 audit(partition, () -> entry.apply(capabilityScope))
-                    .thenApply(noted -> noted.map(done -> capabilityScope))),
+                    .thenApply(audited -> audited.map(done -> capabilityScope))),
         capabilityScope ->
             replyTo.tell(
                 Result.ok(
@@ -277,8 +277,8 @@ record UntrustedConnectionHandler(
    *     if no capability is issued
    */
   private record CapabilityScope(int rights, List<ReplicaLocationList> placements) {
-    AuditEntry entry(Requester by, FileId file) {
-      AuditEntry entry = AuditEntry.ofUse(by, file.inode(), rights);
+    AuditEntry entry(Requester requester, FileId file) {
+      AuditEntry entry = AuditEntry.ofUse(requester, file.inode(), rights);
       return placements.size() > 1 ? entry.noting("reserved=" + placements.size()) : entry;
     }
   }
@@ -376,13 +376,13 @@ record UntrustedConnectionHandler(
    *
    * @param maxAge the staleness that a relaxed read accepts of this node's replica
    */
-  private RequestAuthorizer authorizer(PartitionId asked, Optional<Duration> maxAge) {
+  private RequestAuthorizer authorizer(PartitionId requestedPartition, Optional<Duration> maxAge) {
     return new RequestAuthorizer(
         new AuthorizedInodeLookup(
             client,
-            asked.volume(),
+            requestedPartition.volume(),
             (file, name) ->
-                file.partition().equals(asked)
+                file.partition().equals(requestedPartition)
                     ? readLocally(file, name, maxAge)
                     : readFromMaster(file, name),
             searchPermissions,

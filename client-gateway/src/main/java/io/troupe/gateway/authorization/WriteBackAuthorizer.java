@@ -87,8 +87,8 @@ record WriteBackAuthorizer(AuthorizedInodeLookup inodeLookup) {
       change.guardedBy().stream()
           .filter(inode -> !announced.contains(inode))
           .forEach(existing::add);
-      if (change instanceof BufferedMetadataChange.Make made) {
-        announced.add(made.inode());
+      if (change instanceof BufferedMetadataChange.Make creation) {
+        announced.add(creation.inode());
       }
     }
     List<Long> requested = Stream.concat(existing.stream(), c.opens().stream()).distinct().toList();

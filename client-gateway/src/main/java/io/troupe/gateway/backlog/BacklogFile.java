@@ -84,8 +84,8 @@ public final class BacklogFile {
     return word(HOLDER);
   }
 
-  boolean isOlderThan(Instant moment) {
-    return readAll().stream().allMatch(logged -> logged.change().at().toInstant().isBefore(moment));
+  boolean isOlderThan(Instant cutoff) {
+    return readAll().stream().allMatch(logged -> logged.change().at().toInstant().isBefore(cutoff));
   }
 
   boolean isEmpty() {

@@ -77,9 +77,9 @@ public record CachingMetadataReader(
     if (held.isPresent()) {
       return ok(held.get());
     }
-    int wanted = Math.max(1, maxEntries);
-    int asked = holder.keepsListing(directory) ? Math.max(wanted, READ_AHEAD_ENTRIES) : wanted;
-    return map(listAtMrc(directory, afterCookie, asked), p -> first(p, wanted));
+    int pageSize = Math.max(1, maxEntries);
+    int fetchSize = holder.keepsListing(directory) ? Math.max(pageSize, READ_AHEAD_ENTRIES) : pageSize;
+    return map(listAtMrc(directory, afterCookie, fetchSize), p -> first(p, pageSize));
   }
 
   private static DirectoryPage first(DirectoryPage page, int entries) {

@@ -67,7 +67,7 @@ public record MetadataChangeRouter(
   private <T> CompletionStage<Result<T>> change(
       long inode,
       MetadataWriteBack.Kind kind,
-      IdempotencyRecord memo,
+      IdempotencyRecord idempotency,
       MetadataWriteBack.LocalOperation operation,
       Function<PredictedMetadataChange, T> deferred,
       LongFunction<CompletionStage<Result<T>>> alreadyApplied,
@@ -77,38 +77,38 @@ public record MetadataChangeRouter(
         && backlogs.get().refused().isLost(inode)) {
       return CompletableFuture.completedFuture(WriteBackErrorTracker.error(inode));
     }
-    if (backlogs.isEmpty() || memo.before().filter(note -> !note.isDeferred()).isPresent()) {
+    if (backlogs.isEmpty() || idempotency.before().filter(note -> !note.isDeferred()).isPresent()) {
       return atMrc.get();
     }
-    if (memo.before().isEmpty()) {
+    if (idempotency.before().isEmpty()) {
       return backlogs
           .get()
-          .defer(partition(inode), kind, memo, operation)
+          .defer(partition(inode), kind, idempotency, operation)
           .thenCompose(
               change -> change.isPresent() ? ok(deferred.apply(change.get())) : atMrc.get());
     }
-    IdempotencyRecord.Note note = memo.before().get();
+    IdempotencyRecord.Note note = idempotency.before().get();
     return then(
         backlogs.get().isApplied(partition(inode), note),
         isApplied -> isApplied ? alreadyApplied.apply(note.b()) : atMrc.get());
   }
 
   private CompletionStage<Result<Attributes>> addName(
-      MetadataRpcClient by,
+      MetadataRpcClient rpcClient,
       long parent,
       Name name,
       MetadataWriteBack.LocalOperation operation,
       Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
-    IdempotencyRecord memo = mrc.mailbox().memo();
+    IdempotencyRecord idempotency = mrc.mailbox().memo();
     var unused = forgetRefusal(parent, name);
     return change(
         parent,
         MetadataWriteBack.Kind.PLAIN,
-        memo,
+        idempotency,
         operation,
         PredictedMetadataChange::attributes,
         inode -> mrc.ask(partition(inode), r -> new VolumeCommand.GetAttributes(inode, r)),
-        () -> by.once(partition(parent), memo, command));
+        () -> rpcClient.once(partition(parent), idempotency, command));
   }
 
   /** Returns whether an earlier creation of the name was refused. */
@@ -119,7 +119,7 @@ public record MetadataChangeRouter(
   private CompletionStage<Result<Done>> removeName(
       long parent,
       Name name,
-      IdempotencyRecord memo,
+      IdempotencyRecord idempotency,
       MetadataWriteBack.LocalOperation operation,
       Runnable beforeMrc,
       Function<ActorRef<Result<Done>>, VolumeCommand.Repeatable> command) {
@@ -129,12 +129,12 @@ public record MetadataChangeRouter(
     AsyncResults.Step<Done, Done> atMrc =
         checked -> {
           beforeMrc.run();
-          return mrc.across().once(partition(parent), memo, command);
+          return mrc.across().once(partition(parent), idempotency, command);
         };
     return change(
         parent,
         MetadataWriteBack.Kind.PLAIN,
-        memo,
+        idempotency,
         operation,
         change -> Done.DONE,
         inode -> done(),
@@ -150,12 +150,12 @@ public record MetadataChangeRouter(
 
   /** Creates a regular file and leaves it open. */
   public CompletionStage<Result<CreateOutcome>> create(
-      long parent, Name name, int mode, Caller caller, IdempotencyRecord memo) {
+      long parent, Name name, int mode, Caller caller, IdempotencyRecord idempotency) {
     var unused = forgetRefusal(parent, name);
     return this.<CreateOutcome>change(
         parent,
         MetadataWriteBack.Kind.OPENING,
-        memo,
+        idempotency,
         (f, places) ->
             f.make(
                 parent, name, modeOf(FileType.REGULAR, mode), 0, caller, Optional.empty(), places),
@@ -273,13 +273,13 @@ public record MetadataChangeRouter(
       long newParent,
       Name newName,
       RenameMode mode,
-      IdempotencyRecord memo,
+      IdempotencyRecord idempotency,
       Runnable beforeMrc) {
     var unused = forgetRefusal(newParent, newName);
     return removeName(
         parent,
         name,
-        memo,
+        idempotency,
         (f, places) ->
             mode == RenameMode.REPLACE || mode == RenameMode.NO_REPLACE
                 ? f.rename(parent, name, newParent, newName, mode.mayReplace())
@@ -291,15 +291,15 @@ public record MetadataChangeRouter(
   private CompletionStage<Result<Attributes>> changeInode(
       long inode,
       MetadataWriteBack.Kind kind,
-      IdempotencyRecord memo,
+      IdempotencyRecord idempotency,
       MetadataWriteBack.LocalOperation operation,
       Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
     Supplier<CompletionStage<Result<Attributes>>> atMrc =
-        () -> mrc.about(inode).once(partition(inode), memo, command);
+        () -> mrc.about(inode).once(partition(inode), idempotency, command);
     return change(
         inode,
         kind,
-        memo,
+        idempotency,
         operation,
         PredictedMetadataChange::attributes,
         same -> atMrc.get(),
@@ -312,11 +312,11 @@ public record MetadataChangeRouter(
 
   /** Changes attributes on behalf of the request's user. */
   public CompletionStage<Result<Attributes>> setAttributes(
-      long inode, AttributeChange change, IdempotencyRecord memo) {
+      long inode, AttributeChange change, IdempotencyRecord idempotency) {
     return changeInode(
         inode,
         MetadataWriteBack.Kind.PLAIN,
-        memo.blank(),
+        idempotency.blank(),
         (f, places) -> f.setAttributes(inode, change),
         r -> new VolumeCommand.SetAttributes(inode, change, r));
   }

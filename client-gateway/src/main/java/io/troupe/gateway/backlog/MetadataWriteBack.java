@@ -81,7 +81,7 @@ public final class MetadataWriteBack {
   /** Computes the result of a change from the cache. */
   interface LocalOperation {
     Optional<PredictedMetadataChange> apply(
-        MetadataChangePredictor forecast, Supplier<Optional<MetadataChangePredictor.Place>> places);
+        MetadataChangePredictor predictor, Supplier<Optional<MetadataChangePredictor.Place>> places);
   }
 
   /** How the backlog treats a change. */
@@ -233,7 +233,7 @@ public final class MetadataWriteBack {
                 request.partition().number(),
                 flusher.notBeforeLast(FileTime.of(context.clock().instant())),
                 request.memo().uid(),
-                forecast -> request.operation().apply(forecast, places),
+                predictor -> request.operation().apply(predictor, places),
                 change -> add(request, change, uncovered::add));
     if (outcome instanceof DelegationClient.Deferral.Made(PredictedMetadataChange change)) {
       request.partitionState().numbers().prefetch();
@@ -251,8 +251,8 @@ public final class MetadataWriteBack {
         || !(lacksNumbers.get() || outcome instanceof DelegationClient.Deferral.Unclaimed)) {
       return none();
     }
-    return (outcome instanceof DelegationClient.Deferral.Unclaimed wanted
-            ? claim(request.partition(), wanted)
+    return (outcome instanceof DelegationClient.Deferral.Unclaimed missing
+            ? claim(request.partition(), missing)
             : request.partitionState().numbers().requestMore())
         .thenCompose(
             isAnswered -> {
@@ -291,17 +291,17 @@ public final class MetadataWriteBack {
   }
 
   private CompletionStage<Boolean> claim(
-      PartitionId partition, DelegationClient.Deferral.Unclaimed wanted) {
-    Instant asked = context.clock().localInstant();
+      PartitionId partition, DelegationClient.Deferral.Unclaimed missing) {
+    Instant requestedAt = context.clock().localInstant();
     return context
         .holder()
-        .claim(partition, wanted)
+        .claim(partition, missing)
         .thenApply(
             result -> {
               if (result
                   instanceof
                   Result.Ok<ExclusiveDelegationGrant>(ExclusiveDelegationGrant claimed)) {
-                context.clock().onReply(asked, claimed.at());
+                context.clock().onReply(requestedAt, claimed.at());
               }
               return result instanceof Result.Ok<ExclusiveDelegationGrant>;
             });

@@ -110,7 +110,7 @@ final class MetadataWriteBackFlusher {
    * Appends a change; returns false if the backlog rejects it. On success, call {@link
    * #sendOrSchedule}.
    */
-  boolean add(PredictedMetadataChange change, boolean opens, IdempotencyRecord memo) {
+  boolean add(PredictedMetadataChange change, boolean opens, IdempotencyRecord idempotency) {
     boolean isAdded =
         !isClosed
             && backlog.add(
@@ -119,7 +119,7 @@ final class MetadataWriteBackFlusher {
                 opens,
                 context.timer().nanos(),
                 number ->
-                    memo.note(
+                    idempotency.note(
                         IdempotencyRecord.Note.deferred(
                             entry.file().holder(), change.attributes().inode(), number)));
     isDirty |= isAdded;
@@ -273,7 +273,7 @@ final class MetadataWriteBackFlusher {
       Result<WriteBackBatchAck> result) {
     long upTo =
         switch (result) {
-          case Result.Ok<WriteBackBatchAck>(WriteBackBatchAck taken) -> onBatchResult(batch, taken);
+          case Result.Ok<WriteBackBatchAck>(WriteBackBatchAck ack) -> onBatchResult(batch, ack);
           case Result.Failed<WriteBackBatchAck> f ->
               f.errno() == Errno.ESTALE ? Long.MAX_VALUE : 0; // the volume is gone
         };
@@ -299,26 +299,26 @@ final class MetadataWriteBackFlusher {
     }
   }
 
-  private long onBatchResult(MetadataWriteBackQueue.Batch batch, WriteBackBatchAck taken) {
-    if (!taken.isWelcome()) {
+  private long onBatchResult(MetadataWriteBackQueue.Batch batch, WriteBackBatchAck ack) {
+    if (!ack.isWelcome()) {
       context.holder().dropClaims(partition.number());
     }
-    if (!taken.conflicts().isEmpty()) {
-      onRefusal(batch, taken);
+    if (!ack.conflicts().isEmpty()) {
+      onRefusal(batch, ack);
     }
-    return taken.upTo();
+    return ack.upTo();
   }
 
-  private void onRefusal(MetadataWriteBackQueue.Batch batch, WriteBackBatchAck taken) {
+  private void onRefusal(MetadataWriteBackQueue.Batch batch, WriteBackBatchAck ack) {
     List<BufferedMetadataChange.Mutation> changes =
-        batch.mutations(taken.refusedFrom(), taken.upTo());
-    boolean isCertain = taken.refusedFrom() != 0;
+        batch.mutations(ack.refusedFrom(), ack.upTo());
+    boolean isCertain = ack.refusedFrom() != 0;
     refused.add(changes, isCertain);
     context.holder().misled(partition.number());
     // The answer to a recall ends the eviction, so it has to follow all dependent changes.
     waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
-    for (String why : taken.conflicts()) {
-      LOG.error("partition={} event=conflict detail={}", partition, FileNameEncoding.quote(why));
+    for (String reason : ack.conflicts()) {
+      LOG.error("partition={} event=conflict detail={}", partition, FileNameEncoding.quote(reason));
     }
     if (isCertain) {
       for (BufferedMetadataChange.Mutation c : changes) {
@@ -338,7 +338,7 @@ final class MetadataWriteBackFlusher {
             .filter(w -> result instanceof Result.Failed<?> || backlog.isFlushed(w.number()))
             .toList();
     waiters.removeAll(ready);
-    ready.forEach(w -> w.done().complete(result.map(taken -> Done.DONE)));
+    ready.forEach(w -> w.done().complete(result.map(ack -> Done.DONE)));
   }
 
   /** Stops flushing. The remaining changes are left for the next mount. */

@@ -205,9 +205,9 @@ final class MetadataWriteBackQueue {
     long end = Math.min(upTo, batch.first() + batch.changes().size() - 1);
     List<Long> subjects = new ArrayList<>();
     while (!isFlushed(end)) {
-      QueuedChange taken = waiting.remove();
-      subjects.addAll(taken.subjects());
-      file.removeThrough(taken.logged());
+      QueuedChange dequeued = waiting.remove();
+      subjects.addAll(dequeued.subjects());
+      file.removeThrough(dequeued.logged());
     }
     open.values().removeIf(number -> number <= end);
     sent.retainAll(open.keySet());

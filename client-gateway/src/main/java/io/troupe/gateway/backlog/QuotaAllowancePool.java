@@ -103,8 +103,8 @@ final class QuotaAllowancePool {
     if (last.isPresent()) {
       return last.get().isGranted;
     }
-    Allowance asked = new Allowance(++lastNumber, context.timer().nanos());
-    latest.put(key, asked);
+    Allowance pending = new Allowance(++lastNumber, context.timer().nanos());
+    latest.put(key, pending);
     // The gate checks permissions on the inode, so its buffered changes must reach the MRC first.
     CompletionStage<?> ready =
         context.cluster().isLimited() && context.holder().isDeferred(cost.inode())
@@ -112,13 +112,13 @@ final class QuotaAllowancePool {
             : CompletableFuture.completedFuture(Done.DONE);
     var unused =
         ready
-            .thenCompose(done -> ask(asked.number, cost.inode(), key))
+            .thenCompose(done -> ask(pending.number, cost.inode(), key))
             .whenComplete(
                 (result, failure) ->
                     onReply(
-                        asked,
-                        result instanceof Result.Ok<Amount>(Amount given) ? given : Amount.NONE));
-    return asked.isGranted;
+                        pending,
+                        result instanceof Result.Ok<Amount>(Amount granted) ? granted : Amount.NONE));
+    return pending.isGranted;
   }
 
   private CompletionStage<Result<Amount>> ask(long number, long inode, Key key) {
@@ -132,10 +132,10 @@ final class QuotaAllowancePool {
   }
 
   /** An allowance is also returned if the answer was lost. */
-  private void onReply(Allowance asked, Amount given) {
-    asked.left = given;
-    context.timer().after(VolumeCommand.ALLOWANCE_VALIDITY, () -> returnUpTo(asked.number));
-    asked.isGranted.complete(!given.isNone());
+  private void onReply(Allowance pending, Amount granted) {
+    pending.left = granted;
+    context.timer().after(VolumeCommand.ALLOWANCE_VALIDITY, () -> returnUpTo(pending.number));
+    pending.isGranted.complete(!granted.isNone());
   }
 
   private void returnUpTo(long upTo) {

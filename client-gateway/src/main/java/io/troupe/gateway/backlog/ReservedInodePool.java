@@ -32,7 +32,7 @@ final class ReservedInodePool {
   private final PartitionId partition;
   private Run current = new Run(0, List.of(), 0);
   private Optional<Run> next = Optional.empty();
-  private int taken;
+  private int usedCount;
   private boolean hasPrefetched;
   private CompletableFuture<Boolean> pendingRequest = CompletableFuture.completedFuture(true);
 
@@ -45,20 +45,20 @@ final class ReservedInodePool {
     if (!hasFresh() && next.isPresent()) {
       current = next.get();
       next = Optional.empty();
-      taken = 0;
+      usedCount = 0;
       hasPrefetched = false;
     }
     if (!hasFresh()) {
       return Optional.empty();
     }
-    taken++;
+    usedCount++;
     return Optional.of(
         new MetadataChangePredictor.Place(
-            current.first() + taken - 1, current.placements().get(taken - 1)));
+            current.first() + usedCount - 1, current.placements().get(usedCount - 1)));
   }
 
   private boolean hasFresh() {
-    return taken < current.placements().size()
+    return usedCount < current.placements().size()
         && context.timer().nanos() - current.sinceNanos() <= MAX_AGE_NANOS;
   }
 
@@ -67,7 +67,7 @@ final class ReservedInodePool {
    * the MRC commits a batch.
    */
   void prefetch() {
-    if (hasPrefetched || next.isPresent() || taken <= current.placements().size() / 4) {
+    if (hasPrefetched || next.isPresent() || usedCount <= current.placements().size() / 4) {
       return;
     }
     hasPrefetched = true;
@@ -92,9 +92,9 @@ final class ReservedInodePool {
     var unused =
         answer.whenComplete(
             (result, failure) -> {
-              if (result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange given)) {
-                context.clock().onReply(when, given.at());
-                next = Optional.of(new Run(given.first(), given.places(), nanos));
+              if (result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange granted)) {
+                context.clock().onReply(when, granted.at());
+                next = Optional.of(new Run(granted.first(), granted.places(), nanos));
               }
               answered.complete(result instanceof Result.Ok<ReservedInodeRange>);
             });

@@ -164,7 +164,7 @@ public record WriteBackQueueDirectory(Path directory, VolumeId volume, KryoSeria
       FileChannel channel =
           FileChannel.open(
               path, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
-      Optional<Entry> taken = Optional.empty();
+      Optional<Entry> adopted = Optional.empty();
       try {
         // A dead process may have a thread left, and with it its locks. Concurrent replays are
         // safe.
@@ -178,11 +178,11 @@ public record WriteBackQueueDirectory(Path directory, VolumeId volume, KryoSeria
                   channel,
                   Integer.parseInt(name.group(2)),
                   new BacklogFile(map(channel), this));
-          taken = adoptOrDiscard(entry, name.group(1).equals(volume.toString()));
+          adopted = adoptOrDiscard(entry, name.group(1).equals(volume.toString()));
         }
-        return taken;
+        return adopted;
       } finally {
-        if (taken.isEmpty()) {
+        if (adopted.isEmpty()) {
           channel.close();
         }
       }

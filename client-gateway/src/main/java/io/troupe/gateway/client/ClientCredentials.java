@@ -43,8 +43,8 @@ final class ClientCredentials implements AutoCloseable {
   }
 
   /** Loads the key. Throws an {@link FsException} with EACCES if it is unusable. */
-  static ClientCredentials of(Config given, List<String> nodes) {
-    Config config = LocalNodeKeyLocator.withLocalKey(given, nodes);
+  static ClientCredentials of(Config baseConfig, List<String> nodes) {
+    Config config = LocalNodeKeyLocator.withLocalKey(baseConfig, nodes);
     try {
       TlsContext tlsContext = LocalNodeKeyLocator.security(config);
       if (tlsContext.key().isPresent() && tlsContext.mode().acceptsPlaintext()) {
@@ -52,7 +52,7 @@ final class ClientCredentials implements AutoCloseable {
             "security={} event=open-to-all hint=\"this client accepts connections without a key\"",
             tlsContext);
       }
-      return new ClientCredentials(config, TlsKeyFile.of(given).isPresent(), tlsContext);
+      return new ClientCredentials(config, TlsKeyFile.of(baseConfig).isPresent(), tlsContext);
     } catch (IOException e) {
       throw new FsException(Errno.EACCES, String.valueOf(e.getMessage()));
     }
@@ -61,8 +61,8 @@ final class ClientCredentials implements AutoCloseable {
   /**
    * Whether a local node that was starting concurrently has since provided a different key file.
    */
-  boolean isOutdated(Config given, List<String> nodes) {
-    return TlsKeyFile.of(LocalNodeKeyLocator.withLocalKey(given, nodes))
+  boolean isOutdated(Config baseConfig, List<String> nodes) {
+    return TlsKeyFile.of(LocalNodeKeyLocator.withLocalKey(baseConfig, nodes))
         .filter(now -> !TlsKeyFile.of(config).equals(Optional.of(now)))
         .isPresent();
   }

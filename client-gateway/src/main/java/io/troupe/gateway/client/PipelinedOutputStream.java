@@ -107,8 +107,8 @@ final class PipelinedOutputStream extends OutputStream {
     if (capacity == CHUNK_BYTES) {
       return false;
     }
-    int wanted = Math.max(2 * capacity, Math.min(CHUNK_BYTES, capacity + more));
-    next = ByteBuffer.allocate(Math.min(CHUNK_BYTES, wanted)).put(next.flip());
+    int newCapacity = Math.max(2 * capacity, Math.min(CHUNK_BYTES, capacity + more));
+    next = ByteBuffer.allocate(Math.min(CHUNK_BYTES, newCapacity)).put(next.flip());
     return true;
   }
 

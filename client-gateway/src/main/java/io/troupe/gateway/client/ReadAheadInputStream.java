@@ -20,15 +20,15 @@ final class ReadAheadInputStream extends InputStream {
   private long offset;
 
   private ByteBuffer current = ByteBuffer.allocate(0);
-  private ByteBuffer ahead;
+  private ByteBuffer prefetchBuffer;
   private CompletionStage<Integer> reading;
   private boolean closed;
 
   ReadAheadInputStream(TroupeFile file, long offset) {
     this.file = file;
     this.offset = offset;
-    this.ahead = ByteBuffer.allocate(FIRST_CHUNK_BYTES); // enough for many files
-    this.reading = file.read(ahead, offset);
+    this.prefetchBuffer = ByteBuffer.allocate(FIRST_CHUNK_BYTES); // enough for many files
+    this.reading = file.read(prefetchBuffer, offset);
   }
 
   /** Refills the buffer if needed. Returns false at the end of the file. */
@@ -40,11 +40,11 @@ final class ReadAheadInputStream extends InputStream {
       return true;
     }
     int read = PipelinedOutputStream.await(reading);
-    ByteBuffer got = ahead.flip();
+    ByteBuffer filledBuffer = prefetchBuffer.flip();
     offset += read;
-    ahead = current.capacity() == CHUNK_BYTES ? current.clear() : ByteBuffer.allocate(CHUNK_BYTES);
-    current = got;
-    reading = file.read(ahead, offset);
+    prefetchBuffer = current.capacity() == CHUNK_BYTES ? current.clear() : ByteBuffer.allocate(CHUNK_BYTES);
+    current = filledBuffer;
+    reading = file.read(prefetchBuffer, offset);
     return read > 0;
   }
 

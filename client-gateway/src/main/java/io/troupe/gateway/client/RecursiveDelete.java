@@ -108,8 +108,8 @@ final class RecursiveDelete {
       }
     }
     CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
-    for (CompletionStage<Result<Done>> one : removed) {
-      all = all.thenCombine(one, RecursiveDelete::firstFailure);
+    for (CompletionStage<Result<Done>> removal : removed) {
+      all = all.thenCombine(removal, RecursiveDelete::firstFailure);
     }
     then(all, false, this::next);
   }

@@ -52,10 +52,10 @@ final class SessionHeartbeatSender {
             system.executionContext());
   }
 
-  private void onEvent(SessionEventEnvelope news) {
-    ActorRef<SessionEvent> session = sessions.get(news.session());
+  private void onEvent(SessionEventEnvelope envelope) {
+    ActorRef<SessionEvent> session = sessions.get(envelope.session());
     if (session != null) {
-      session.tell(news.event());
+      session.tell(envelope.event());
     }
   }
 

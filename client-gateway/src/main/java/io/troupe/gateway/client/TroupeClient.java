@@ -187,13 +187,13 @@ public final class TroupeClient implements AutoCloseable {
     };
   }
 
-  private Cancellable startReporter(ActorSystem<?> by) {
-    return by.scheduler()
+  private Cancellable startReporter(ActorSystem<?> actorSystem) {
+    return actorSystem.scheduler()
         .scheduleAtFixedRate(
             reportInterval,
             reportInterval,
             () -> BackgroundExceptionHandler.run("report", this::report),
-            by.executionContext());
+            actorSystem.executionContext());
   }
 
   /** Creates a client in a node's process. Closing it does not affect the node. */
@@ -258,14 +258,14 @@ public final class TroupeClient implements AutoCloseable {
     GatewaySettings settings = GatewaySettings.of(complete.getConfig("troupe.gateway"));
     RemoteClusterConnection remote =
         RemoteClusterConnection.connect(address, complete, settings, true);
-    boolean made = false;
+    boolean created = false;
     try {
       TroupeClient client =
           new TroupeClient(remote.system(), Optional.of(remote), remote.port(), settings);
-      made = true;
+      created = true;
       return client;
     } finally {
-      if (!made) {
+      if (!created) {
         remote.close();
       }
     }
@@ -553,11 +553,11 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   private synchronized VolumeFileSystem fileSystem(VolumeRecord v, Consistency consistency) {
-    CompletableFuture<VolumeFileSystem> made = new CompletableFuture<>();
+    CompletableFuture<VolumeFileSystem> created = new CompletableFuture<>();
     ActorRef<SessionEvent> session =
         session(
             event -> {
-              var unused = made.thenAccept(fs -> fs.heard(event));
+              var unused = created.thenAccept(fs -> fs.heard(event));
             });
     MetadataRpcClient asked = consistency == Consistency.RELAXED ? relaxedMrc : mrc;
     VolumeGatewayActor gateway = VolumeGatewayActor.spawn(system);
@@ -578,7 +578,7 @@ public final class TroupeClient implements AutoCloseable {
     if (consistency == Consistency.STRICT) {
       fs.offerDelegations();
     }
-    made.complete(fs);
+    created.complete(fs);
     open.put(fs, new VolumeActors(gateway, session));
     return fs;
   }

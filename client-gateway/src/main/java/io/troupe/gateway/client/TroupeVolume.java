@@ -187,13 +187,13 @@ public final class TroupeVolume implements AutoCloseable {
 
   /** Creates the directory and any missing parents. Succeeds if it already exists. */
   public CompletionStage<Done> makeDirectories(String path) {
-    CompletionStage<Done> made = CompletableFuture.completedFuture(Done.DONE);
+    CompletionStage<Done> created = CompletableFuture.completedFuture(Done.DONE);
     String prefix = "";
     for (String part : parts(path)) {
       prefix = prefix + "/" + part;
       String next = prefix;
-      made =
-          made.thenCompose(
+      created =
+          created.thenCompose(
               d ->
                   resolveParent(next)
                       .thenCompose(p -> fs.makeDirectory(p.directory(), p.name(), 0755, caller))
@@ -206,7 +206,7 @@ public final class TroupeVolume implements AutoCloseable {
                             return Done.DONE;
                           }));
     }
-    return made;
+    return created;
   }
 
   public CompletionStage<Attributes> makeSymlink(String path, String target) {
@@ -359,8 +359,8 @@ public final class TroupeVolume implements AutoCloseable {
             inode ->
                 fs.mayOpen(inode, caller.uid(), PermissionBits.READ)
                     .thenCompose(
-                        may ->
-                            may instanceof Result.Failed<Done> f
+                        authorization ->
+                            authorization instanceof Result.Failed<Done> f
                                 ? CompletableFuture.completedFuture(f.<OpenedFile>as())
                                 : fs.open(inode, false)))
         .thenApply(o -> file(path, o));

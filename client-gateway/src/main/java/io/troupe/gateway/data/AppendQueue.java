@@ -53,13 +53,13 @@ final class AppendQueue {
 
   /** Runs the append after all earlier ones have completed. */
   CompletionStage<Result<Long>> enqueue(Supplier<CompletionStage<Result<Long>>> append) {
-    Append mine = new Append(append, new CompletableFuture<>());
+    Append queued = new Append(append, new CompletableFuture<>());
     if (waiting.size() >= MAX_WAITING) {
       return failed(Errno.EIO, "too many appends are queued for one file");
     }
-    waiting.add(mine);
+    waiting.add(queued);
     runQueued();
-    return mine.done();
+    return queued.done();
   }
 
   /**

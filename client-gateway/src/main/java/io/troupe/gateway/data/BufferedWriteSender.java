@@ -253,11 +253,11 @@ final class BufferedWriteSender {
 
   /** Returns the error of discarded writes once. */
   Optional<Result.Failed<Done>> takeError() {
-    Optional<Result.Failed<Done>> taken = error;
+    Optional<Result.Failed<Done>> pendingError = error;
     error = Optional.empty();
     lossMarker.ifPresent(WriteMemoryBudget.Copy::close);
     lossMarker = Optional.empty();
-    return taken;
+    return pendingError;
   }
 
   /** Records a loss; takes over the copy, which stays in the journal until a call reports it. */
@@ -376,12 +376,12 @@ final class BufferedWriteSender {
         }
         if (leaseGeneration != NO_LEASE_GENERATION
             && writeBack.isRuleEnabled(WriteBackSafetyRule.DEADLINE_WITHIN_TERM)) {
-          long left = leases.leaseRemainingNanos(inode);
-          if (left < MIN_LEASE_NANOS || leaseGeneration != leases.leaseGeneration(inode)) {
+          long remaining = leases.leaseRemainingNanos(inode);
+          if (remaining < MIN_LEASE_NANOS || leaseGeneration != leases.leaseGeneration(inode)) {
             failed(false, "no MRC has renewed the delegation lease");
             return;
           }
-          timeout = Duration.ofNanos(left / 2);
+          timeout = Duration.ofNanos(remaining / 2);
         }
       }
       buffer.sending(extent);
@@ -399,11 +399,11 @@ final class BufferedWriteSender {
     long decidedNanos = writeBack.nanos();
     return () -> {
       // The thread may have been stopped since the lease was read.
-      Duration left = timeout.minusNanos((writeBack.nanos() - decidedNanos) / 2);
+      Duration remaining = timeout.minusNanos((writeBack.nanos() - decidedNanos) / 2);
       FileFlusher.call(
           () ->
-              left.isPositive()
-                  ? writeBack.content().io().transferOnce(osd, request, data, left)
+              remaining.isPositive()
+                  ? writeBack.content().io().transferOnce(osd, request, data, remaining)
                   : CompletableFuture.completedFuture(
                       Result.<ObjectIoResult>failed(
                           Errno.EBUSY, "the delegation lease expired before the write was sent")),
@@ -446,14 +446,14 @@ final class BufferedWriteSender {
       updateReportLimit();
       return false;
     }
-    boolean isKept =
+    boolean isRetained =
         content.uncommitted().add(osd, request, extent.copy, DataWriteBack.NO_ATTEMPT, transfer);
-    content.acknowledged(osd, transfer.incarnation(), isKept);
-    if (!isKept) {
+    content.acknowledged(osd, transfer.incarnation(), isRetained);
+    if (!isRetained) {
       smallFile.add(osd, extent.copy, content.sizeBytes());
     }
     updateReportLimit();
-    return isKept;
+    return isRetained;
   }
 
   /** Returns whether the MRC should be asked if the file has moved from an unreachable OSD. */

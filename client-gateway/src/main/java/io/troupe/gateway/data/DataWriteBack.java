@@ -203,8 +203,8 @@ public final class DataWriteBack {
   private void withVoucher(Write write, int truncateEpoch, long end) {
     FileFlusher.call(
         () -> content.quotaVoucherClient().extend(write.open(), truncateEpoch, end),
-        given -> {
-          if (given instanceof Result.Failed<Done> f) {
+        voucherResult -> {
+          if (voucherResult instanceof Result.Failed<Done> f) {
             write.done().complete(f.as());
           } else {
             attempt(write, false);
@@ -231,7 +231,7 @@ public final class DataWriteBack {
   /** Synchronous writes open the window of an OSD that is new, or has been slow. */
   private CompletionStage<Result<Integer>> writeAndMeasure(
       OpenInode open, long offset, MemorySegment source) {
-    long begun = nanos();
+    long startNanos = nanos();
     return content
         .write(open, offset, source)
         .thenApply(
@@ -239,7 +239,7 @@ public final class DataWriteBack {
               if (result instanceof Result.Ok<Integer>(Integer length)) {
                 ReplicaLocation replica = open.content().target().xlocs().first();
                 bytesByOsd(replica, ObjectRange.of(replica.striping(), offset, length))
-                    .forEach((osd, bytes) -> window(osd).measured(bytes, nanos() - begun));
+                    .forEach((osd, bytes) -> window(osd).measured(bytes, nanos() - startNanos));
               }
               return result;
             });
@@ -307,7 +307,7 @@ public final class DataWriteBack {
   /**
    * Reports the MRC's own values back to it, which only recalls the file from all other clients.
    */
-  CompletionStage<Result<Done>> becomeSoleWriter(FileId file, Attributes shown) {
+  CompletionStage<Result<Done>> becomeSoleWriter(FileId file, Attributes visibleAttributes) {
     CompletionStage<Result<Attributes>> reported =
         content
             .mrc()
@@ -316,7 +316,7 @@ public final class DataWriteBack {
                 file.partition(),
                 r ->
                     new VolumeCommand.ReportSize(
-                        file.inode(), shown.truncateEpoch(), 0, shown.mtime(), false, r));
+                        file.inode(), visibleAttributes.truncateEpoch(), 0, visibleAttributes.mtime(), false, r));
     return map(reported, attributes -> Done.DONE);
   }
 

@@ -118,7 +118,7 @@ final class ExtentWriter {
       long offset,
       List<ObjectRange> ranges,
       WritePayload source) {
-    int wanted =
+    int preferredBytes =
         offset == 0
             ? SmallFileWriteTracker.MAX_FILE_BYTES
             : offset == previousEnd ? GROWTH * previousLengthBytes : 0;
@@ -131,7 +131,7 @@ final class ExtentWriter {
               () ->
                   writeBack
                       .memory()
-                      .allocate(journal, Math.clamp(wanted, range.length(), maxBytes)))
+                      .allocate(journal, Math.clamp(preferredBytes, range.length(), maxBytes)))
           .or(() -> writeBack.memory().allocate(journal, range.length()))
           .ifPresent(copies::add);
     }

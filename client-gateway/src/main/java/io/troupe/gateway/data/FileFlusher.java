@@ -67,7 +67,7 @@ public final class FileFlusher {
   private final Predicate<OsdId> isAlive;
   private final FlushSafetyRules rules;
   private final WriteReplayer writeReplayer;
-  private final MigratedFileSync former;
+  private final MigratedFileSync migratedFileSync;
   private final Optional<MetadataWriteBack> backlogs;
   private final PendingSyncTracker pendingSyncTracker = new PendingSyncTracker();
   private final Set<OsdId> confirming = new HashSet<>();
@@ -103,7 +103,7 @@ public final class FileFlusher {
     this.isAlive = isAlive;
     this.rules = rules;
     this.writeReplayer = writeReplayer;
-    this.former = new MigratedFileSync(cluster, mrc, retry.timer());
+    this.migratedFileSync = new MigratedFileSync(cluster, mrc, retry.timer());
   }
 
   /** See {@link io.troupe.gateway.succession.Succession#logUnsyncedIn}. */
@@ -204,7 +204,7 @@ public final class FileFlusher {
       OpenInode open, Optional<FileWriteState.SizeReport> pending, boolean answersRecall) {
     return pending
         .map(
-            known -> map(report(open.file(), known, false, answersRecall), attributes -> Done.DONE))
+            sizeReport -> map(report(open.file(), sizeReport, false, answersRecall), attributes -> Done.DONE))
         .orElseGet(AsyncResults::done);
   }
 
@@ -283,13 +283,13 @@ public final class FileFlusher {
    * reply.
    */
   static <T> void call(Supplier<CompletionStage<Result<T>>> request, Consumer<Result<T>> callback) {
-    CompletionStage<Result<T>> asked;
+    CompletionStage<Result<T>> pendingReply;
     try {
-      asked = request.get();
+      pendingReply = request.get();
     } catch (RuntimeException e) { // the client was closed meanwhile, and has no timer any more
-      asked = CompletableFuture.failedStage(e);
+      pendingReply = CompletableFuture.failedStage(e);
     }
-    asked
+    pendingReply
         .exceptionally(failure -> Result.failed(Errno.EIO, "cannot send the request: " + failure))
         .thenAccept(callback);
   }
@@ -298,7 +298,7 @@ public final class FileFlusher {
     return retry.untilOneIsAnswered(
         waited -> resendInterval(osd, waited),
         () -> isAlive.test(osd),
-        left -> sendSync(osd, file, soon, left));
+        remaining -> sendSync(osd, file, soon, remaining));
   }
 
   /**
@@ -315,8 +315,8 @@ public final class FileFlusher {
   }
 
   private CompletionStage<Result<DataSyncReply>> sendSync(
-      OsdId osd, FileId file, boolean soon, Duration left) {
-    return cluster.askReplica(osd, file, r -> new ReplicaCommand.Sync(soon, r), left);
+      OsdId osd, FileId file, boolean soon, Duration remaining) {
+    return cluster.askReplica(osd, file, r -> new ReplicaCommand.Sync(soon, r), remaining);
   }
 
   private static boolean isStoredOn(OpenInode open, OsdId osd) {
@@ -342,51 +342,51 @@ public final class FileFlusher {
     return retry.untilOneIsAnswered(
         waited -> resendInterval(osd, waited),
         () -> isAlive.test(osd),
-        left -> {
+        remaining -> {
           Supplier<CompletionStage<Result<DataSyncReply>>> syncOriginal =
-              () -> sendSync(osd, open.file(), soon, left);
+              () -> sendSync(osd, open.file(), soon, remaining);
           return isFirst.getAndSet(false) || isAlive.test(osd)
               ? syncOriginal.get()
-              : former.syncOf(open, osd, syncOriginal);
+              : migratedFileSync.syncOf(open, osd, syncOriginal);
         });
   }
 
   private CompletionStage<Result<Attributes>> report(
-      FileId file, FileWriteState.SizeReport known, boolean durable, boolean answersRecall) {
-    if (!durable && !answersRecall && known.removesMark().isEmpty()) {
+      FileId file, FileWriteState.SizeReport sizeReport, boolean durable, boolean answersRecall) {
+    if (!durable && !answersRecall && sizeReport.removesMark().isEmpty()) {
       return new MetadataChangeRouter(file.volume(), mrc, backlogs)
           .reportSize(
               file.inode(),
-              known.truncateEpoch(),
-              known.sizeBytes(),
-              known.mtime(),
-              known.clearPrivileges());
+              sizeReport.truncateEpoch(),
+              sizeReport.sizeBytes(),
+              sizeReport.mtime(),
+              sizeReport.clearPrivileges());
     }
     if (!durable
         || backlogs.isEmpty()
-        || known.setsMark().isPresent()
-        || known.removesMark().isPresent()) {
-      return reportAtMrc(file, known, durable, answersRecall);
+        || sizeReport.setsMark().isPresent()
+        || sizeReport.removesMark().isPresent()) {
+      return reportAtMrc(file, sizeReport, durable, answersRecall);
     }
     var withBacklog =
         backlogs
             .get()
             .reportDurably(
                 file.inode(),
-                known.truncateEpoch(),
-                known.sizeBytes(),
-                known.mtime(),
-                known.clearPrivileges());
+                sizeReport.truncateEpoch(),
+                sizeReport.sizeBytes(),
+                sizeReport.mtime(),
+                sizeReport.clearPrivileges());
     return then(
         withBacklog,
         reported ->
             reported.isPresent()
                 ? ok(reported.get())
-                : reportAtMrc(file, known, true, answersRecall));
+                : reportAtMrc(file, sizeReport, true, answersRecall));
   }
 
   private CompletionStage<Result<Attributes>> reportAtMrc(
-      FileId file, FileWriteState.SizeReport known, boolean durable, boolean answersRecall) {
+      FileId file, FileWriteState.SizeReport sizeReport, boolean durable, boolean answersRecall) {
     return (durable ? mrc : mrc.about(file.inode()))
         .once(
             file.partition(),
@@ -394,14 +394,14 @@ public final class FileFlusher {
               var report =
                   new VolumeCommand.ReportSize(
                       file.inode(),
-                      known.truncateEpoch(),
-                      known.sizeBytes(),
-                      known.mtime(),
-                      known.clearPrivileges(),
+                      sizeReport.truncateEpoch(),
+                      sizeReport.sizeBytes(),
+                      sizeReport.mtime(),
+                      sizeReport.clearPrivileges(),
                       r,
                       answersRecall,
-                      known.setsMark(),
-                      known.removesMark(),
+                      sizeReport.setsMark(),
+                      sizeReport.removesMark(),
                       0);
               return durable ? new VolumeCommand.Durable(report) : report;
             });

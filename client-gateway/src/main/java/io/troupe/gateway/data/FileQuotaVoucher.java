@@ -76,8 +76,8 @@ final class FileQuotaVoucher {
     if (pendingRequest.isPresent()) {
       return pendingRequest.get().thenApply(other -> isBusy(other) ? other : Result.ok(Done.DONE));
     }
-    CompletableFuture<Result<Done>> mine = new CompletableFuture<>();
-    pendingRequest = Optional.of(mine);
+    CompletableFuture<Result<Done>> completion = new CompletableFuture<>();
+    pendingRequest = Optional.of(completion);
     if (truncateEpoch != epoch) {
       limitBytes = 0;
       used = 0;
@@ -95,9 +95,9 @@ final class FileQuotaVoucher {
             .thenAccept(
                 answer -> {
                   onReply(answer, nanoClock.getAsLong()).ifPresent(returns);
-                  mine.complete(answer.map(voucher -> Done.DONE));
+                  completion.complete(answer.map(voucher -> Done.DONE));
                 });
-    return mine;
+    return completion;
   }
 
   static boolean isBusy(Result<?> answer) {

@@ -301,10 +301,10 @@ public final class FileWriteState {
     if (!isJournaled) {
       logged.add(osd, incarnation);
     }
-    UnsyncedWriteSummary known = unsynced.get(osd);
-    if (known == null
-        || !known.isAcknowledgedBy(incarnation)
-        || (known.replayable() && !isReplayable)) {
+    UnsyncedWriteSummary summary = unsynced.get(osd);
+    if (summary == null
+        || !summary.isAcknowledgedBy(incarnation)
+        || (summary.replayable() && !isReplayable)) {
       markUnsynced(osd, UnsyncedWriteSummary.acknowledgedBy(incarnation, isReplayable));
     }
   }
@@ -516,9 +516,9 @@ public final class FileWriteState {
 
   /** Removes and returns the unsynced writes. Later acknowledgements belong to the next flush. */
   synchronized Map<OsdId, UnsyncedWriteSummary> takeUnsynced() {
-    Map<OsdId, UnsyncedWriteSummary> taken = new HashMap<>(unsynced);
+    Map<OsdId, UnsyncedWriteSummary> snapshot = new HashMap<>(unsynced);
     unsynced.clear();
-    return taken;
+    return snapshot;
   }
 
   synchronized boolean hasReport() {
@@ -606,9 +606,9 @@ public final class FileWriteState {
    * then be reported again.
    */
   synchronized boolean detectLostSize(Attributes a) {
-    boolean forgotten = a.truncateEpoch() == truncateEpoch && a.sizeBytes() < reportableBytes();
-    sizeUnreported |= forgotten;
-    return forgotten;
+    boolean isSizeLost = a.truncateEpoch() == truncateEpoch && a.sizeBytes() < reportableBytes();
+    sizeUnreported |= isSizeLost;
+    return isSizeLost;
   }
 
   // ---- fsyncs that bypass the MRC

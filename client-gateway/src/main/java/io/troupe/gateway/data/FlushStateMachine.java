@@ -55,8 +55,8 @@ final class FlushStateMachine {
   private sealed interface Task {
     record Flush(FlushDurabilityLevel level, List<Consumer<Result<Done>>> waiting) implements Task {
       /** Whether a caller that needs the given level can share this queued flush. */
-      boolean covers(FlushDurabilityLevel wanted) {
-        return level.syncsData() && wanted.syncsData() && wanted.isCoveredBy(level);
+      boolean covers(FlushDurabilityLevel requestedLevel) {
+        return level.syncsData() && requestedLevel.syncsData() && requestedLevel.isCoveredBy(level);
       }
     }
 
@@ -382,13 +382,13 @@ final class FlushStateMachine {
       content.logged().settled(osd, lastLoggedWrite);
       return onReply(OK, steps);
     }
-    boolean isAllKept = !content.uncommitted().takeEvicted(osd) && q.ownWrites().get().replayable();
+    boolean isAllRetained = !content.uncommitted().takeEvicted(osd) && q.ownWrites().get().replayable();
     // An OSD from which the file was migrated accepts no replay, but may have received all writes.
     boolean canReplay =
         s.takesRewrites()
-            || (isAllKept && !content.uncommitted().needsReplay(osd, s.incarnation()));
+            || (isAllRetained && !content.uncommitted().needsReplay(osd, s.incarnation()));
     Result<Done> result = OK;
-    if (!canReplay || !isAllKept) {
+    if (!canReplay || !isAllRetained) {
       result = recordLoss("OSD " + osd, steps); // logs the loss before its evidence is removed
       content.logged().settled(osd, lastLoggedWrite);
     }
@@ -430,14 +430,14 @@ final class FlushStateMachine {
    * Handles the MRC's reply to a size report. An accepted report stands even if the flush fails.
    */
   List<FlushAction> onReported(Result<Attributes> reply) {
-    FileWriteState.SizeReport made = Objects.requireNonNull(report, "nothing was reported");
+    FileWriteState.SizeReport sentReport = Objects.requireNonNull(report, "nothing was reported");
     report = null;
     if (reply instanceof Result.Ok<Attributes>(Attributes a)) {
       content.applyAttributes(a);
       content.onReported(
-          made, new DirtyFileSizeFlag.Lease(reportSoleWriterSince, reportChanges, a));
+          sentReport, new DirtyFileSizeFlag.Lease(reportSoleWriterSince, reportChanges, a));
     } else {
-      content.onReportFailed(made);
+      content.onReportFailed(sentReport);
     }
     List<FlushAction> steps = new ArrayList<>(3);
     if (!hasConcurrentReport) {
@@ -538,10 +538,10 @@ final class FlushStateMachine {
   /**
    * Fails the flush with a data loss. This overrides other failures, because a retry cannot help.
    */
-  private Result<Done> recordLoss(String by, List<FlushAction> steps) {
+  private Result<Done> recordLoss(String osdLabel, List<FlushAction> steps) {
     content.recordLoss();
-    steps.add(new FlushAction.LogLoss(by));
-    outcome = Result.failed(Errno.EIO, by + " restarted and lost writes to file " + file);
+    steps.add(new FlushAction.LogLoss(osdLabel));
+    outcome = Result.failed(Errno.EIO, osdLabel + " restarted and lost writes to file " + file);
     return outcome;
   }
 }

@@ -48,9 +48,9 @@ final class MetadataRefreshThrottle {
     if (inFlight != null && !inFlight.reply().isDone()) {
       return inFlight;
     }
-    Request mine = new Request(nowNanos, begin.thenCompose(now -> ask.get()));
-    inFlight = mine;
+    Request newRequest = new Request(nowNanos, begin.thenCompose(now -> ask.get()));
+    inFlight = newRequest;
     begin.complete(Done.DONE);
-    return mine;
+    return newRequest;
   }
 }

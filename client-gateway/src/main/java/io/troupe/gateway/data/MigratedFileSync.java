@@ -32,12 +32,12 @@ record MigratedFileSync(ClusterRpcClient cluster, MetadataRpcClient mrc, Timer t
    * @param syncOriginal sends the sync to the former OSD
    */
   CompletionStage<Result<DataSyncReply>> syncOf(
-      OpenInode open, OsdId former, Supplier<CompletionStage<Result<DataSyncReply>>> syncOriginal) {
+      OpenInode open, OsdId previousOsd, Supplier<CompletionStage<Result<DataSyncReply>>> syncOriginal) {
     CompletionStage<Result<Done>> refreshed =
         refreshLocation(open).exceptionally(e -> Result.failed(Errno.EIO, String.valueOf(e)));
-    ReplicaLocationList known = open.content().target().xlocs();
-    if (!known.has(former)) {
-      return askCurrentOsds(open, known, former);
+    ReplicaLocationList cachedLocations = open.content().target().xlocs();
+    if (!cachedLocations.has(previousOsd)) {
+      return askCurrentOsds(open, cachedLocations, previousOsd);
     }
     CompletableFuture<Result<DataSyncReply>> first = new CompletableFuture<>();
     var ignored =
@@ -50,7 +50,7 @@ record MigratedFileSync(ClusterRpcClient cluster, MetadataRpcClient mrc, Timer t
             .thenCompose(
                 l -> {
                   ReplicaLocationList now = open.content().target().xlocs();
-                  return now.has(former) ? first : askCurrentOsds(open, now, former);
+                  return now.has(previousOsd) ? first : askCurrentOsds(open, now, previousOsd);
                 })
             .thenAccept(first::complete);
     return first;
@@ -65,10 +65,10 @@ record MigratedFileSync(ClusterRpcClient cluster, MetadataRpcClient mrc, Timer t
   }
 
   private CompletionStage<Result<Done>> describe(OpenInode open, long now) {
-    CompletionStage<Result<AttributesAndLayout>> asked =
+    CompletionStage<Result<AttributesAndLayout>> pendingReply =
         mrc.ask(open.file().partition(), r -> new VolumeCommand.Describe(open.file().inode(), r));
     return map(
-        asked,
+        pendingReply,
         d -> {
           open.content().applyDescription(d);
           open.sizeRefresh().markRefreshed(now);
@@ -79,11 +79,11 @@ record MigratedFileSync(ClusterRpcClient cluster, MetadataRpcClient mrc, Timer t
 
   /** Asks all current OSDs, because only one OSD of a stripe has the former OSD's data. */
   private CompletionStage<Result<DataSyncReply>> askCurrentOsds(
-      OpenInode open, ReplicaLocationList now, OsdId former) {
+      OpenInode open, ReplicaLocationList now, OsdId previousOsd) {
     CompletionStage<Result<DataSyncReply>> all = ok(DataSyncReply.UNKNOWN);
     for (OsdId osd : now.first().osds()) {
       CompletionStage<Result<DataSyncReply>> one =
-          cluster.askReplica(osd, open.file(), r -> new ReplicaCommand.SyncOf(former, r));
+          cluster.askReplica(osd, open.file(), r -> new ReplicaCommand.SyncOf(previousOsd, r));
       all = all.thenCombine(one, MigratedFileSync::bestReply);
     }
     return all;

@@ -111,11 +111,11 @@ public record OpenFileIo(
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     Runnable resume = () -> done.complete(Result.ok(Done.DONE));
     var unused = request.reply().whenComplete((refreshed, failure) -> resume.run());
-    long left = request.askedNanos() + SIZE_REFRESH_TIMEOUT.toNanos() - now();
-    if (left <= 0) {
+    long remaining = request.askedNanos() + SIZE_REFRESH_TIMEOUT.toNanos() - now();
+    if (remaining <= 0) {
       resume.run();
     } else if (!done.isDone()) {
-      retry.timer().after(Duration.ofNanos(left), resume);
+      retry.timer().after(Duration.ofNanos(remaining), resume);
     }
     return done;
   }
@@ -132,26 +132,26 @@ public record OpenFileIo(
 
   private CompletionStage<Result<Integer>> readWithinKnownSize(
       OpenInode open, long offset, MemorySegment destination) {
-    FileWriteState known = open.content();
-    long left = known.sizeBytes() - offset;
-    if (left <= 0 || destination.byteSize() == 0) {
+    FileWriteState writeState = open.content();
+    long remaining = writeState.sizeBytes() - offset;
+    if (remaining <= 0 || destination.byteSize() == 0) {
       return ok(0);
     }
     MemorySegment wanted =
-        left < destination.byteSize() ? destination.asSlice(0, left) : destination;
+        remaining < destination.byteSize() ? destination.asSlice(0, remaining) : destination;
     long end = offset + wanted.byteSize();
-    if (end > known.readLimitBytes()) {
+    if (end > writeState.readLimitBytes()) {
       return then(
           refreshFromMrc(open, end), done -> readWithinKnownSize(open, offset, destination));
     }
-    FileWriteState.Target t = known.target();
+    FileWriteState.Target t = writeState.target();
     WriteReplayer.ReadObserver replies = writeReplayer.readObserver(open);
     var read =
         io.transfer(
             ObjectRequest.Kind.READ, open.file(), t.xlocs(), t.epoch(), offset, wanted, replies);
     return read.thenCompose(
         result -> {
-          if (replies.truncateEpoch() > known.truncateEpoch()) {
+          if (replies.truncateEpoch() > writeState.truncateEpoch()) {
             return readAfterTruncate(open, offset, destination, replies.truncateEpoch(), result);
           }
           if (mayHaveMigrated(result)) {
@@ -204,12 +204,12 @@ public record OpenFileIo(
       OpenInode open,
       FileWriteState.Target asked,
       Result<Integer> failure,
-      Supplier<CompletionStage<Result<Integer>>> again) {
+      Supplier<CompletionStage<Result<Integer>>> retryAction) {
     return refreshFromMrc(open, 0)
         .thenCompose(
             refreshed ->
                 open.content().target().xlocs().version() > asked.xlocs().version()
-                    ? again.get()
+                    ? retryAction.get()
                     : CompletableFuture.completedFuture(failure));
   }
 
@@ -340,7 +340,7 @@ public record OpenFileIo(
 
   /** The end of the file. Used by one attempt at a time. */
   private static final class AppendPosition implements WritePosition {
-    private final FileWriteState known;
+    private final FileWriteState writeState;
     private long offset;
 
     /**
@@ -355,9 +355,9 @@ public record OpenFileIo(
 
     private final IdempotencyRecord memo;
 
-    AppendPosition(FileWriteState known, IdempotencyRecord memo) {
+    AppendPosition(FileWriteState writeState, IdempotencyRecord memo) {
       this.memo = memo;
-      this.known = known;
+      this.writeState = writeState;
     }
 
     @Override
@@ -367,7 +367,7 @@ public record OpenFileIo(
         end = 0;
         isReserved = false;
       }
-      offset = isReserved ? end : Math.max(end, known.sizeBytes());
+      offset = isReserved ? end : Math.max(end, writeState.sizeBytes());
       return offset;
     }
   }
@@ -416,8 +416,8 @@ public record OpenFileIo(
         quotaVoucherClient
             .extend(w.open(), epoch, end)
             .thenAccept(
-                given -> {
-                  if (given instanceof Result.Failed<Done> f) {
+                voucherResult -> {
+                  if (voucherResult instanceof Result.Failed<Done> f) {
                     w.done().complete(f.as());
                   } else if (w.open().voucher().isForOtherEpoch(epoch)) {
                     refreshAndRetry(w);
@@ -571,7 +571,7 @@ public record OpenFileIo(
         then(
             s,
             d ->
-                d.pendingCut().filter(cut -> cut.sizeBytes() < end).isPresent()
+                d.pendingCut().filter(truncation -> truncation.sizeBytes() < end).isPresent()
                     ? finishTruncate(open)
                     : ok(d));
     return map(

@@ -47,9 +47,9 @@ final class OsdDirtyDataLimit {
     if (waiting.isEmpty() || (usedBytes >= limitBytes && limitBytes > 0 && !evenIfFull)) {
       return List.of();
     }
-    List<Runnable> taken = List.copyOf(waiting);
+    List<Runnable> waiters = List.copyOf(waiting);
     waiting.clear();
-    return taken;
+    return waiters;
   }
 
   void add(long bytes) {

@@ -142,17 +142,17 @@ final class PendingSyncTracker {
   /**
    * Records that an OSD has synced everything that preceded the request.
    *
-   * @param asked the files of a {@link SyncRequest}, or the result of {@link #pendingFor}
+   * @param requested the files of a {@link SyncRequest}, or the result of {@link #pendingFor}
    * @param boot the current boot id of the OSD's machine
    * @return the number of files that have lost data
    */
-  int onSynced(OsdId osd, Map<FileId, PendingSync> asked, long boot) {
+  int onSynced(OsdId osd, Map<FileId, PendingSync> requested, long boot) {
     Map<FileId, PendingSync> files = waiting.get(osd);
     if (files == null) {
       return 0; // a concurrent sync has covered them
     }
     int missing = 0;
-    for (Map.Entry<FileId, PendingSync> e : asked.entrySet()) {
+    for (Map.Entry<FileId, PendingSync> e : requested.entrySet()) {
       if (files.remove(e.getKey(), e.getValue())) {
         if (isLost(osd, e.getValue(), boot)) {
           addLoss(e.getKey());

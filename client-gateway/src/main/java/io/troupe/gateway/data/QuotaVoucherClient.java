@@ -104,11 +104,11 @@ public record QuotaVoucherClient(
 
   private CompletionStage<Result<WriteQuotaVoucher>> obtain(
       FileId file, int epoch, FileQuotaVoucher.VoucherRequest request) {
-    long reach = request.reachBytes() + request.spareBytes();
-    return tryBuffered(b -> b.issueVoucher(request.writer(), epoch, request.heldBytes(), reach))
+    long endOffset = request.reachBytes() + request.spareBytes();
+    return tryBuffered(b -> b.issueVoucher(request.writer(), epoch, request.heldBytes(), endOffset))
         .thenCompose(
             isIssued ->
-                isIssued ? ok(new WriteQuotaVoucher(epoch, reach)) : requestFromMrc(file, request));
+                isIssued ? ok(new WriteQuotaVoucher(epoch, endOffset)) : requestFromMrc(file, request));
   }
 
   private CompletionStage<Boolean> tryBuffered(

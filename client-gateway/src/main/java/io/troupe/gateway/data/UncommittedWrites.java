@@ -261,17 +261,17 @@ final class UncommittedWrites {
     removeIf(w -> w.attempt == attempt);
   }
 
-  private void removeIf(Predicate<Write> which) {
-    List.copyOf(byOsd.keySet()).forEach(osd -> removeIf(osd, which));
+  private void removeIf(Predicate<Write> filter) {
+    List.copyOf(byOsd.keySet()).forEach(osd -> removeIf(osd, filter));
   }
 
-  private void removeIf(OsdId osd, Predicate<Write> which) {
+  private void removeIf(OsdId osd, Predicate<Write> filter) {
     OsdWrites osdWrites = byOsd.get(osd);
     if (osdWrites == null) {
       return;
     }
     List<Write> removed = new ArrayList<>();
-    osdWrites.writes.removeIf(w -> which.test(w) && removed.add(w));
+    osdWrites.writes.removeIf(w -> filter.test(w) && removed.add(w));
     if (osdWrites.writes.isEmpty()) {
       byOsd.remove(osd);
     }

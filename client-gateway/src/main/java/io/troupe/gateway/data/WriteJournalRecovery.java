@@ -105,7 +105,7 @@ public final class WriteJournalRecovery {
       journals.add(found.journal());
       found.entries().stream()
           .collect(Collectors.groupingBy(WriteJournalEntry::inode))
-          .forEach((inode, some) -> files.computeIfAbsent(inode, i -> new FileEntries()).add(some));
+          .forEach((inode, group) -> files.computeIfAbsent(inode, i -> new FileEntries()).add(group));
     }
   }
 
@@ -195,9 +195,9 @@ public final class WriteJournalRecovery {
 
   /** Gives an open file its entries; returns whether there were any. */
   public boolean adopt(OpenInode open) {
-    Optional<FileEntries> taken = take(open.file().inode());
-    taken.ifPresent(entries -> adopt(open, entries));
-    return taken.isPresent();
+    Optional<FileEntries> fileEntries = take(open.file().inode());
+    fileEntries.ifPresent(entries -> adopt(open, entries));
+    return fileEntries.isPresent();
   }
 
   private void adopt(OpenInode open, FileEntries entries) {
@@ -230,7 +230,7 @@ public final class WriteJournalRecovery {
         .ifPresent(
             entries ->
                 List.of(entries.unsent(), entries.outdated(), entries.others())
-                    .forEach(some -> some.forEach(WriteJournalEntry::free)));
+                    .forEach(group -> group.forEach(WriteJournalEntry::free)));
   }
 
   /** Leaves the remaining entries to the next mount. */

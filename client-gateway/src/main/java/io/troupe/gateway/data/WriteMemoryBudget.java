@@ -85,11 +85,11 @@ public final class WriteMemoryBudget {
    */
   private boolean hasCapacity(UncommittedWrites writes, int bytes) {
     long share = limitBytes / 4;
-    long wanted = usedBytes + Math.min(bytes, share);
+    long requiredBytes = usedBytes + Math.min(bytes, share);
     return limitBytes == 0
         || closed
-        || wanted <= limitBytes
-        || (wanted <= 2 * limitBytes && writes.bytes() + bytes <= share);
+        || requiredBytes <= limitBytes
+        || (requiredBytes <= 2 * limitBytes && writes.bytes() + bytes <= share);
   }
 
   /**
@@ -103,19 +103,19 @@ public final class WriteMemoryBudget {
       action.run();
       return;
     }
-    BlockedWrite mine = new BlockedWrite(writes, bytes, new AtomicBoolean(), mailbox, action);
+    BlockedWrite blockedWrite = new BlockedWrite(writes, bytes, new AtomicBoolean(), mailbox, action);
     boolean waits;
     synchronized (this) {
       waits = !isStuck && !closed;
       if (waits) {
         hasWaiters = true;
-        waiting.add(mine);
+        waiting.add(blockedWrite);
       }
     }
     if (!waits) {
-      run(mine);
+      run(blockedWrite);
     } else {
-      timer.after(maxWait, () -> expire(mine));
+      timer.after(maxWait, () -> expire(blockedWrite));
       admitWaiters(); // space may just have been freed
     }
   }
@@ -284,14 +284,14 @@ public final class WriteMemoryBudget {
 
   /** Releases all waiters, because the timer may stop soon. */
   public void close() {
-    List<BlockedWrite> left;
+    List<BlockedWrite> remaining;
     synchronized (this) {
       closed = true;
       hasWaiters = false;
-      left = List.copyOf(waiting);
+      remaining = List.copyOf(waiting);
       waiting.clear();
     }
-    left.forEach(WriteMemoryBudget::run);
+    remaining.forEach(WriteMemoryBudget::run);
   }
 
   /** See {@link WriteJournal#trim}; to be called periodically. */

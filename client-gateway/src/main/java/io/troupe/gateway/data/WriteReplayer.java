@@ -124,14 +124,14 @@ public final class WriteReplayer {
       withoutRanks.remove(osd);
     }
     OpenInode open = attempt.open;
-    UncommittedWrites kept = open.content().uncommitted();
+    UncommittedWrites uncommitted = open.content().uncommitted();
     boolean isJournaled = copy.isPresent() && !copy.get().isVolatile();
-    boolean isKept = copy.isPresent() && kept.add(osd, request, copy.get(), attempt, t);
-    if (!isKept) {
+    boolean isRetained = copy.isPresent() && uncommitted.add(osd, request, copy.get(), attempt, t);
+    if (!isRetained) {
       copy.ifPresent(WriteMemoryBudget.Copy::close);
     }
-    open.content().acknowledged(osd, t.incarnation(), isKept, isKept && isJournaled);
-    if (isKept) {
+    open.content().acknowledged(osd, t.incarnation(), isRetained, isRetained && isJournaled);
+    if (isRetained) {
       replayIfRestarted(open, osd, t.incarnation());
     }
   }
@@ -182,8 +182,8 @@ public final class WriteReplayer {
       return reply -> {
         if (reply instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)) {
           truncateEpoch = Math.max(truncateEpoch, (int) t.end());
-          UncommittedWrites kept = open.content().uncommitted();
-          if (t.sequence() != 0 && !kept.isEmpty() && kept.needsReplay(osd, t.incarnation())) {
+          UncommittedWrites uncommitted = open.content().uncommitted();
+          if (t.sequence() != 0 && !uncommitted.isEmpty() && uncommitted.needsReplay(osd, t.incarnation())) {
             staleOsds.put(osd, t.incarnation());
           }
         }
@@ -227,8 +227,8 @@ public final class WriteReplayer {
    */
   CompletionStage<Result<Long>> replay(OpenInode open, OsdId osd, long incarnation) {
     Key key = new Key(open.content().uncommitted(), osd);
-    CompletableFuture<Result<Long>> mine = new CompletableFuture<>();
-    CompletableFuture<Result<Long>> others = inFlight.putIfAbsent(key, mine);
+    CompletableFuture<Result<Long>> completion = new CompletableFuture<>();
+    CompletableFuture<Result<Long>> others = inFlight.putIfAbsent(key, completion);
     if (others != null) {
       return others;
     }
@@ -236,11 +236,11 @@ public final class WriteReplayer {
             open, osd, new ReplayOutcome(incarnation, Optional.empty(), Optional.empty()), 0)
         .whenComplete(
             (result, failure) -> {
-              inFlight.remove(key, mine);
-              mine.complete(
+              inFlight.remove(key, completion);
+              completion.complete(
                   failure == null ? result : Result.failed(Errno.EIO, String.valueOf(failure)));
             });
-    return mine;
+    return completion;
   }
 
   /**
@@ -252,12 +252,12 @@ public final class WriteReplayer {
    */
   private record ReplayOutcome(
       long incarnation, Optional<Result<Long>> lost, Optional<Result<Long>> failed) {
-    ReplayOutcome and(Result<Long> one) {
-      return switch (one) {
-        case Result.Ok<Long>(Long by) -> new ReplayOutcome(by, lost, failed);
+    ReplayOutcome and(Result<Long> writeResult) {
+      return switch (writeResult) {
+        case Result.Ok<Long>(Long osdIncarnation) -> new ReplayOutcome(osdIncarnation, lost, failed);
         case Result.Failed<Long> f when f.errno() == Errno.EEXIST ->
-            new ReplayOutcome(incarnation, Optional.of(one), failed);
-        case Result.Failed<Long> f -> new ReplayOutcome(incarnation, lost, Optional.of(one));
+            new ReplayOutcome(incarnation, Optional.of(writeResult), failed);
+        case Result.Failed<Long> f -> new ReplayOutcome(incarnation, lost, Optional.of(writeResult));
       };
     }
 
@@ -288,7 +288,7 @@ public final class WriteReplayer {
 
   private CompletionStage<Result<Long>> replayOne(
       OpenInode open, OsdId osd, UncommittedWrites.Replay replay) {
-    UncommittedWrites kept = open.content().uncommitted();
+    UncommittedWrites uncommitted = open.content().uncommitted();
     UncommittedWrites.Write w = replay.write();
     CompletionStage<Result<ObjectIoResult>> sent;
     try {
@@ -299,7 +299,7 @@ public final class WriteReplayer {
     return sent.handle(
         (result, failure) -> {
           if (result instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t) && t.sequence() != 0) {
-            kept.replayed(w, t);
+            uncommitted.replayed(w, t);
             return Result.ok(t.incarnation());
           }
           if (result instanceof Result.Failed<ObjectIoResult> f
@@ -308,7 +308,7 @@ public final class WriteReplayer {
             if (isLost) { // the next flush counts this loss
               open.content().logged().lost(open.losses() + 1);
             }
-            if (kept.abandonReplay(w, isLost)) {
+            if (uncommitted.abandonReplay(w, isLost)) {
               LOG.warn(
                   "file={} osd={} event=not-written-again cause=\"{}\"",
                   open.file(),
@@ -317,7 +317,7 @@ public final class WriteReplayer {
             }
             return isLost ? Result.failed(Errno.EEXIST, f.detail()) : f.as();
           }
-          kept.replayFailed(w);
+          uncommitted.replayFailed(w);
           return result instanceof Result.Failed<ObjectIoResult> f
               ? f.as()
               : Result.failed(Errno.EIO, "OSD " + osd + ": " + failure);

@@ -25,35 +25,35 @@ final class CacheInvalidationStamps {
     return ++now;
   }
 
-  void recalled(long subject) {
-    recalled[DelegationCacheKeys.slot(subject, BITS)] = next();
+  void recalled(long cacheKey) {
+    recalled[DelegationCacheKeys.slot(cacheKey, BITS)] = next();
   }
 
-  void beginChange(long subject) {
-    changing[DelegationCacheKeys.slot(subject, BITS)]++;
+  void beginChange(long cacheKey) {
+    changing[DelegationCacheKeys.slot(cacheKey, BITS)]++;
   }
 
   /** Ends a change; {@link #changed} follows. */
-  void endChange(long subject) {
-    changing[DelegationCacheKeys.slot(subject, BITS)]--;
+  void endChange(long cacheKey) {
+    changing[DelegationCacheKeys.slot(cacheKey, BITS)]--;
   }
 
-  void changed(long subject) {
-    changed[DelegationCacheKeys.slot(subject, BITS)] = next();
+  void changed(long cacheKey) {
+    changed[DelegationCacheKeys.slot(cacheKey, BITS)] = next();
   }
 
-  boolean isChanging(long subject) {
-    return changing[DelegationCacheKeys.slot(subject, BITS)] > 0;
+  boolean isChanging(long cacheKey) {
+    return changing[DelegationCacheKeys.slot(cacheKey, BITS)] > 0;
   }
 
-  boolean isRecalledSince(long subject, long stamp) {
-    return recalled[DelegationCacheKeys.slot(subject, BITS)] > stamp
+  boolean isRecalledSince(long cacheKey, long stamp) {
+    return recalled[DelegationCacheKeys.slot(cacheKey, BITS)] > stamp
         && rules.contains(DelegationClientSafetyRule.MIND_RECALLS_UNDER_WAY);
   }
 
-  boolean isUnchangedSince(long subject, long stamp) {
-    boolean isOwn = isChanging(subject) || changed[DelegationCacheKeys.slot(subject, BITS)] > stamp;
-    return !isRecalledSince(subject, stamp)
+  boolean isUnchangedSince(long cacheKey, long stamp) {
+    boolean isOwn = isChanging(cacheKey) || changed[DelegationCacheKeys.slot(cacheKey, BITS)] > stamp;
+    return !isRecalledSince(cacheKey, stamp)
         && !(isOwn && rules.contains(DelegationClientSafetyRule.MIND_OWN_CHANGES));
   }
 }

@@ -73,10 +73,10 @@ final class DelegationCache {
   }
 
   void onRecall(Recall recall) {
-    for (long subject : recall.subjects()) {
-      stamps.recalled(subject);
-      table.invalidate(subject);
-      markBlindIfAffected(subject);
+    for (long cacheKey : recall.subjects()) {
+      stamps.recalled(cacheKey);
+      table.invalidate(cacheKey);
+      markBlindIfAffected(cacheKey);
     }
     for (long file : recall.alone()) {
       stamps.recalled(file);
@@ -91,9 +91,9 @@ final class DelegationCache {
   }
 
   /** The name may refer to another inode by the time that it is removed. */
-  private void markBlindIfAffected(long subject) {
+  private void markBlindIfAffected(long cacheKey) {
     for (InFlightMetadataChange change : removals) {
-      if (change.names.stream().anyMatch(p -> p.subject() == subject)) {
+      if (change.names.stream().anyMatch(p -> p.subject() == cacheKey)) {
         markBlind(change);
       }
     }
@@ -296,7 +296,7 @@ final class DelegationCache {
   /** Applies a buffered change to the cache; {@link #onFlushed} follows. */
   void applyLocally(PredictedMetadataChange change) {
     long stamp = stamps.next();
-    change.subjects().forEach(subject -> deferred.merge(subject, 1, Integer::sum));
+    change.subjects().forEach(cacheKey -> deferred.merge(cacheKey, 1, Integer::sum));
     change.entries.forEach(e -> table.insertOwnChange(e.directory(), e.name(), e.inode()));
     for (Attributes a : change.inodes) {
       putAttributes(a, stamp);
@@ -304,10 +304,10 @@ final class DelegationCache {
         table.insert(a.inode()).attributes = null; // only the MRC knows whether it still exists
       }
     }
-    if (change.change() instanceof BufferedMetadataChange.Make made) {
-      DelegationCacheTable.Inode inode = initNewInode(change.attributes(), made.parent(), stamp);
+    if (change.change() instanceof BufferedMetadataChange.Make creation) {
+      DelegationCacheTable.Inode inode = initNewInode(change.attributes(), creation.parent(), stamp);
       inode.isClaimed = true;
-      if (made.xlocs().isPresent()) {
+      if (creation.xlocs().isPresent()) {
         markSoleWriter(inode);
         inode.isExclusive = true;
       }
@@ -324,24 +324,24 @@ final class DelegationCache {
     return inode;
   }
 
-  boolean isDeferred(long subject) {
-    return deferred.containsKey(subject);
+  boolean isDeferred(long cacheKey) {
+    return deferred.containsKey(cacheKey);
   }
 
   /**
    * Records that the MRC has applied a change of each key. Replies to earlier requests may lack it.
    */
-  void onFlushed(List<Long> subjects) {
-    for (Long subject : subjects) {
-      deferred.computeIfPresent(subject, (s, n) -> n > 1 ? n - 1 : null);
-      stamps.changed(subject);
+  void onFlushed(List<Long> cacheKeys) {
+    for (Long cacheKey : cacheKeys) {
+      deferred.computeIfPresent(cacheKey, (s, n) -> n > 1 ? n - 1 : null);
+      stamps.changed(cacheKey);
     }
   }
 
   /** Whether the MRC's reply to a request with that stamp is still current for the key. */
-  private boolean isCurrent(long subject, long stamp) {
-    return stamps.isUnchangedSince(subject, stamp)
-        && !(isDeferred(subject) && rules.contains(DelegationClientSafetyRule.MIND_DEFERRED));
+  private boolean isCurrent(long cacheKey, long stamp) {
+    return stamps.isUnchangedSince(cacheKey, stamp)
+        && !(isDeferred(cacheKey) && rules.contains(DelegationClientSafetyRule.MIND_DEFERRED));
   }
 
   // ---- reads
@@ -352,8 +352,8 @@ final class DelegationCache {
   }
 
   /** Whether a request to that partition with that stamp earns a delegation on the inode. */
-  private boolean isDelegated(int asked, long inode, long stamp) {
-    return PartitionId.numberOf(inode) == asked && isInCurrentLease(inode, stamp);
+  private boolean isDelegated(int requested, long inode, long stamp) {
+    return PartitionId.numberOf(inode) == requested && isInCurrentLease(inode, stamp);
   }
 
   private boolean isInCurrentLease(long inode, long stamp) {
@@ -397,15 +397,15 @@ final class DelegationCache {
 
   /** Every change of a name changes its directory, so that delegation covers absent names. */
   private void cacheListing(
-      int partition, long stamp, VolumeCommand.ReadDirectory asked, DirectoryPage page) {
-    long directory = asked.inode();
+      int partition, long stamp, VolumeCommand.ReadDirectory requested, DirectoryPage page) {
+    long directory = requested.inode();
     if (!isDelegated(partition, directory, stamp)
         || !isCurrent(directory, stamp)
         || page.entries().stream()
             .anyMatch(e -> entry(directory, e.name()) != e.attributes().inode())) {
       return;
     }
-    long after = Math.max(0, asked.afterCookie());
+    long after = Math.max(0, requested.afterCookie());
     CachedDirectoryListing listing =
         listing(directory)
             .filter(l -> l.reaches(after))
@@ -533,9 +533,9 @@ final class DelegationCache {
    *     its stored results, without granting delegations
    */
   void endChange(InFlightMetadataChange change, Result<?> reply, boolean isFirst) {
-    List<Long> subjects = change.subjects();
+    List<Long> cacheKeys = change.subjects();
     if (!change.isReport()) {
-      subjects.forEach(stamps::endChange);
+      cacheKeys.forEach(stamps::endChange);
     }
     Optional<MetadataCacheUpdate> after =
         isFirst && reply instanceof Result.Ok<?>
@@ -563,7 +563,7 @@ final class DelegationCache {
         .forEach(inode -> table.inode(inode).ifPresent(i -> invalidateChanged(i, change)));
     change.targets.forEach(table::dropListing); // a directory that was moved or removed
     after.ifPresent(a -> cacheResult(change, a));
-    subjects.forEach(stamps::changed);
+    cacheKeys.forEach(stamps::changed);
     removals.remove(change);
     if (change.isBlind) {
       blindChanges--;

@@ -127,10 +127,10 @@ final class DelegationCacheTable {
    * around.
    */
   List<Long> siblings(long directory, Name name, int max) {
-    long subject = DelegationCacheKeys.ofName(directory, name);
+    long cacheKey = DelegationCacheKeys.ofName(directory, name);
     List<Long> found = new ArrayList<>();
     for (Map<Long, Entry> part :
-        List.of(namesIn(directory).tailMap(subject), namesIn(directory).headMap(subject))) {
+        List.of(namesIn(directory).tailMap(cacheKey), namesIn(directory).headMap(cacheKey))) {
       for (Iterator<Entry> i = part.values().iterator(); i.hasNext() && found.size() < max; ) {
         found.add(i.next().inode());
       }
@@ -164,15 +164,15 @@ final class DelegationCacheTable {
     inode(directory).ifPresent(d -> d.listing = null);
   }
 
-  void invalidate(long subject) {
-    inodes.remove(subject);
-    DelegationCacheKeys.prefixOf(subject)
+  void invalidate(long cacheKey) {
+    inodes.remove(cacheKey);
+    DelegationCacheKeys.prefixOf(cacheKey)
         .ifPresent(
             first ->
                 entries.computeIfPresent(
                     first,
                     (same, names) -> {
-                      Entry gone = names.remove(subject);
+                      Entry gone = names.remove(cacheKey);
                       if (gone != null) {
                         markIncomplete(gone.directory());
                       }

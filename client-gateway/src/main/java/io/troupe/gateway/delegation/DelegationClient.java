@@ -253,14 +253,14 @@ public final class DelegationClient implements Delegations {
   }
 
   @Override
-  public long validNanos(Attributes shown) {
+  public long validNanos(Attributes visibleAttributes) {
     Optional<Attributes> held;
-    long left;
+    long remaining;
     synchronized (cache) {
-      held = cache.attributes(shown.inode());
-      left = remainingNanos(shown.inode());
+      held = cache.attributes(visibleAttributes.inode());
+      remaining = remainingNanos(visibleAttributes.inode());
     }
-    return held.map(context.writes()::overlay).filter(shown::equals).isPresent() ? left : 0;
+    return held.map(context.writes()::overlay).filter(visibleAttributes::equals).isPresent() ? remaining : 0;
   }
 
   @Override
@@ -275,9 +275,9 @@ public final class DelegationClient implements Delegations {
         < 0;
   }
 
-  private void markShared(Collection<Long> subjects) {
+  private void markShared(Collection<Long> cacheKeys) {
     long until = context.timer().nanos() + SHARED_NANOS;
-    subjects.forEach(any -> sharedUntil[DelegationCacheKeys.slot(any, SHARED_SLOT_BITS)] = until);
+    cacheKeys.forEach(any -> sharedUntil[DelegationCacheKeys.slot(any, SHARED_SLOT_BITS)] = until);
   }
 
   // ---- buffered changes
@@ -315,11 +315,11 @@ public final class DelegationClient implements Delegations {
       }
       Optional<LocalPermissionChecker> rights =
           LocalPermissionChecker.of(cache, context.cluster().grant());
-      MetadataChangePredictor forecast =
+      MetadataChangePredictor predictor =
           new MetadataChangePredictor(cache, partition, now, uid, rights);
       Optional<PredictedMetadataChange> change =
           operation
-              .apply(forecast)
+              .apply(predictor)
               .filter(
                   c -> rights.map(r -> r.allow(c.change(), context.session().get())).orElse(true))
               .filter(backlog);
@@ -330,12 +330,12 @@ public final class DelegationClient implements Delegations {
         changes++;
         return new Deferral.Made(change.get());
       }
-      return forecast.unclaimed().isEmpty()
-              || forecast.unclaimed().stream().anyMatch(this::isShared)
+      return predictor.unclaimed().isEmpty()
+              || predictor.unclaimed().stream().anyMatch(this::isShared)
           ? new Deferral.None()
           : new Deferral.Unclaimed(
-              forecast.unclaimed(),
-              forecast.prefetchCandidates(prefetchSizer.next()).stream()
+              predictor.unclaimed(),
+              predictor.prefetchCandidates(prefetchSizer.next()).stream()
                   .filter(i -> !isShared(i))
                   .toList());
     }
@@ -346,9 +346,9 @@ public final class DelegationClient implements Delegations {
    * requested again for a while.
    */
   public CompletionStage<Result<ExclusiveDelegationGrant>> claim(
-      PartitionId partition, Deferral.Unclaimed wanted) {
+      PartitionId partition, Deferral.Unclaimed missing) {
     List<Long> inodes =
-        Stream.concat(wanted.inodes().stream(), wanted.likely().stream())
+        Stream.concat(missing.inodes().stream(), missing.likely().stream())
             .distinct()
             .limit(VolumeCommand.MAX_CLAIMED)
             .toList();
@@ -360,17 +360,17 @@ public final class DelegationClient implements Delegations {
             .askVolume(partition, r -> new VolumeCommand.Claim(id(), inodes, r, number));
     return reply.thenApply(
         result -> {
-          List<Attributes> given =
+          List<Attributes> grantedInodes =
               result instanceof Result.Ok<ExclusiveDelegationGrant>(ExclusiveDelegationGrant c)
                   ? c.inodes()
                   : List.of();
           synchronized (cache) {
             if (leases.orElseThrow().claims(partition.number()).accepts(number)) {
-              stamp.ifPresent(s -> cache.onClaimed(partition.number(), s, given));
+              stamp.ifPresent(s -> cache.onClaimed(partition.number(), s, grantedInodes));
             }
             markShared(
-                wanted.inodes().stream()
-                    .filter(i -> given.stream().noneMatch(a -> a.inode() == i))
+                missing.inodes().stream()
+                    .filter(i -> grantedInodes.stream().noneMatch(a -> a.inode() == i))
                     .toList());
           }
           return result;
@@ -378,9 +378,9 @@ public final class DelegationClient implements Delegations {
   }
 
   /** Records that the MRC has applied buffered changes of these cache keys. */
-  public void handedOver(List<Long> subjects) {
+  public void handedOver(List<Long> cacheKeys) {
     synchronized (cache) {
-      cache.onFlushed(subjects);
+      cache.onFlushed(cacheKeys);
       flushCount++;
     }
   }
@@ -405,9 +405,9 @@ public final class DelegationClient implements Delegations {
   }
 
   /** Whether the cache key has an unflushed change. */
-  public boolean isDeferred(long subject) {
+  public boolean isDeferred(long cacheKey) {
     synchronized (cache) {
-      return cache.isDeferred(subject);
+      return cache.isDeferred(cacheKey);
     }
   }
 

@@ -177,7 +177,7 @@ final class DelegationLeaseRenewer {
       }
       releasedClaims = lease.claims.released();
     }
-    CompletionStage<Result<DelegationLease>> asked =
+    CompletionStage<Result<DelegationLease>> pendingReply =
         context
             .cluster()
             .askVolume(
@@ -194,11 +194,11 @@ final class DelegationLeaseRenewer {
                         r,
                         releasedClaims));
     var unused =
-        asked.thenAccept(
+        pendingReply.thenAccept(
             answer -> {
-              if (answer instanceof Result.Ok<DelegationLease>(DelegationLease given)) {
+              if (answer instanceof Result.Ok<DelegationLease>(DelegationLease grantedLease)) {
                 clearDeliveredAcks(partition, acknowledged, done);
-                onRenewed(partition, number, given, nanos, millis);
+                onRenewed(partition, number, grantedLease, nanos, millis);
               } else if (answer instanceof Result.Failed<DelegationLease> f
                   && f.errno() == Errno.EAGAIN) {
                 context.timer().after(RETRY_DELAY, () -> suspectFailover(partition));
@@ -230,8 +230,8 @@ final class DelegationLeaseRenewer {
   }
 
   private void onRenewed(
-      int partition, long requestNumber, DelegationLease given, long nanos, long millis) {
-    boolean recallsAll = given.recalls().stream().anyMatch(r -> r.cause() == Recall.Cause.ALL);
+      int partition, long requestNumber, DelegationLease grantedLease, long nanos, long millis) {
+    boolean recallsAll = grantedLease.recalls().stream().anyMatch(r -> r.cause() == Recall.Cause.ALL);
     boolean isNewLease;
     synchronized (cache) {
       DelegationLeaseState lease = leaseOf(partition);
@@ -239,26 +239,26 @@ final class DelegationLeaseRenewer {
         return;
       }
       lease.lastAnswered = requestNumber;
-      isNewLease = !lease.number.equals(OptionalLong.of(given.number()));
+      isNewLease = !lease.number.equals(OptionalLong.of(grantedLease.number()));
       if (isNewLease
           && (lease.number.isEmpty()
               || rules.contains(DelegationClientSafetyRule.FORGET_EARLIER_TERMS))) {
-        LOG.debug("partition={} term={} event=term-begins", id(partition), given.number());
+        LOG.debug("partition={} term={} event=term-begins", id(partition), grantedLease.number());
         cache.beginLease(partition);
       }
       // A restarted Volume that recalls everything has let no other client at the files.
       if (isNewLease && (lease.number.isEmpty() || !recallsAll)) {
         lease.generation++;
       }
-      lease.number = OptionalLong.of(given.number());
-      lease.untilNanos = nanos + TimeUnit.MILLISECONDS.toNanos(given.millis() - MARGIN_MILLIS);
-      lease.untilMillis = millis + given.millis() - MARGIN_MILLIS;
+      lease.number = OptionalLong.of(grantedLease.number());
+      lease.untilNanos = nanos + TimeUnit.MILLISECONDS.toNanos(grantedLease.millis() - MARGIN_MILLIS);
+      lease.untilMillis = millis + grantedLease.millis() - MARGIN_MILLIS;
     }
     if (isNewLease && !recallsAll) {
       var unused =
           reportSizes(filesIn(partition)).thenCombine(outer.lost(partition), (a, b) -> Done.DONE);
     }
-    given.recalls().forEach(recall -> onRecall(partition, recall));
+    grantedLease.recalls().forEach(recall -> onRecall(partition, recall));
   }
 
   // ---- recalls
@@ -296,9 +296,9 @@ final class DelegationLeaseRenewer {
             .thenRun(() -> acknowledgeRecall(partition, recall, true));
   }
 
-  private CompletionStage<?> flushBacklog(int partition, boolean isAskedFor) {
+  private CompletionStage<?> flushBacklog(int partition, boolean isRequested) {
     CompletableFuture<Done> flushed = new CompletableFuture<>();
-    if (isAskedFor && rules.contains(DelegationClientSafetyRule.HAND_OVER)) {
+    if (isRequested && rules.contains(DelegationClientSafetyRule.HAND_OVER)) {
       flushBacklog(partition, flushed);
     } else {
       flushed.complete(Done.DONE);
@@ -371,7 +371,7 @@ final class DelegationLeaseRenewer {
     var unused = outer.lost(partition);
     // Ending the lease releases the exclusive delegations, which must protect the remaining
     // backlog.
-    CompletionStage<Result<Done>> asked =
+    CompletionStage<Result<Done>> pendingReply =
         then(
             context.writes().handOver(partition),
             flushed ->
@@ -379,7 +379,7 @@ final class DelegationLeaseRenewer {
                     .cluster()
                     .askVolume(
                         id(partition), r -> new VolumeCommand.EndTerm(context.id(), number, r)));
-    return asked.toCompletableFuture();
+    return pendingReply.toCompletableFuture();
   }
 
   CompletionStage<Void> releaseAll() {

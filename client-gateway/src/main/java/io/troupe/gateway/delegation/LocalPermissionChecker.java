@@ -52,22 +52,22 @@ record LocalPermissionChecker(DelegationCache cache, KeyPermissions grant, UserI
   }
 
   /** Returns the attributes with the cluster's numbers of owner and group, or {@link #UNKNOWN}. */
-  Attributes inCluster(Attributes shown) {
-    Optional<DelegationCacheTable.Inode> held = cache.cachedInode(shown.inode());
+  Attributes inCluster(Attributes clientView) {
+    Optional<DelegationCacheTable.Inode> held = cache.cachedInode(clientView.inode());
     Caller owner =
         held.flatMap(inode -> inode.creator)
             .filter(
                 creator ->
-                    numbers.ownerToClient(creator).equals(new Caller(shown.uid(), shown.gid())))
+                    numbers.ownerToClient(creator).equals(new Caller(clientView.uid(), clientView.gid())))
             .orElseGet(
                 () ->
                     new Caller(
                         toClusterId(
                             numbers.uids(),
-                            shown.uid(),
+                            clientView.uid(),
                             held.filter(inode -> inode.hasOnlyInheritedXattrs).isPresent()),
-                        toClusterId(numbers.gids(), shown.gid(), false)));
-    return shown.withOwner(owner.uid(), owner.gid());
+                        toClusterId(numbers.gids(), clientView.gid(), false)));
+    return clientView.withOwner(owner.uid(), owner.gid());
   }
 
   /**
@@ -76,29 +76,29 @@ record LocalPermissionChecker(DelegationCache cache, KeyPermissions grant, UserI
    * @param isOwn whether this mount created the inode, so that the id "nobody" hides no unmapped
    *     user
    */
-  private static int toClusterId(UidGidMap map, int shown, boolean isOwn) {
-    if (shown == UidGidMap.NOBODY) {
-      return isOwn && map.toCluster(shown) == UidGidMap.NOBODY ? UidGidMap.NOBODY : UNKNOWN;
+  private static int toClusterId(UidGidMap map, int clientView, boolean isOwn) {
+    if (clientView == UidGidMap.NOBODY) {
+      return isOwn && map.toCluster(clientView) == UidGidMap.NOBODY ? UidGidMap.NOBODY : UNKNOWN;
     }
-    if (shown == 0 && map.find(0).isEmpty()) {
+    if (clientView == 0 && map.find(0).isEmpty()) {
       return 0;
     }
-    return map.isOfOne(shown) ? map.toCluster(shown) : UNKNOWN;
+    return map.isOfOne(clientView) ? map.toCluster(clientView) : UNKNOWN;
   }
 
   /** Whether the MRC will apply the change as the mount shows it. */
   boolean allow(BufferedMetadataChange change, ActorRef<?> unanswered) {
     return switch (change) {
       case BufferedMetadataChange.Mutation c -> {
-        VolumeCommand.Change asked = c.asChange(unanswered);
+        VolumeCommand.Change requested = c.asChange(unanswered);
         yield new NamespaceChangeAuthorizer(grant, c.uid(), this)
-                    .authorize(asked)
+                    .authorize(requested)
                     .toCompletableFuture()
                     .join()
                 instanceof
                 Result.Ok<NamespaceChangeAuthorizer.AuthorizedChange>(
                     NamespaceChangeAuthorizer.AuthorizedChange authorizedChange)
-            && hasSameVisibleEffect(asked, authorizedChange.change());
+            && hasSameVisibleEffect(requested, authorizedChange.change());
       }
       case BufferedMetadataChange.Vouch c ->
           new NamespaceChangeAuthorizer(grant, OptionalInt.empty(), this)
@@ -111,32 +111,32 @@ record LocalPermissionChecker(DelegationCache cache, KeyPermissions grant, UserI
   }
 
   /** Authorization may clear set-group-id, and a new owner may be shown by another number. */
-  private boolean hasSameVisibleEffect(VolumeCommand.Change asked, VolumeCommand.Change passed) {
-    if (asked instanceof VolumeCommand.MakeNode a && passed instanceof VolumeCommand.MakeNode p) {
+  private boolean hasSameVisibleEffect(VolumeCommand.Change requested, VolumeCommand.Change passed) {
+    if (requested instanceof VolumeCommand.MakeNode a && passed instanceof VolumeCommand.MakeNode p) {
       return a.mode() == p.mode();
     }
-    if (asked instanceof VolumeCommand.SetAttributes a
+    if (requested instanceof VolumeCommand.SetAttributes a
         && passed instanceof VolumeCommand.SetAttributes p) {
       int uid = p.change().uid().orElse(0);
       int gid = p.change().gid().orElse(0);
-      Caller shown = numbers.ownerToClient(new Caller(uid, gid));
+      Caller clientView = numbers.ownerToClient(new Caller(uid, gid));
       return a.change().mode().equals(p.change().mode())
           && uid != UNKNOWN
           && gid != UNKNOWN
-          && a.change().uid().orElse(shown.uid()) == shown.uid()
-          && a.change().gid().orElse(shown.gid()) == shown.gid();
+          && a.change().uid().orElse(clientView.uid()) == clientView.uid()
+          && a.change().gid().orElse(clientView.gid()) == clientView.gid();
     }
     return true;
   }
 
   /** The gate checks the path of an unmapped user separately, which the mount cannot predict. */
   @Override
-  public CompletionStage<Result<InodePermissions>> find(UserIdentity who, long inode, Name name) {
+  public CompletionStage<Result<InodePermissions>> find(UserIdentity userIdentity, long inode, Name name) {
     return AsyncResults.then(
         protection(inode, Math.max(0, cache.target(inode, name))),
         found ->
             AsyncResults.okIf(
-                !who.isNobody() || who.owns(found.attributes()), found, Errno.EACCES));
+                !userIdentity.isNobody() || userIdentity.owns(found.attributes()), found, Errno.EACCES));
   }
 
   @Override

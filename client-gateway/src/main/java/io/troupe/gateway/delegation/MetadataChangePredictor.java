@@ -109,7 +109,7 @@ public final class MetadataChangePredictor {
         .get()
         .map(
             reserved -> {
-              Attributes made =
+              Attributes newInode =
                   AttributeUpdateRules.ofNewInode(
                       directory.get(),
                       reserved.inode(),
@@ -119,20 +119,20 @@ public final class MetadataChangePredictor {
                       target.map(t -> t.length).orElse(0),
                       now);
               Optional<ReplicaLocationList> xlocs =
-                  Optional.of(reserved.xlocs()).filter(x -> made.isRegular());
+                  Optional.of(reserved.xlocs()).filter(x -> newInode.isRegular());
               Caller owner =
                   rights
                       .map(r -> r.ownerOfNew(directory.get(), caller))
-                      .orElseGet(() -> new Caller(made.uid(), made.gid()));
-              QuotaScope scope = new QuotaScope(owner.uid(), owner.gid(), made.trees());
+                      .orElseGet(() -> new Caller(newInode.uid(), newInode.gid()));
+              QuotaScope scope = new QuotaScope(owner.uid(), owner.gid(), newInode.trees());
               return new PredictedMetadataChange(
                   new BufferedMetadataChange.Make(
-                      now, parent, name, made.inode(), mode, rdev, caller, xlocs, target),
+                      now, parent, name, newInode.inode(), mode, rdev, caller, xlocs, target),
                   List.of(
-                      made,
+                      newInode,
                       AttributeUpdateRules.afterEntryChange(
-                          directory.get(), made.isDirectory() ? 1 : 0, now)),
-                  List.of(new DelegationCacheTable.Entry(parent, name, made.inode())),
+                          directory.get(), newInode.isDirectory() ? 1 : 0, now)),
+                  List.of(new DelegationCacheTable.Entry(parent, name, newInode.inode())),
                   Optional.of(new PredictedMetadataChange.Cost(parent, scope, Amount.ONE_FILE)));
             });
   }

@@ -14,7 +14,7 @@ public interface OuterCache {
    *
    * @param changed false if they may be unchanged
    */
-  CompletionStage<Void> recalled(List<Long> subjects, boolean changed);
+  CompletionStage<Void> recalled(List<Long> cacheKeys, boolean changed);
 
   /** Invalidates all entries of a partition, which may be unchanged. */
   CompletionStage<Void> lost(int partition);

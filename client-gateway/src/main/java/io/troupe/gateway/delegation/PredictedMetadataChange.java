@@ -31,7 +31,7 @@ public final class PredictedMetadataChange {
   final List<Attributes> inodes;
 
   final List<DelegationCacheTable.Entry> entries;
-  private final List<Long> subjects = new ArrayList<>(6);
+  private final List<Long> cacheKeys = new ArrayList<>(6);
 
   PredictedMetadataChange(
       BufferedMetadataChange change,
@@ -49,8 +49,8 @@ public final class PredictedMetadataChange {
     this.change = change;
     this.inodes = inodes;
     this.entries = entries;
-    inodes.forEach(a -> subjects.add(a.inode()));
-    entries.forEach(e -> subjects.add(DelegationCacheKeys.ofName(e.directory(), e.name())));
+    inodes.forEach(a -> cacheKeys.add(a.inode()));
+    entries.forEach(e -> cacheKeys.add(DelegationCacheKeys.ofName(e.directory(), e.name())));
   }
 
   public Optional<Cost> cost() {
@@ -68,6 +68,6 @@ public final class PredictedMetadataChange {
 
   /** Returns the cache keys of all changed inodes and names. */
   public List<Long> subjects() {
-    return subjects;
+    return cacheKeys;
   }
 }

@@ -77,11 +77,11 @@ record DirectoryOperations(
     if (mode.leavesWhiteout() && cluster.view().protocol() < ProtocolVersions.WHITEOUTS) {
       return failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version");
     }
-    IdempotencyRecord memo = mrc.mailbox().memo();
+    IdempotencyRecord idempotency = mrc.mailbox().memo();
     Supplier<CompletionStage<Result<Done>>> rename =
         () ->
             changes.rename(
-                parent, name, newParent, newName, mode, memo, () -> opener.flushCloses(parent));
+                parent, name, newParent, newName, mode, idempotency, () -> opener.flushCloses(parent));
     return mode.mayReplace() && calls.mayHaveUnsynced(mrc.syncsLater())
         ? syncBeforeReplace(parent, name, newParent, newName)
             .thenCompose(

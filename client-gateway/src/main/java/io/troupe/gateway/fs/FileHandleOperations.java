@@ -115,7 +115,7 @@ record FileHandleOperations(
   }
 
   CompletionStage<Result<Long>> append(
-      long handle, MemorySegment source, boolean clearsPrivileges, IdempotencyRecord memo) {
+      long handle, MemorySegment source, boolean clearsPrivileges, IdempotencyRecord idempotency) {
     OpenInode open = files.ofHandle(handle);
     if (open == null) {
       return badHandle(handle);
@@ -128,7 +128,7 @@ record FileHandleOperations(
     }
     syncIfMemoryLow(open);
     return withoutPrivileges(
-        open, clearsPrivileges, () -> open.beforeChange(() -> content.append(open, source, memo)));
+        open, clearsPrivileges, () -> open.beforeChange(() -> content.append(open, source, idempotency)));
   }
 
   /**
@@ -210,23 +210,23 @@ record FileHandleOperations(
   }
 
   CompletionStage<Result<Done>> flush(long handle) {
-    IdempotencyRecord memo = content.mrc().mailbox().memo();
+    IdempotencyRecord idempotency = content.mrc().mailbox().memo();
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
         : flush
             .close(open)
-            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), false, memo));
+            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), false, idempotency));
   }
 
   CompletionStage<Result<Done>> fsync(
-      long handle, FlushDurabilityLevel how, IdempotencyRecord memo) {
+      long handle, FlushDurabilityLevel level, IdempotencyRecord idempotency) {
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
         : flush
-            .flush(open, how)
-            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), true, memo));
+            .flush(open, level)
+            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), true, idempotency));
   }
 
   /**

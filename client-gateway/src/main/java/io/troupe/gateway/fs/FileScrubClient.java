@@ -47,18 +47,18 @@ record FileScrubClient(
   }
 
   private CompletionStage<Result<CheckedContent>> checkRemaining(
-      FileId file, List<OsdId> osds, long fromObject, CheckedContent soFar) {
+      FileId file, List<OsdId> osds, long fromObject, CheckedContent total) {
     if (osds.isEmpty()) {
-      return ok(soFar);
+      return ok(total);
     }
     OsdId osd = osds.getFirst();
     CompletionStage<Result<ReplicaExtents>> answer =
         retry.untilOneIsAnswered(
             waited -> RESEND_INTERVAL,
             () -> isAlive.test(osd),
-            left ->
+            remaining ->
                 cluster.askReplica(
-                    osd, file, r -> new ReplicaCommand.FindExtents(fromObject, r, true), left));
+                    osd, file, r -> new ReplicaCommand.FindExtents(fromObject, r, true), remaining));
     return then(
         answer,
         e -> {
@@ -66,7 +66,7 @@ record FileScrubClient(
             return failed(Errno.EOPNOTSUPP, "OSD " + osd + " runs an earlier version");
           }
           CheckedContent all =
-              soFar.and(new CheckedContent(e.bytes(), e.mended(), e.damaged(), e.notCompared()));
+              total.and(new CheckedContent(e.bytes(), e.mended(), e.damaged(), e.notCompared()));
           return e.nextObject() == Long.MAX_VALUE
               ? checkRemaining(file, osds.subList(1, osds.size()), 0, all)
               : checkRemaining(file, osds, e.nextObject(), all);

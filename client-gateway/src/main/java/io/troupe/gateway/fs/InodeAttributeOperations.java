@@ -46,15 +46,15 @@ record InodeAttributeOperations(
   }
 
   CompletionStage<Result<Attributes>> set(
-      long inode, AttributeChange change, IdempotencyRecord memo) {
+      long inode, AttributeChange change, IdempotencyRecord idempotency) {
     OpenInode open = files.ofInode(inode);
     if (open == null || (change.mtime().isEmpty() && change.mode().isEmpty())) {
-      return overlaid(() -> changes.setAttributes(inode, change, memo));
+      return overlaid(() -> changes.setAttributes(inode, change, idempotency));
     }
     // Serialized with the file's size reports: an earlier report must not undo the new time, or
     // clear a privilege that was set after the writes.
     Supplier<CompletionStage<Result<Attributes>>> set =
-        () -> flusher.runExclusively(open, () -> setOnOpenFile(open, inode, change, memo));
+        () -> flusher.runExclusively(open, () -> setOnOpenFile(open, inode, change, idempotency));
     // After the loss of a delegation lease, a later time would be mistaken for another client's
     // write.
     return change.mtime().filter(open::hasBufferedWritesBefore).isPresent()
@@ -63,20 +63,20 @@ record InodeAttributeOperations(
   }
 
   private CompletionStage<Result<Attributes>> setOnOpenFile(
-      OpenInode open, long inode, AttributeChange change, IdempotencyRecord memo) {
-    FileWriteState known = open.content();
+      OpenInode open, long inode, AttributeChange change, IdempotencyRecord idempotency) {
+    FileWriteState writeState = open.content();
     if (change.mode().isPresent()) {
-      known.onModeSet();
+      writeState.onModeSet();
     }
-    long writes = known.writesDone();
+    long writes = writeState.writesDone();
     return map(
-        changes.setAttributes(inode, change, memo),
+        changes.setAttributes(inode, change, idempotency),
         a -> {
           if (change.mtime().isPresent()) {
-            known.onTimesSet(a, writes);
+            writeState.onTimesSet(a, writes);
             writeBack.rolledBack(open);
           }
-          return known.overlay(a);
+          return writeState.overlay(a);
         });
   }
 

@@ -122,10 +122,10 @@ record MrcLockClient(
   }
 
   @Override
-  public CompletionStage<Result<List<Lock>>> findConflicts(long inode, Lock wanted) {
+  public CompletionStage<Result<List<Lock>>> findConflicts(long inode, Lock requested) {
     return mrc.ask(
         partition(inode),
-        r -> new VolumeCommand.FindLock(inode, opener.openTracker().session(), wanted, r));
+        r -> new VolumeCommand.FindLock(inode, opener.openTracker().session(), requested, r));
   }
 
   @Override

@@ -34,9 +34,9 @@ record PartitionBroadcaster(VolumeId volume, ClusterRpcClient cluster) {
   }
 
   /** Appends a value, or keeps the first failure. */
-  private static <T> Result<List<T>> append(Result<List<T>> some, Result<T> one) {
-    return some instanceof Result.Ok<List<T>>(List<T> values)
-        ? one.map(v -> Stream.concat(values.stream(), Stream.of(v)).toList())
-        : some;
+  private static <T> Result<List<T>> append(Result<List<T>> collected, Result<T> next) {
+    return collected instanceof Result.Ok<List<T>>(List<T> values)
+        ? next.map(v -> Stream.concat(values.stream(), Stream.of(v)).toList())
+        : collected;
   }
 }

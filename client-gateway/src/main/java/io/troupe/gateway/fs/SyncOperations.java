@@ -32,9 +32,9 @@ record SyncOperations(
     LostLockIoGuard fence,
     WriteBackErrorReporter refusals) {
   CompletionStage<Result<Done>> syncFile(long handle, FlushDurabilityLevel level) {
-    IdempotencyRecord memo = mrc.mailbox().memo(); // the fence may continue in a later message
+    IdempotencyRecord idempotency = mrc.mailbox().memo(); // the fence may continue in a later message
     return fence
-        .guardHandle(handle, () -> calls.fsync(handle, level, memo))
+        .guardHandle(handle, () -> calls.fsync(handle, level, idempotency))
         .thenApply(r -> refusals.fileSynced(handle, r));
   }
 

@@ -90,7 +90,7 @@ final class VolumeComponents {
   VolumeComponents(
       VolumeId volume,
       ClusterRpcClient sharedCluster,
-      MetadataRpcClient givenMrc,
+      MetadataRpcClient sharedMrc,
       StripedIo sharedIo,
       RetryExecutor sharedRetry,
       ActorRef<SessionEvent> session,
@@ -100,9 +100,9 @@ final class VolumeComponents {
       DelegationClientSetup setup) {
     this.volume = volume;
     MetadataRpcClient plain =
-        givenMrc.mailbox().equals(GatewayMailbox.NONE)
-            ? givenMrc.in(VolumeGatewayActor.withoutActorSystem())
-            : givenMrc;
+        sharedMrc.mailbox().equals(GatewayMailbox.NONE)
+            ? sharedMrc.in(VolumeGatewayActor.withoutActorSystem())
+            : sharedMrc;
     this.gateway = plain.mailbox();
     this.cluster = new GatewayActorRpcClient(sharedCluster, gateway);
     StripedIo unfenced = sharedIo.in(gateway);

@@ -514,10 +514,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
-    IdempotencyRecord memo = IdempotencyRecord.ofCall();
+    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
     return onInode(
         inode,
-        () -> parts.fence.guardInode(inode, () -> parts.opener.truncate(inode, sizeBytes, memo)));
+        () -> parts.fence.guardInode(inode, () -> parts.opener.truncate(inode, sizeBytes, idempotency)));
   }
 
   // ---- file data
@@ -569,8 +569,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Long>> append(
       long handle, MemorySegment source, boolean clearPrivileges) {
-    IdempotencyRecord memo = IdempotencyRecord.ofCall();
-    return onExtend(handle, () -> parts.calls.append(handle, source, clearPrivileges, memo));
+    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
+    return onExtend(handle, () -> parts.calls.append(handle, source, clearPrivileges, idempotency));
   }
 
   @Override

@@ -145,9 +145,9 @@ public final class VolumeQuotas {
       if (counts.isEmpty()) {
         return;
       }
-      Map<Long, SubtreeHardLinkCount> again = linkCounts(tree, after);
+      Map<Long, SubtreeHardLinkCount> recounted = linkCounts(tree, after);
       counts.values().stream()
-          .filter(count -> count.equals(again.get(count.inode())))
+          .filter(count -> count.equals(recounted.get(count.inode())))
           .collect(Collectors.groupingBy(count -> PartitionId.ofInode(volume, count.inode())))
           .forEach((partition, agreed) -> send(partition, tree, agreed));
       after = counts.lastKey();
@@ -156,9 +156,9 @@ public final class VolumeQuotas {
 
   private void send(PartitionId partition, long tree, List<SubtreeHardLinkCount> counts) {
     for (int from = 0; from < counts.size(); from += VolumeCommand.MAX_ENCLOSED) {
-      List<SubtreeHardLinkCount> some =
+      List<SubtreeHardLinkCount> batch =
           counts.subList(from, Math.min(counts.size(), from + VolumeCommand.MAX_ENCLOSED));
-      await(mrc.<Done>ask(partition, r -> new VolumeCommand.CountLinks(tree, some, r)));
+      await(mrc.<Done>ask(partition, r -> new VolumeCommand.CountLinks(tree, batch, r)));
     }
   }
 
@@ -213,10 +213,10 @@ public final class VolumeQuotas {
     inodes.stream()
         .collect(Collectors.groupingBy(inode -> PartitionId.ofInode(volume, inode)))
         .forEach(
-            (partition, some) ->
+            (partition, batch) ->
                 await(
                     mrc.<Integer>ask(
-                        partition, r -> new VolumeCommand.Enclose(tree, parent, some, r))));
+                        partition, r -> new VolumeCommand.Enclose(tree, parent, batch, r))));
     return inodes.size();
   }
 
@@ -225,11 +225,11 @@ public final class VolumeQuotas {
    * quota makes the directory a {@linkplain #enclose subtree}.
    */
   public void set(Account account, Amount limit) throws InterruptedException {
-    VolumeRecord known = record();
+    VolumeRecord volumeRecord = record();
     if (account.kind() == Account.Kind.DIRECTORY && !limit.isNone()) {
       enclose(account.id());
     }
-    if (!known.policy().features().contains(VolumeFeature.QUOTAS)) {
+    if (!volumeRecord.policy().features().contains(VolumeFeature.QUOTAS)) {
       if (limit.isNone()) {
         return;
       }
@@ -238,11 +238,11 @@ public final class VolumeQuotas {
               .call(
                   () ->
                       VolumeFeatureSwitch.change(
-                          cluster, known.name(), VolumeFeature.QUOTAS, true)));
+                          cluster, volumeRecord.name(), VolumeFeature.QUOTAS, true)));
       Thread.sleep(PROPAGATION_DELAY);
     }
     // Reverse order: until the first partition has the limit, it lends any amount to the others.
-    for (PartitionId partition : known.partitionIds().reversed()) {
+    for (PartitionId partition : volumeRecord.partitionIds().reversed()) {
       while (!await(
           mrc.<Boolean>ask(partition, r -> new VolumeCommand.SetQuota(account, limit, r)))) {
         Thread.sleep(POLL);

@@ -141,9 +141,9 @@ final class VolumeUsageCollector {
   }
 
   private CompletionStage<Result<VolumeUsage>> usageOf(PartitionId partition) {
-    CompletionStage<Result<VolumeUsage>> asked = mrc.read(partition, VolumeCommand.GetUsage::new);
+    CompletionStage<Result<VolumeUsage>> pendingReply = mrc.read(partition, VolumeCommand.GetUsage::new);
     CompletableFuture<Result<VolumeUsage>> answer =
-        asked
+        pendingReply
             .thenApply(
                 result -> {
                   if (result instanceof Result.Ok<VolumeUsage>(VolumeUsage usage)) {

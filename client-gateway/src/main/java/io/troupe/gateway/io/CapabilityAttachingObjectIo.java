@@ -92,23 +92,23 @@ public record CapabilityAttachingObjectIo(
       return io.delegate
           .transfer(osd, show, MemorySegment.ofArray(cachedCapability.signed()), remainingTimeout())
           .thenCompose(
-              shown -> {
-                if (shown instanceof Result.Ok<ObjectIoResult>) {
+              presentResult -> {
+                if (presentResult instanceof Result.Ok<ObjectIoResult>) {
                   cachedCapability.presentedTo().add(recipient);
                   return send(cachedCapability, recipient);
                 }
                 // The OSD cannot reach the MRC that signed the capability; another MRC may be
                 // master by now.
                 Optional<String> unchecked =
-                    shown instanceof Result.Failed<ObjectIoResult> f && f.errno() == Errno.EAGAIN
+                    presentResult instanceof Result.Failed<ObjectIoResult> f && f.errno() == Errno.EAGAIN
                         ? Optional.of(f.detail())
                         : Optional.empty();
-                if (isRefusal(shown) || unchecked.isPresent()) {
+                if (isRefusal(presentResult) || unchecked.isPresent()) {
                   io.capabilities.invalidate(cachedCapability);
                 }
                 return unchecked.isPresent()
                     ? failed(Errno.ETIMEDOUT, unchecked.get())
-                    : CompletableFuture.completedFuture(shown);
+                    : CompletableFuture.completedFuture(presentResult);
               });
     }
 

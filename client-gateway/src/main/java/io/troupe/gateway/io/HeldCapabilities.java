@@ -108,21 +108,21 @@ public final class HeldCapabilities {
   CompletionStage<Result<CachedCapability>> get(FileId file, int right, int view) {
     CacheKey key = new CacheKey(file, right);
     long now = timer.nanos();
-    Optional<CachedCapability> known =
+    Optional<CachedCapability> cachedEntry =
         find(key)
             .filter(h -> h.capability().view() >= view && now - h.requestedNanos() < USE_NANOS);
-    if (known.isEmpty()) {
+    if (cachedEntry.isEmpty()) {
       return renew(key);
     }
-    if (now - known.get().requestedNanos() > RENEW_NANOS) {
+    if (now - cachedEntry.get().requestedNanos() > RENEW_NANOS) {
       var unused = renew(key);
     }
-    return ok(known.get());
+    return ok(cachedEntry.get());
   }
 
   private CompletionStage<Result<CachedCapability>> renew(CacheKey key) {
-    CompletableFuture<Result<CachedCapability>> mine = new CompletableFuture<>();
-    CompletableFuture<Result<CachedCapability>> inFlight = renewals.putIfAbsent(key, mine);
+    CompletableFuture<Result<CachedCapability>> newRequest = new CompletableFuture<>();
+    CompletableFuture<Result<CachedCapability>> inFlight = renewals.putIfAbsent(key, newRequest);
     if (inFlight != null) {
       return inFlight;
     }
@@ -134,8 +134,8 @@ public final class HeldCapabilities {
                   Result<CachedCapability> found =
                       switch (result) {
                         case Result.Ok<Optional<CachedCapability>>(
-                                Optional<CachedCapability> given) ->
-                            given
+                                Optional<CachedCapability> issued) ->
+                            issued
                                 .<Result<CachedCapability>>map(Result::ok)
                                 .orElse(
                                     Result.failed(
@@ -147,8 +147,8 @@ public final class HeldCapabilities {
                     find(key).ifPresent(this::invalidate);
                   }
                   renewals.remove(key);
-                  mine.complete(found);
+                  newRequest.complete(found);
                 });
-    return mine;
+    return newRequest;
   }
 }

@@ -55,7 +55,7 @@ record ReplicaReadRedirector(Supplier<DirectoryView> view, ObjectStreamClient st
       MemorySegment memory,
       Duration timeout,
       Master master) {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     return master
         .ask(withReferral(request, ReadRedirectState.Step.ASKS, localMember(set, at)), timeout)
         .thenCompose(
@@ -67,9 +67,9 @@ record ReplicaReadRedirector(Supplier<DirectoryView> view, ObjectStreamClient st
               MasterFallback fallback =
                   (step, about) -> {
                     // The timeout applies twice: in the queue, and for the reply.
-                    long left = timeout.toNanos() - (System.nanoTime() - begun) / 2;
+                    long remainingNanos = timeout.toNanos() - (System.nanoTime() - startNanos) / 2;
                     return master.ask(
-                        withReferral(request, step, about), Duration.ofNanos(Math.max(1, left)));
+                        withReferral(request, step, about), Duration.ofNanos(Math.max(1, remainingNanos)));
                   };
               return ReadRedirect.decode(detail, request.lengthBytes())
                   .map(to -> follow(set, to, memory, fallback))

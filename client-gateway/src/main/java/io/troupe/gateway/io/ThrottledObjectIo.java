@@ -109,17 +109,17 @@ public final class ThrottledObjectIo {
       OsdId osd, ObjectRequest request, MemorySegment memory) {
     Key key = new Key(request.file(), osd);
     RequestQueue queue = queues.computeIfAbsent(key, k -> new RequestQueue());
-    QueuedRequest mine = new QueuedRequest(request, memory);
+    QueuedRequest newRequest = new QueuedRequest(request, memory);
     if (queue.inFlight < MAX_IN_FLIGHT && queue.waiting.isEmpty()) {
-      send(key, queue, mine);
+      send(key, queue, newRequest);
     } else if (queue.waiting.size() < MAX_WAITING) {
-      queue.waiting.add(mine);
-      expireAfter(retry.begin(() -> delegate.isAlive(osd)), osd, mine);
+      queue.waiting.add(newRequest);
+      expireAfter(retry.begin(() -> delegate.isAlive(osd)), osd, newRequest);
     } else {
-      mine.done.complete(
+      newRequest.done.complete(
           Result.failed(Errno.EIO, "too many requests for one file are queued for OSD " + osd));
     }
-    return mine.done;
+    return newRequest.done;
   }
 
   /**
@@ -167,14 +167,14 @@ public final class ThrottledObjectIo {
     retry
         .whileUnavailable(
             () -> checkAliveOrLocate(key, queue),
-            left ->
+            remaining ->
                 queue.migratedInView > w.request.viewVersion()
                     ? CompletableFuture.completedFuture(
                         Result.failed(
                             Errno.EAGAIN, "the file's data was migrated from OSD " + key.osd()))
                     // Half for the queue and half for the OSD, which thus never starts the request
                     // after the deadline.
-                    : delegate.transfer(key.osd(), w.request, w.memory, left.dividedBy(2)))
+                    : delegate.transfer(key.osd(), w.request, w.memory, remaining.dividedBy(2)))
         .whenComplete(
             (result, failure) -> {
               releaseSlot(key, queue);

@@ -156,17 +156,17 @@ public final class WriteJournalEntry {
 
   /** Moves the second half of the data, which must exceed one page, to a new entry. */
   public WriteJournalEntry split() {
-    int keptPages = WriteJournal.pagesFor(lengthBytes) / 2;
-    int keptBytes = keptPages * WriteJournal.PAGE_BYTES;
+    int retainedPages = WriteJournal.pagesFor(lengthBytes) / 2;
+    int retainedBytes = retainedPages * WriteJournal.PAGE_BYTES;
     WriteJournalEntry rest =
-        new WriteJournalEntry(journal, slab, page + keptPages, pages - keptPages);
+        new WriteJournalEntry(journal, slab, page + retainedPages, pages - retainedPages);
     journal.entrySplit();
     rest.record.asSlice(INODE).copyFrom(record.asSlice(INODE));
-    rest.record.set(JAVA_INT, OFFSET, record.get(JAVA_INT, OFFSET) + keptBytes);
-    rest.setLength(lengthBytes - keptBytes);
+    rest.record.set(JAVA_INT, OFFSET, record.get(JAVA_INT, OFFSET) + retainedBytes);
+    rest.setLength(lengthBytes - retainedBytes);
     rest.setState(state());
-    setLength(keptBytes); // until here both entries have the second half, which does no harm
-    pages = keptPages;
+    setLength(retainedBytes); // until here both entries have the second half, which does no harm
+    pages = retainedPages;
     return rest;
   }
 

@@ -151,9 +151,9 @@ public final class ClientLocks {
     underMonitor(
         () -> {
           if (number <= revokedUpTo && claimed instanceof Result.Ok<Boolean>) {
-            PendingLockRequest again = w.afterClaim(true);
-            if (claiming.replace(w.request(), w, again)) {
-              callbacks.add(() -> claim(again));
+            PendingLockRequest retried = w.afterClaim(true);
+            if (claiming.replace(w.request(), w, retried)) {
+              callbacks.add(() -> claim(retried));
             }
             return;
           }
@@ -212,8 +212,8 @@ public final class ClientLocks {
     }
   }
 
-  private void refused(PendingLockRequest w, Errno why) {
-    callbacks.add(() -> w.result().complete(Result.failed(why)));
+  private void refused(PendingLockRequest w, Errno reason) {
+    callbacks.add(() -> w.result().complete(Result.failed(reason)));
   }
 
   /** Fails a non-blocking request whose short grace period has ended. */
@@ -249,9 +249,9 @@ public final class ClientLocks {
   }
 
   /** Returns the files that have local locks, or whose locks the MRC grants. */
-  public synchronized List<Long> files(LongPredicate which) {
+  public synchronized List<Long> files(LongPredicate filter) {
     return Stream.concat(localLocks.inodes().stream(), shared.keySet().stream())
-        .filter(which::test)
+        .filter(filter::test)
         .toList();
   }
 
@@ -432,9 +432,9 @@ public final class ClientLocks {
     if ((isHeld || isDeadlock) && !w.mayHaveChanged()) {
       // Retry once: the conflicting owner may just have closed the file or been interrupted, and
       // not have reported that yet.
-      PendingLockRequest again = w.afterClaim(true);
-      claiming.put(w.request(), again); // so that a signal can cancel it meanwhile
-      timer.after(CONFLICT_GRACE, () -> retryShared(again));
+      PendingLockRequest retried = w.afterClaim(true);
+      claiming.put(w.request(), retried); // so that a signal can cancel it meanwhile
+      timer.after(CONFLICT_GRACE, () -> retryShared(retried));
       return;
     }
     callbacks.add(
@@ -463,9 +463,9 @@ public final class ClientLocks {
     return hasTold(inode -> true);
   }
 
-  public synchronized boolean hasTold(LongPredicate which) {
+  public synchronized boolean hasTold(LongPredicate filter) {
     return shared.entrySet().stream()
-        .noneMatch(e -> which.test(e.getKey()) && e.getValue().isUnreported());
+        .noneMatch(e -> filter.test(e.getKey()) && e.getValue().isUnreported());
   }
 
   /** Repeats the lock reports in case a message was lost. To be called about once a second. */
@@ -588,14 +588,14 @@ public final class ClientLocks {
   }
 
   /** Returns a lock that conflicts with the wanted one, if there is any. */
-  public CompletionStage<Result<Optional<Lock>>> conflict(long inode, Lock wanted) {
-    return port.mailbox().call(() -> findConflict(inode, wanted));
+  public CompletionStage<Result<Optional<Lock>>> conflict(long inode, Lock requested) {
+    return port.mailbox().call(() -> findConflict(inode, requested));
   }
 
-  private CompletionStage<Result<Optional<Lock>>> findConflict(long inode, Lock wanted) {
+  private CompletionStage<Result<Optional<Lock>>> findConflict(long inode, Lock requested) {
     if (isShared(inode)) {
       heard(inode); // a restarted MRC may not know this client
-      return find(inode, wanted);
+      return find(inode, requested);
     }
     return port.claim(inode, numbers.incrementAndGet())
         .thenCompose(
@@ -605,19 +605,19 @@ public final class ClientLocks {
                   return CompletableFuture.completedFuture(f.as());
                 }
                 heard(inode);
-                return find(inode, wanted);
+                return find(inode, requested);
               }
               synchronized (this) {
                 if (!shared.containsKey(inode)) {
-                  return ok(localLocks.conflict(inode, wanted));
+                  return ok(localLocks.conflict(inode, requested));
                 }
               }
-              return find(inode, wanted);
+              return find(inode, requested);
             });
   }
 
-  private CompletionStage<Result<Optional<Lock>>> find(long inode, Lock wanted) {
-    return map(port.findConflicts(inode, wanted), found -> found.stream().findFirst());
+  private CompletionStage<Result<Optional<Lock>>> find(long inode, Lock requested) {
+    return map(port.findConflicts(inode, requested), found -> found.stream().findFirst());
   }
 
   /** Drops all locks and fails all waiting requests. */

@@ -49,7 +49,7 @@ public interface FileLockBackend {
         }
 
         @Override
-        public CompletionStage<Result<List<Lock>>> findConflicts(long inode, Lock wanted) {
+        public CompletionStage<Result<List<Lock>>> findConflicts(long inode, Lock requested) {
           return ok(List.of());
         }
       };
@@ -95,5 +95,5 @@ public interface FileLockBackend {
    * Returns the locks that conflict with the wanted one. This client must have sent an update of
    * the file.
    */
-  CompletionStage<Result<List<Lock>>> findConflicts(long inode, Lock wanted);
+  CompletionStage<Result<List<Lock>>> findConflicts(long inode, Lock requested);
 }

@@ -131,11 +131,11 @@ final class SharedFileLockState<W> {
         .values()
         .removeIf(
             w -> {
-              boolean goes = which.test(w.waiter());
-              if (goes) {
+              boolean isCancelled = which.test(w.waiter());
+              if (isCancelled) {
                 gone.add(w.waiter());
               }
-              return goes;
+              return isCancelled;
             });
     needsUpdate |= !gone.isEmpty();
     return gone;
@@ -268,10 +268,10 @@ final class SharedFileLockState<W> {
       sentUnlocks = List.copyOf(pendingUnlocks);
       pendingUnlocks.clear();
     }
-    List<FileLockRequest> wanted = new ArrayList<>(requests.size());
-    requests.forEach((number, w) -> wanted.add(new FileLockRequest(number, w.lock(), w.waits())));
+    List<FileLockRequest> lockRequests = new ArrayList<>(requests.size());
+    requests.forEach((number, w) -> lockRequests.add(new FileLockRequest(number, w.lock(), w.waits())));
     return Optional.of(
-        new Update(currentUpdate, frees, (frees ? held : reservedAtMrc).held(), wanted));
+        new Update(currentUpdate, frees, (frees ? held : reservedAtMrc).held(), lockRequests));
   }
 
   /** Whether the update has not been superseded. */
@@ -321,22 +321,22 @@ final class SharedFileLockState<W> {
    * Completes a request. A cancelled one may have been granted; the next update releases that lock.
    */
   private void settle(FileLockRequest request, FileLockReply reply, List<Outcome<W>> outcomes) {
-    Request<W> mine = requests.get(request.number());
-    if (mine == null || reply.waiting().contains(request.number())) {
+    Request<W> ownRequest = requests.get(request.number());
+    if (ownRequest == null || reply.waiting().contains(request.number())) {
       return;
     }
     requests.remove(request.number());
     if (reply.granted().contains(request.number())) {
-      needsUpdate |= held.downgrades(mine.lock()); // other clients may wait for the downgrade
-      held.put(mine.lock());
-      reservedAtMrc.add(mine.lock());
-      outcomes.add(new Outcome<>(mine.waiter(), Optional.empty()));
+      needsUpdate |= held.downgrades(ownRequest.lock()); // other clients may wait for the downgrade
+      held.put(ownRequest.lock());
+      reservedAtMrc.add(ownRequest.lock());
+      outcomes.add(new Outcome<>(ownRequest.waiter(), Optional.empty()));
     } else {
-      Errno why = mine.waits() ? Errno.ENOLCK : Errno.EAGAIN;
+      Errno reason = ownRequest.waits() ? Errno.ENOLCK : Errno.EAGAIN;
       outcomes.add(
           new Outcome<>(
-              mine.waiter(),
-              Optional.of(reply.deadlocked().contains(request.number()) ? Errno.EDEADLK : why)));
+              ownRequest.waiter(),
+              Optional.of(reply.deadlocked().contains(request.number()) ? Errno.EDEADLK : reason)));
     }
   }
 }

@@ -154,8 +154,8 @@ public final class MetadataRpcClient {
   /**
    * Returns a view that reports its requests and replies to a holder, while that uses delegations.
    */
-  public MetadataRpcClient heldBy(DelegationClient who) {
-    Optional<DelegationClient> taking = Optional.of(who);
+  public MetadataRpcClient heldBy(DelegationClient delegationClient) {
+    Optional<DelegationClient> newHolder = Optional.of(delegationClient);
     return new MetadataRpcClient(
         cluster,
         retry,
@@ -163,7 +163,7 @@ public final class MetadataRpcClient {
         changes,
         incarnations,
         relaxed,
-        () -> who.areTaken() ? taking : Optional.empty(),
+        () -> delegationClient.areTaken() ? newHolder : Optional.empty(),
         dependency);
   }
 
@@ -207,8 +207,8 @@ public final class MetadataRpcClient {
    * Returns a view for requests that depend on only one {@linkplain
    * io.troupe.actors.delegation.DelegationCacheKeys cache key}.
    */
-  public MetadataRpcClient about(long subject) {
-    return with(new WriteBackDependency.OnCacheKey(subject));
+  public MetadataRpcClient about(long cacheKey) {
+    return with(new WriteBackDependency.OnCacheKey(cacheKey));
   }
 
   /** Returns a view for requests that may involve partitions other than their target. */
@@ -221,14 +221,14 @@ public final class MetadataRpcClient {
    */
   public <T> CompletionStage<Result<T>> behindDeferred(
       PartitionId partition, Supplier<CompletionStage<Result<T>>> ask) {
-    Optional<DelegationClient> by = holder.get();
+    Optional<DelegationClient> currentHolder = holder.get();
     // A removal that is queued for another partition may free the quota that this request needs.
     WriteBackDependency on =
         dependency instanceof WriteBackDependency.OnPartition && hasQuotas(partition)
             ? new WriteBackDependency.OnVolume()
             : dependency;
-    List<Integer> first = by.isPresent() ? on.partitions(by.get(), partition) : List.of();
-    return first.isEmpty() ? ask.get() : then(by.orElseThrow().handOver(first), over -> ask.get());
+    List<Integer> first = currentHolder.isPresent() ? on.partitions(currentHolder.get(), partition) : List.of();
+    return first.isEmpty() ? ask.get() : then(currentHolder.orElseThrow().handOver(first), flushed -> ask.get());
   }
 
   private boolean hasQuotas(PartitionId partition) {
@@ -258,17 +258,17 @@ public final class MetadataRpcClient {
       PartitionId partition,
       Function<ActorRef<Result<T>>, VolumeCommand.Read> command,
       Function<Result<T>, LongStream> keysInReply) {
-    Optional<DelegationClient> by = holder.get();
-    long before = by.map(DelegationClient::handOvers).orElse(0L);
-    if (by.isEmpty() || !by.get().behind().contains(partition.number())) {
+    Optional<DelegationClient> currentHolder = holder.get();
+    long before = currentHolder.map(DelegationClient::handOvers).orElse(0L);
+    if (currentHolder.isEmpty() || !currentHolder.get().behind().contains(partition.number())) {
       return read(partition, command);
     }
     MetadataRpcClient flushingAll = with(new WriteBackDependency.OnPartition());
     return read(partition, command)
         .thenCompose(
             answer ->
-                keysInReply.apply(answer).anyMatch(by.get()::isDeferred)
-                        || by.get().handOvers() != before
+                keysInReply.apply(answer).anyMatch(currentHolder.get()::isDeferred)
+                        || currentHolder.get().handOvers() != before
                     ? flushingAll.read(partition, command)
                     : CompletableFuture.completedFuture(answer));
   }
@@ -323,8 +323,8 @@ public final class MetadataRpcClient {
 
   private <T> CompletionStage<Result<T>> attempt(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
-    Optional<DelegationClient> by = holder.get();
-    OptionalLong stamp = by.isPresent() ? by.get().asks(partition) : OptionalLong.empty();
+    Optional<DelegationClient> currentHolder = holder.get();
+    OptionalLong stamp = currentHolder.isPresent() ? currentHolder.get().asks(partition) : OptionalLong.empty();
     if (stamp.isEmpty()) {
       return cluster.askVolume(partition, command);
     }
@@ -336,17 +336,17 @@ public final class MetadataRpcClient {
               VolumeCommand asked = command.apply(r);
               if (asked instanceof VolumeCommand.Read c) {
                 read.complete(c);
-                return new VolumeCommand.Held(by.get().id(), c);
+                return new VolumeCommand.Held(currentHolder.get().id(), c);
               }
               return asked;
             });
     return answer.thenApply(
         result -> {
           if (result instanceof Result.Failed<T> f && f.errno() == Errno.EAGAIN) {
-            by.get().doubt(partition);
+            currentHolder.get().doubt(partition);
           }
           if (read.isDone()) {
-            by.get().read(partition, stamp.getAsLong(), read.join(), result);
+            currentHolder.get().read(partition, stamp.getAsLong(), read.join(), result);
           }
           return result;
         });
@@ -387,7 +387,7 @@ public final class MetadataRpcClient {
   /** Sends a change that takes effect once, even if another process retries it. */
   public <T> CompletionStage<Result<T>> once(
       PartitionId partition,
-      IdempotencyRecord memo,
+      IdempotencyRecord idempotency,
       Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
     AtomicBoolean opens = new AtomicBoolean();
     Optional<InFlightChangeTracker> held =
@@ -395,7 +395,7 @@ public final class MetadataRpcClient {
     CompletionStage<Result<T>> answer =
         changeAfterFlush(
             partition,
-            memo,
+            idempotency,
             held,
             attempt ->
                 cluster.askVolume(
@@ -418,7 +418,7 @@ public final class MetadataRpcClient {
   /** Sends a change to a File. It takes effect once, even if another process retries it. */
   public <T> CompletionStage<Result<T>> once(
       FileId file,
-      IdempotencyRecord memo,
+      IdempotencyRecord idempotency,
       BiFunction<RequestAttemptContext, ActorRef<Result<T>>, FileCommand> command) {
     Optional<InFlightChangeTracker> held =
         holder.get().map(h -> new InFlightChangeTracker(h, file.partition()));
@@ -426,7 +426,7 @@ public final class MetadataRpcClient {
         (hasQuotas(file.partition()) ? across() : about(file.inode()))
             .changeAfterFlush(
                 file.partition(),
-                memo,
+                idempotency,
                 held,
                 attempt ->
                     cluster.askFile(
@@ -452,10 +452,10 @@ public final class MetadataRpcClient {
 
   private <T> CompletionStage<Result<T>> changeAfterFlush(
       PartitionId partition,
-      IdempotencyRecord memo,
+      IdempotencyRecord idempotency,
       Optional<InFlightChangeTracker> held,
       Function<RequestAttemptContext, CompletionStage<Result<T>>> ask) {
-    return behindDeferred(partition, () -> retryWithOperationId(partition, memo, held, ask))
+    return behindDeferred(partition, () -> retryWithOperationId(partition, idempotency, held, ask))
         .whenComplete((result, failure) -> held.ifPresent(h -> h.finish(result)));
   }
 
@@ -465,26 +465,26 @@ public final class MetadataRpcClient {
    */
   private <T> CompletionStage<Result<T>> retryWithOperationId(
       PartitionId partition,
-      IdempotencyRecord memo,
+      IdempotencyRecord idempotency,
       Optional<InFlightChangeTracker> held,
       Function<RequestAttemptContext, CompletionStage<Result<T>>> ask) {
     Optional<OperationId> before =
-        memo.before()
+        idempotency.before()
             .filter(n -> !n.isDeferred())
             .map(n -> new OperationId(new UUID(n.a(), n.b()), (int) n.c(), n.d()));
-    Optional<OperationId> taken = before.or(changes::allocate);
-    if (taken.isEmpty()) {
+    Optional<OperationId> allocatedId = before.or(changes::allocate);
+    if (allocatedId.isEmpty()) {
       return failed(Errno.EIO, "this client has " + OperationId.PLACES + " changes in flight");
     }
-    OperationId id = taken.get();
-    memo.note(
+    OperationId id = allocatedId.get();
+    idempotency.note(
         new IdempotencyRecord.Note(
             id.client().getMostSignificantBits(),
             id.client().getLeastSignificantBits(),
             id.place(),
             id.number()));
     AtomicBoolean asked = new AtomicBoolean(before.isPresent());
-    long begun = retry.timer().nanos();
+    long startNanos = retry.timer().nanos();
     long begunAwake = retry.timer().awakeNanos();
     Function<MrcIncarnationCache.Entry, CompletionStage<Result<T>>> attempt =
         s -> {
@@ -497,25 +497,25 @@ public final class MetadataRpcClient {
                   Optional.of(durability.get()));
           held.ifPresent(h -> h.beforeAttempt(next));
           return ask.apply(
-              isWatched(partition.volume()) ? next.by(requester(memo.uid()), List.of()) : next);
+              isWatched(partition.volume()) ? next.by(requester(idempotency.uid()), List.of()) : next);
         };
     return retry
         .whileUnanswered(
             () -> {
-              if (retry.timer().nanos() - begun > MAX_RETRY_PERIOD.toNanos()) {
+              if (retry.timer().nanos() - startNanos > MAX_RETRY_PERIOD.toNanos()) {
                 return CompletableFuture.completedFuture(
                     Result.<T>failed(Errno.EIO, "no MRC has answered for a day"));
               }
-              Optional<MrcIncarnationCache.Entry> known =
+              Optional<MrcIncarnationCache.Entry> cachedIncarnation =
                   asked.get() ? Optional.empty() : incarnations.last(partition);
-              return known.isPresent()
-                  ? attempt.apply(known.get())
+              return cachedIncarnation.isPresent()
+                  ? attempt.apply(cachedIncarnation.get())
                   : then(incarnations.query(cluster, partition), r -> attempt.apply(r.entry()));
             })
         .whenComplete(
             (result, failure) -> {
               if (before.isEmpty()) {
-                memo.afterwards(() -> changes.release(id));
+                idempotency.afterwards(() -> changes.release(id));
               }
             });
   }

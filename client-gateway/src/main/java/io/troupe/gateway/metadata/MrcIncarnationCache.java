@@ -25,7 +25,7 @@ final class MrcIncarnationCache {
   private static final Duration MAX_AGE = Duration.ofMinutes(5);
 
   private final Timer timer;
-  private final Map<PartitionId, Entry> known = new ConcurrentHashMap<>();
+  private final Map<PartitionId, Entry> byPartition = new ConcurrentHashMap<>();
 
   /** An incarnation that has replied. */
   static final class Entry {
@@ -67,7 +67,7 @@ final class MrcIncarnationCache {
 
   /** Returns the incarnation that replied last, unless that was too long ago. */
   Optional<Entry> last(PartitionId partition) {
-    return Optional.ofNullable(known.get(partition))
+    return Optional.ofNullable(byPartition.get(partition))
         .filter(s -> timer.nanos() - s.answeredNanos < MAX_AGE.toNanos());
   }
 
@@ -90,7 +90,7 @@ final class MrcIncarnationCache {
   private Reply onReply(
       PartitionId partition, PartitionServerIncarnation reported, long sentNanos) {
     Entry entry =
-        known.compute(
+        byPartition.compute(
             partition,
             (p, last) ->
                 last != null && last.incarnation.equals(reported) ? last : new Entry(reported));

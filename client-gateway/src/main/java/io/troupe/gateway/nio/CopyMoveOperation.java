@@ -83,12 +83,12 @@ final class CopyMoveOperation {
 
   /** Returns false, and does nothing, if source and target are the same file. */
   private boolean copy(Attributes from) throws IOException {
-    NioPathResolver.ResolvedPath place = target.fileSystem().operations().find(target, false);
-    if (place.attributes().isEmpty()) {
+    NioPathResolver.ResolvedPath resolvedTarget = target.fileSystem().operations().find(target, false);
+    if (resolvedTarget.attributes().isEmpty()) {
       createCopy(from, target);
       return true;
     }
-    Attributes existing = place.attributes().get();
+    Attributes existing = resolvedTarget.attributes().get();
     if (source.fileSystem() == target.fileSystem() && existing.inode() == from.inode()) {
       return false;
     }
@@ -98,7 +98,7 @@ final class CopyMoveOperation {
     TroupePath parent =
         TroupePath.absolute(
             target.fileSystem(),
-            place.realPath().subList(0, Math.max(0, place.realPath().size() - 1)));
+            resolvedTarget.realPath().subList(0, Math.max(0, resolvedTarget.realPath().size() - 1)));
     TroupePath temporary = parent.child(Name.of(".troupe-copy-" + UUID.randomUUID()));
     createCopy(from, temporary);
     boolean done = false;
@@ -119,7 +119,7 @@ final class CopyMoveOperation {
     }
     NioPathOperations nioPathOperations = to.fileSystem().operations();
     int mode = (from.mode() & 0777) & ~nioPathOperations.creationDefaults().umask();
-    boolean made = false;
+    boolean succeeded = false;
     try {
       switch (from.type()) {
         case DIRECTORY -> nioPathOperations.makeDirectory(to, mode);
@@ -134,12 +134,12 @@ final class CopyMoveOperation {
         copyXattrs(from.inode(), to);
         copyAttributes(from, to);
       }
-      made = true;
+      succeeded = true;
     } catch (FileAlreadyExistsException e) {
-      made = true; // another client created the file, so keep it
+      succeeded = true; // another client created the file, so keep it
       throw e;
     } finally {
-      if (!made) {
+      if (!succeeded) {
         discard(to);
       }
     }

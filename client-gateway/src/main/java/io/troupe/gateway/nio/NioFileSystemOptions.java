@@ -60,20 +60,20 @@ record NioFileSystemOptions(
   TroupeFileSystem open(TroupeFileSystemProvider provider, VolumeUri volumeUri, Runnable onClose)
       throws IOException {
     TroupeClient used = client.isPresent() ? client.get() : connect(volumeUri);
-    TroupeFileSystem made = null;
+    TroupeFileSystem created = null;
     try {
       VolumeFileSystem fs =
           NioErrorMapper.join(used.openFileSystem(volumeUri.volume()), Path.of(volumeUri.volume()));
-      made =
+      created =
           new TroupeFileSystem(
               provider,
               volumeUri,
               fs,
               fileCreationDefaults,
               () -> close(fs, used, volumeUri, onClose));
-      return made;
+      return created;
     } finally {
-      if (made == null && client.isEmpty()) {
+      if (created == null && client.isEmpty()) {
         used.close();
       }
     }

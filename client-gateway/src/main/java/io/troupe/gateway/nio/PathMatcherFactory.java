@@ -39,8 +39,8 @@ final class PathMatcherFactory {
     return path -> pattern.matcher(path.toString()).matches();
   }
 
-  private PatternSyntaxException syntaxError(String why) {
-    return new PatternSyntaxException(why, glob, at - 1);
+  private PatternSyntaxException syntaxError(String reason) {
+    return new PatternSyntaxException(reason, glob, at - 1);
   }
 
   private boolean atEnd() {

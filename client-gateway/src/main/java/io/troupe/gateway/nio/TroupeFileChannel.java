@@ -376,7 +376,7 @@ final class TroupeFileChannel extends FileChannel {
   }
 
   @Override
-  public MappedByteBuffer map(MapMode how, long offset, long size) {
+  public MappedByteBuffer map(MapMode mapMode, long offset, long size) {
     throw new UnsupportedOperationException(
         "files of a volume cannot be mapped by this provider; those of a mount can");
   }

@@ -101,16 +101,16 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
         throw new FileSystemAlreadyExistsException(volumeUri.toString());
       }
     }
-    TroupeFileSystem made = null;
+    TroupeFileSystem created = null;
     try {
-      made = nioFileSystemOptions.open(this, volumeUri, () -> forget(volumeUri));
-      return made;
+      created = nioFileSystemOptions.open(this, volumeUri, () -> forget(volumeUri));
+      return created;
     } finally {
       synchronized (open) {
-        if (made == null) {
+        if (created == null) {
           open.remove(volumeUri);
         } else {
-          open.put(volumeUri, Optional.of(made));
+          open.put(volumeUri, Optional.of(created));
         }
       }
     }

@@ -43,8 +43,8 @@ final class TroupeInputStream extends InputStream {
     long done = 0;
     channel.path().fileSystem().awaitWrites(channel.inode());
     byte[] buffer = new byte[COPY_BYTES];
-    try (InputStream ahead = channel.file().inputStream(begin)) {
-      for (int n = next(ahead, buffer); n >= 0; n = next(ahead, buffer)) {
+    try (InputStream readAhead = channel.file().inputStream(begin)) {
+      for (int n = next(readAhead, buffer); n >= 0; n = next(readAhead, buffer)) {
         out.write(buffer, 0, n);
         done += n;
         channel.position(begin + done);
@@ -53,10 +53,10 @@ final class TroupeInputStream extends InputStream {
     return done;
   }
 
-  private int next(InputStream ahead, byte[] buffer) throws IOException {
+  private int next(InputStream readAhead, byte[] buffer) throws IOException {
     channel.requireOpen();
     try {
-      return ahead.read(buffer);
+      return readAhead.read(buffer);
     } catch (IOException e) {
       throw NioErrorMapper.of(e, channel.path());
     }

@@ -102,14 +102,14 @@ public final class FileOpener implements WriteBackOpenTracker {
 
   /** Fetches the partition's incarnation, and adjusts the clock to the time in the reply. */
   private CompletionStage<Result<PartitionServerIncarnation>> incarnation(PartitionId partition) {
-    Instant asked = clock.localInstant();
+    Instant requestedAt = clock.localInstant();
     return mrc.incarnation(partition)
         .thenApply(
             result -> {
               if (result
                       instanceof Result.Ok<PartitionServerIncarnation>(PartitionServerIncarnation i)
                   && i.toldMicros() != 0) {
-                clock.onReply(asked, FileTime.of(i.toldAt()));
+                clock.onReply(requestedAt, FileTime.of(i.toldAt()));
               }
               return result;
             });
@@ -142,20 +142,20 @@ public final class FileOpener implements WriteBackOpenTracker {
       Caller caller,
       boolean exclusive,
       boolean truncate,
-      IdempotencyRecord memo) {
+      IdempotencyRecord idempotency) {
     return trackOpen(
         since ->
             then(
-                changes.create(parent, name, mode, caller, memo),
+                changes.create(parent, name, mode, caller, idempotency),
                 outcome ->
                     switch (outcome) {
                       case CreateOutcome.Buffered(AttributesAndLayout file) ->
                           toHandle(file, since);
                       case CreateOutcome.AlreadyApplied(long inode) -> open(inode, false);
-                      case CreateOutcome.NotBuffered _ when memo.before().isPresent() ->
-                          createResent(parent, name, mode, caller, exclusive, truncate, memo);
+                      case CreateOutcome.NotBuffered _ when idempotency.before().isPresent() ->
+                          createResent(parent, name, mode, caller, exclusive, truncate, idempotency);
                       case CreateOutcome.NotBuffered _ ->
-                          createAtMrc(parent, name, mode, caller, exclusive, truncate, memo, since);
+                          createAtMrc(parent, name, mode, caller, exclusive, truncate, idempotency, since);
                     }));
   }
 
@@ -166,16 +166,16 @@ public final class FileOpener implements WriteBackOpenTracker {
       Caller caller,
       boolean exclusive,
       boolean truncate,
-      IdempotencyRecord memo) {
+      IdempotencyRecord idempotency) {
     // Any open that the first attempt counted has ended with its process.
-    CompletionStage<Result<CreateFileReply>> made =
+    CompletionStage<Result<CreateFileReply>> createReply =
         mrc.once(
             partitionOf(parent),
-            memo,
+            idempotency,
             r ->
                 new VolumeCommand.CreateFile(
                     parent, name, mode, caller, exclusive, Optional.empty(), r));
-    var opened = then(made, created -> open(created.file().attributes().inode(), truncate));
+    var opened = then(createReply, created -> open(created.file().attributes().inode(), truncate));
     return recover(
         opened, Errno.EXDEV, f -> openInOtherPartition(parent, name, mode, caller, truncate));
   }
@@ -223,9 +223,9 @@ public final class FileOpener implements WriteBackOpenTracker {
 
   /** Truncates a file, which need not be open. */
   public CompletionStage<Result<Attributes>> truncate(
-      long inode, long sizeBytes, IdempotencyRecord memo) {
+      long inode, long sizeBytes, IdempotencyRecord idempotency) {
     return map(
-        truncateClient.truncate(new FileId(volume, inode), sizeBytes, memo), this::applyTruncate);
+        truncateClient.truncate(new FileId(volume, inode), sizeBytes, idempotency), this::applyTruncate);
   }
 
   private Attributes applyTruncate(AttributesAndLayout d) {
@@ -250,15 +250,15 @@ public final class FileOpener implements WriteBackOpenTracker {
       Caller caller,
       boolean exclusive,
       boolean truncate,
-      IdempotencyRecord memo,
+      IdempotencyRecord idempotency,
       long since) {
-    Instant asked = clock.localInstant();
+    Instant requestedAt = clock.localInstant();
     OpenCountReporter.PendingOpen pendingOpen =
         opens.beginOpen(partitionOf(parent), OptionalLong.empty());
     CompletionStage<Result<CreateFileReply>> s =
         mrc.once(
             partitionOf(parent),
-            memo,
+            idempotency,
             r ->
                 new VolumeCommand.CreateFile(
                     parent, name, mode, caller, exclusive, Optional.of(opens.session()), r));
@@ -272,7 +272,7 @@ public final class FileOpener implements WriteBackOpenTracker {
               }
               CreateFileReply created = result.orThrow();
               if (created.created()) {
-                clock.onReply(asked, created.file().attributes().ctime());
+                clock.onReply(requestedAt, created.file().attributes().ctime());
               }
               long inode = created.file().attributes().inode();
               if (created.created() || (!truncate && created.file().xlocs().isEmpty())) {
@@ -368,7 +368,7 @@ public final class FileOpener implements WriteBackOpenTracker {
     }
     OptionalLong handle = openFileTable.add(new FileId(volume, inode), d, since);
     if (handle.isEmpty()) {
-      return trackOpen(again -> toHandleOrClose(inode, describeAtMrc(inode), again));
+      return trackOpen(retrySince -> toHandleOrClose(inode, describeAtMrc(inode), retrySince));
     }
     OpenInode open = openFileTable.ofHandle(handle.getAsLong());
     if (open != null) {

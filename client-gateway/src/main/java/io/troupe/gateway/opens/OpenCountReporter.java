@@ -164,9 +164,9 @@ public final class OpenCountReporter {
       long inode,
       Result<Done> answer,
       OpenCountStateMachine.ClaimContext claimContext) {
-    boolean given = answer instanceof Result.Ok<Done>;
+    boolean granted = answer instanceof Result.Ok<Done>;
     boolean refused = answer instanceof Result.Failed<Done> f && f.errno() == Errno.ENOLCK;
-    return !(given || refused) || stateOf(partition).onLockClaimReply(inode, given, claimContext);
+    return !(granted || refused) || stateOf(partition).onLockClaimReply(inode, granted, claimContext);
   }
 
   /** Whether all opens have been reported to the MRCs. */

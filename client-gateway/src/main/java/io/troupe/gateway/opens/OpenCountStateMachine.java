@@ -178,11 +178,11 @@ final class OpenCountStateMachine {
   }
 
   /** Handles an acknowledged batch, and returns the next one, as {@link #close} does. */
-  Optional<CloseBatch> onClosed(CloseBatch which) {
-    List<Long> inodes = sent.remove(which.number());
+  Optional<CloseBatch> onClosed(CloseBatch request) {
+    List<Long> inodes = sent.remove(request.number());
     if (inodes != null) {
-      unanswered.remove(which.number());
-      strays.remove(which.number());
+      unanswered.remove(request.number());
+      strays.remove(request.number());
       for (long inode : inodes) {
         closing.computeIfPresent(inode, (i, n) -> n > 1 ? n - 1 : null);
       }
@@ -191,18 +191,18 @@ final class OpenCountStateMachine {
   }
 
   /** Handles a missing reply. The batch may have arrived, so it is resent with the same number. */
-  void onCloseFailed(CloseBatch which) {
-    if (sent.containsKey(which.number())) {
-      unanswered.add(which.number());
+  void onCloseFailed(CloseBatch request) {
+    if (sent.containsKey(request.number())) {
+      unanswered.add(request.number());
     }
   }
 
   /** Handles a batch that reached a newer incarnation, which may have counted later opens. */
-  void onCloseStale(CloseBatch which) {
-    if (incarnation.filter(which.incarnation()::equals).isPresent()) {
+  void onCloseStale(CloseBatch request) {
+    if (incarnation.filter(request.incarnation()::equals).isPresent()) {
       incarnation = Optional.empty();
     }
-    onCloseFailed(which);
+    onCloseFailed(request);
   }
 
   /** Returns the batches to resend. Their replies are handled like those of first attempts. */
@@ -287,14 +287,14 @@ final class OpenCountStateMachine {
    * @return false if the incarnation or session has changed since, so that the claim must be sent
    *     again
    */
-  boolean onLockClaimReply(long inode, boolean given, ClaimContext claimContext) {
-    if (!given) {
+  boolean onLockClaimReply(long inode, boolean granted, ClaimContext claimContext) {
+    if (!granted) {
       locks.remove(inode, LockClaim.ASKED); // earlier locks are reported until they are shared
 
     } else if (claimContext().equals(claimContext)) {
       locks.replace(inode, LockClaim.GIVEN);
     }
-    return !given || claimContext().equals(claimContext);
+    return !granted || claimContext().equals(claimContext);
   }
 
   // ---- the incarnation
@@ -396,32 +396,32 @@ final class OpenCountStateMachine {
    * Handles an acknowledged page, and returns the closes that waited for it, as {@link #close}
    * does.
    */
-  Optional<CloseBatch> onReported(Page which) {
-    if (!isCurrent(which)) {
+  Optional<CloseBatch> onReported(Page request) {
+    if (!isCurrent(request)) {
       return Optional.empty();
     }
     page = Optional.empty();
-    recovering.removeAll(which.inodes());
+    recovering.removeAll(request.inodes());
     return nextCloseBatch();
   }
 
   /** Handles a missing reply. The page may have arrived, and its files are reported again. */
-  void onReportFailed(Page which) {
-    if (isCurrent(which)) {
+  void onReportFailed(Page request) {
+    if (isCurrent(request)) {
       page = Optional.empty();
-      unreported.addAll(which.inodes());
+      unreported.addAll(request.inodes());
     }
   }
 
   /** Handles a page that reached a newer incarnation. */
-  void onReportStale(Page which) {
-    if (isCurrent(which)) {
-      onReportFailed(which);
+  void onReportStale(Page request) {
+    if (isCurrent(request)) {
+      onReportFailed(request);
       incarnation = Optional.empty();
     }
   }
 
-  private boolean isCurrent(Page which) {
-    return page.filter(p -> p.round() == which.round()).isPresent();
+  private boolean isCurrent(Page request) {
+    return page.filter(p -> p.round() == request.round()).isPresent();
   }
 }

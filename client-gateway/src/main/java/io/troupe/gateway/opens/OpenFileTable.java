@@ -76,8 +76,8 @@ public final class OpenFileTable {
   }
 
   public @Nullable OpenInode ofHandle(long handle) {
-    Handle known = byHandle.get(handle);
-    return known == null ? null : known.file;
+    Handle handleState = byHandle.get(handle);
+    return handleState == null ? null : handleState.file;
   }
 
   /**
@@ -85,25 +85,25 @@ public final class OpenFileTable {
    * detected the loss.
    *
    * @param clearsError whether this call clears the error for the handle
-   * @param memo the call's record; if the process dies before the reply, its successor reports the
+   * @param idempotency the call's record; if the process dies before the reply, its successor reports the
    *     loss
    */
   public Result<Done> withLosses(
-      long handle, Result<Done> flushed, boolean clearsError, IdempotencyRecord memo) {
-    Handle known = byHandle.get(handle);
-    if (known == null) {
+      long handle, Result<Done> flushed, boolean clearsError, IdempotencyRecord idempotency) {
+    Handle handleState = byHandle.get(handle);
+    if (handleState == null) {
       return flushed;
     }
-    int losses = known.file.losses();
-    boolean isUnreported = losses != known.reportedLosses;
+    int losses = handleState.file.losses();
+    boolean isUnreported = losses != handleState.reportedLosses;
     if (clearsError) {
-      known.reportedLosses = losses;
+      handleState.reportedLosses = losses;
     }
     if (isUnreported) {
-      memo.afterwards(() -> mailbox.run(() -> lossesReported(known, losses, clearsError)));
+      idempotency.afterwards(() -> mailbox.run(() -> lossesReported(handleState, losses, clearsError)));
     }
     return isUnreported && flushed instanceof Result.Ok<Done>
-        ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + known.file.file())
+        ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + handleState.file.file())
         : flushed;
   }
 
@@ -200,11 +200,11 @@ public final class OpenFileTable {
     OpenInode open =
         byInode.compute(
             file.inode(),
-            (i, known) -> {
-              if (known == null && recentlyClosedFiles.wasClosedSince(opening, i)) {
+            (i, current) -> {
+              if (current == null && recentlyClosedFiles.wasClosedSince(opening, i)) {
                 return null;
               }
-              OpenInode o = known == null ? inodeFactory.apply(file, d) : known;
+              OpenInode o = current == null ? inodeFactory.apply(file, d) : current;
               if (o.releasedAt().isPresent()) {
                 unflushed--;
               }
@@ -227,11 +227,11 @@ public final class OpenFileTable {
 
   /** Gives a handle the number that it had in the previous process, and returns its file. */
   public OpenInode renumber(long handle, long before) {
-    Handle known = Objects.requireNonNull(byHandle.remove(handle));
-    known.reportedLosses = 0; // the handle is older than any loss that this process has found
-    known.deliveredLosses = 0;
-    byHandle.put(before, known);
-    return known.file;
+    Handle handleState = Objects.requireNonNull(byHandle.remove(handle));
+    handleState.reportedLosses = 0; // the handle is older than any loss that this process has found
+    handleState.deliveredLosses = 0;
+    byHandle.put(before, handleState);
+    return handleState.file;
   }
 
   /** Removes a handle and returns its file; {@link #released} follows. */
@@ -281,12 +281,12 @@ public final class OpenFileTable {
     return null;
   }
 
-  private static void logAbandoned(OpenInode o, String why) {
+  private static void logAbandoned(OpenInode o, String reason) {
     LOG.warn(
         "file={} size={} event=unflushed-writes-given-up {}",
         o.file(),
         o.content().sizeBytes(),
-        why);
+        reason);
   }
 
   /** Logs the released files that are still unflushed when the client closes. */

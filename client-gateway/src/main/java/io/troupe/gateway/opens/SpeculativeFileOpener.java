@@ -156,9 +156,9 @@ public final class SpeculativeFileOpener {
    * group stay free for the directory in which a program is.
    */
   private List<Long> planAhead(long directory, List<SpeculativeOpenBatch> planned) {
-    SpeculativeOpenBatch known = byDirectory.get(directory);
-    if (known != null && !known.isOpened) {
-      return known.subdirectories;
+    SpeculativeOpenBatch existing = byDirectory.get(directory);
+    if (existing != null && !existing.isOpened) {
+      return existing.subdirectories;
     }
     int max = VolumeCommand.OpenFiles.MAX;
     int limit = Math.min(budget.surplus(), Math.min(max, freeSlots() - max));

@@ -26,17 +26,17 @@ record TruncateClient(
     OpenFileTable openFileTable,
     OpenCountReporter opens) {
   CompletionStage<Result<AttributesAndLayout>> truncate(
-      FileId file, long sizeBytes, IdempotencyRecord memo) {
+      FileId file, long sizeBytes, IdempotencyRecord idempotency) {
     OpenInode open = openFileTable.ofInode(file.inode());
     if (open == null) {
-      return truncate(file, sizeBytes, Optional.empty(), 0, memo);
+      return truncate(file, sizeBytes, Optional.empty(), 0, idempotency);
     }
     long writtenBytes = open.content().beginTruncate();
     return open.afterDrain(
             WriteDrainReason.CHANGE,
             () -> {
               open.bypassJournal();
-              return truncate(file, sizeBytes, Optional.of(opens.session()), writtenBytes, memo);
+              return truncate(file, sizeBytes, Optional.of(opens.session()), writtenBytes, idempotency);
             })
         .whenComplete((result, failure) -> open.content().endTruncate());
   }
@@ -46,17 +46,17 @@ record TruncateClient(
       long sizeBytes,
       Optional<ActorRef<SessionEvent>> writer,
       long writtenBytes,
-      IdempotencyRecord memo) {
-    Instant asked = clock.localInstant();
+      IdempotencyRecord idempotency) {
+    Instant requestedAt = clock.localInstant();
     CompletionStage<Result<AttributesAndLayout>> reply =
         mrc.once(
             file,
-            memo,
+            idempotency,
             (attempt, r) -> new FileCommand.Truncate(attempt, sizeBytes, writer, writtenBytes, r));
     return reply.thenApply(
         result -> {
           if (result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)) {
-            clock.onReply(asked, d.attributes().ctime());
+            clock.onReply(requestedAt, d.attributes().ctime());
           }
           return result;
         });

@@ -125,7 +125,7 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
   /** For a trusted client of release 0.2, whose sessions are remote actors. */
   @Override
   public void handle(byte[] request, Duration limit, Consumer<byte[]> answer) {
-    AtomicReference<Optional<ClientRequestEnvelope>> asked =
+    AtomicReference<Optional<ClientRequestEnvelope>> decodedRequest =
         new AtomicReference<>(Optional.empty());
     CompletableFuture<Object> answered;
     try {
@@ -135,7 +135,7 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
               replyTo -> {
                 ClientRequestEnvelope command =
                     (ClientRequestEnvelope) serializer.fromBinary(request, replyTo);
-                asked.setPlain(Optional.of(command));
+                decodedRequest.setPlain(Optional.of(command));
                 return command;
               },
               limit,
@@ -145,7 +145,7 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
       LOG.warn("event=request-refused reason=\"{}\"", e.getMessage());
       return;
     }
-    var unused = answered.thenAccept(a -> sendReply(a, asked.getPlain(), answer));
+    var unused = answered.thenAccept(a -> sendReply(a, decodedRequest.getPlain(), answer));
   }
 
   @Override
@@ -154,13 +154,13 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
     return Optional.of(
         handler(
             handlerFactory.ofUntrusted(
-                client, news -> eventSink.accept(serializer.toBinary(news)))));
+                client, event -> eventSink.accept(serializer.toBinary(event)))));
   }
 
   @Override
   public ClientRequestHandler forTrustedClient(Consumer<byte[]> eventSink) {
     return handler(
-        handlerFactory.ofTrusted(gateway, news -> eventSink.accept(serializer.toBinary(news))));
+        handlerFactory.ofTrusted(gateway, event -> eventSink.accept(serializer.toBinary(event))));
   }
 
   private ClientRequestHandler handler(ConnectionHandler connection) {
@@ -176,16 +176,16 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
             asker::complete,
             Duration.ofMillis(Math.clamp(limit.toMillis(), 1, MAX_REQUEST_TIMEOUT.toMillis())),
             system);
-    Optional<ClientRequestEnvelope> asked = read(connection, request, asker.join());
+    Optional<ClientRequestEnvelope> decodedRequest = read(connection, request, asker.join());
     var unused =
         answered.thenAccept(
             a ->
                 sendReply(
-                    asked.map(command -> connection.filterReply(command, a)).orElse(a),
-                    asked,
+                    decodedRequest.map(command -> connection.filterReply(command, a)).orElse(a),
+                    decodedRequest,
                     answer));
-    if (asked.isPresent()) {
-      connection.handle(asked.get(), asker.join());
+    if (decodedRequest.isPresent()) {
+      connection.handle(decodedRequest.get(), asker.join());
     } else {
       connection.onMalformedRequest();
       asker.join().tell(Result.failed(Errno.EACCES, "the message is not a valid client request"));
@@ -205,10 +205,10 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
     }
   }
 
-  private void sendReply(Object reply, Optional<ClientRequestEnvelope> asked, Consumer<byte[]> to) {
+  private void sendReply(Object reply, Optional<ClientRequestEnvelope> decodedRequest, Consumer<byte[]> to) {
     try {
       to.accept(
-          serializer.toBinary(new ClientReplyEnvelope(reply, asked.flatMap(this::servingNode))));
+          serializer.toBinary(new ClientReplyEnvelope(reply, decodedRequest.flatMap(this::servingNode))));
     } catch (SerializationException e) {
       LOG.error("event=answer-not-sent", e);
     }

@@ -15,11 +15,11 @@ final class ClientMasterLocationCache {
   /** Entries of removed volumes are never used again, so a full cache starts over. */
   private static final int MAX_GROUPS = 100_000;
 
-  private final Map<Object, NodeId> known = new ConcurrentHashMap<>();
+  private final Map<Object, NodeId> masters = new ConcurrentHashMap<>();
 
   /** The member to ask first; {@code members} is not empty. */
   NodeId of(Object group, List<NodeId> members) {
-    NodeId master = members.size() == 1 ? null : known.get(group);
+    NodeId master = members.size() == 1 ? null : masters.get(group);
     return master != null && members.contains(master) ? master : members.getFirst();
   }
 
@@ -31,11 +31,11 @@ final class ClientMasterLocationCache {
   }
 
   void set(Object group, NodeId master) {
-    if (!master.equals(known.get(group))) {
-      if (known.size() >= MAX_GROUPS) {
-        known.clear();
+    if (!master.equals(masters.get(group))) {
+      if (masters.size() >= MAX_GROUPS) {
+        masters.clear();
       }
-      known.put(group, master);
+      masters.put(group, master);
     }
   }
 

@@ -62,13 +62,13 @@ public final class ClientRequestRouter {
   /** Nodes that may have a proxy for a session. */
   private final Set<NodeId> proxyHosts = ConcurrentHashMap.newKeySet();
 
-  private volatile Consumer<SessionEventEnvelope> listener = news -> {};
+  private volatile Consumer<SessionEventEnvelope> listener = event -> {};
   private volatile boolean closed;
 
   /** Connects on demand. */
   public ClientRequestRouter(
       ClientConnectionContext context, Supplier<DirectoryView> view, SeedAddresses seeds) {
-    this(news -> new NetworkDialer(context, news), context, view, seeds);
+    this(sink -> new NetworkDialer(context, sink), context, view, seeds);
   }
 
   ClientRequestRouter(
@@ -79,7 +79,7 @@ public final class ClientRequestRouter {
     this.context = context;
     this.serializer = context.serializer();
     this.view = view;
-    this.dialer = dialers.apply(news -> listener.accept(news));
+    this.dialer = dialers.apply(event -> listener.accept(event));
     this.pool = new NodeConnectionPool(dialer, seeds, view);
     context.schedule(TICK, this::tick);
   }
@@ -146,7 +146,7 @@ public final class ClientRequestRouter {
 
   private static FsException toFsException(Throwable failure) {
     return switch (cause(failure)) {
-      case FsException known -> known;
+      case FsException fsException -> fsException;
       case IOException _ ->
           new FsException(Errno.EIO, "the connection to the node ended before it answered");
       case Throwable other ->
@@ -221,14 +221,14 @@ public final class ClientRequestRouter {
           });
     }
 
-    private void askMember(List<NodeId> asked) {
+    private void askMember(List<NodeId> triedNodes) {
       NodeId master = masters.of(group, members);
       if (members.size() == 1
-          || (asked.isEmpty() && pool.to(master).isResponsive(System.nanoTime()))) {
-        askNode(master, asked);
+          || (triedNodes.isEmpty() && pool.to(master).isResponsive(System.nanoTime()))) {
+        askNode(master, triedNodes);
         return;
       }
-      List<NodeId> candidates = candidates(asked);
+      List<NodeId> candidates = candidates(triedNodes);
       if (candidates.isEmpty()) {
         askNode(master, members);
         return;
@@ -238,16 +238,16 @@ public final class ClientRequestRouter {
           .whenComplete(
               (node, failure) -> {
                 if (failure == null) {
-                  askNode(node, asked);
+                  askNode(node, triedNodes);
                 } else {
                   finish(null, failure);
                 }
               });
     }
 
-    private List<NodeId> candidates(List<NodeId> asked) {
+    private List<NodeId> candidates(List<NodeId> triedNodes) {
       return masters.inOrder(group, members).stream()
-          .filter(node -> !asked.contains(node) && !pool.isSuspect(node))
+          .filter(node -> !triedNodes.contains(node) && !pool.isSuspect(node))
           .toList();
     }
 
@@ -262,9 +262,9 @@ public final class ClientRequestRouter {
                 && !updateMasterCache(node, answer)
                 && isRead()
                 && !(failure instanceof TimeoutException)) {
-              List<NodeId> asked = Stream.concat(before.stream(), Stream.of(node)).toList();
-              if (!candidates(asked).isEmpty()) {
-                askMember(asked);
+              List<NodeId> triedNodes = Stream.concat(before.stream(), Stream.of(node)).toList();
+              if (!candidates(triedNodes).isEmpty()) {
+                askMember(triedNodes);
                 return;
               }
             }
@@ -286,12 +286,12 @@ public final class ClientRequestRouter {
         return true;
       }
       // Members go on naming a dead master for a while.
-      Optional<NodeId> credible =
+      Optional<NodeId> plausibleMaster =
           named.filter(n -> isForwarded ? n.equals(node) : !pool.isSuspect(n));
-      NodeId presumed = masters.of(group, members);
-      if (credible.isPresent()) {
-        masters.set(group, credible.get());
-      } else if (presumed.equals(node) || pool.isSuspect(presumed)) {
+      NodeId cachedMaster = masters.of(group, members);
+      if (plausibleMaster.isPresent()) {
+        masters.set(group, plausibleMaster.get());
+      } else if (cachedMaster.equals(node) || pool.isSuspect(cachedMaster)) {
         masters.skip(group, members, node);
       }
       return false;

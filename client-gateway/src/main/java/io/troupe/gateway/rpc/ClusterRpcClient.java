@@ -71,7 +71,7 @@ public interface ClusterRpcClient {
   }
 
   /** Reports that a node did not serve the OSD or replica set, so that another is tried next. */
-  default void refused(OsdId osd, NodeId by) {}
+  default void refused(OsdId osd, NodeId refusingNode) {}
 
   /**
    * Records the outcome of a data request to a member of a replica set.
@@ -128,19 +128,19 @@ public interface ClusterRpcClient {
           ? Optional.empty()
           : Optional.of(unreachable(Errno.ESTALE, "the volume was removed"));
     }
-    return unreachableReason(record.get().keepers()).map(why -> unreachable(Errno.EAGAIN, why));
+    return unreachableReason(record.get().keepers()).map(reason -> unreachable(Errno.EAGAIN, reason));
   }
 
   /** Returns a reason if all members of a partition are known to be offline. */
   private Optional<String> unreachableReason(List<NodeId> members) {
-    Optional<String> why = Optional.empty();
+    Optional<String> reason = Optional.empty();
     for (NodeId member : members) {
-      why = whyOffline(member, "MRC");
-      if (why.isEmpty()) {
-        return why;
+      reason = whyOffline(member, "MRC");
+      if (reason.isEmpty()) {
+        return reason;
       }
     }
-    return why;
+    return reason;
   }
 
   /** Returns an error detail if the node is known to be offline. */
@@ -151,7 +151,7 @@ public interface ClusterRpcClient {
         .map(s -> role + " " + node + " at " + s.record().address() + " is offline");
   }
 
-  static <T> CompletionStage<Result<T>> unreachable(Errno errno, String why) {
-    return CompletableFuture.completedFuture(Result.failed(errno, why));
+  static <T> CompletionStage<Result<T>> unreachable(Errno errno, String reason) {
+    return CompletableFuture.completedFuture(Result.failed(errno, reason));
   }
 }

@@ -81,8 +81,8 @@ public record GatewayActorRpcClient(ClusterRpcClient delegate, GatewayMailbox ma
   }
 
   @Override
-  public void refused(OsdId osd, NodeId by) {
-    delegate.refused(osd, by);
+  public void refused(OsdId osd, NodeId refusingNode) {
+    delegate.refused(osd, refusingNode);
   }
 
   @Override

@@ -53,9 +53,9 @@ public record InNodeRpcClient(
       NodeId node,
       PartitionId partition,
       Function<ActorRef<Result<T>>, VolumeCommand.OfMember> command) {
-    Optional<String> why = whyOffline(node, "MRC");
-    if (why.isPresent()) {
-      return ClusterRpcClient.unreachable(Errno.EAGAIN, why.get());
+    Optional<String> reason = whyOffline(node, "MRC");
+    if (reason.isPresent()) {
+      return ClusterRpcClient.unreachable(Errno.EAGAIN, reason.get());
     }
     return mapFailures(
         () -> entities.ask(node, partition, command::apply, attemptTimeout),
@@ -85,9 +85,9 @@ public record InNodeRpcClient(
       FileId file,
       Function<ActorRef<Result<T>>, ReplicaCommand> command,
       Duration limit) {
-    Optional<String> why = osd.isSet() ? Optional.empty() : whyOffline(osd.node(), "OSD");
-    if (why.isPresent()) {
-      return ClusterRpcClient.unreachable(Errno.ETIMEDOUT, why.get());
+    Optional<String> reason = osd.isSet() ? Optional.empty() : whyOffline(osd.node(), "OSD");
+    if (reason.isPresent()) {
+      return ClusterRpcClient.unreachable(Errno.ETIMEDOUT, reason.get());
     }
     return mapFailures(
         () -> entities.ask(osd, file, command, limit), Errno.ETIMEDOUT, "OSD " + osd);

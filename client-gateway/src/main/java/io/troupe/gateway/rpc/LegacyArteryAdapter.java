@@ -81,27 +81,27 @@ final class LegacyArteryAdapter {
     }
   }
 
-  private String host(String towards) {
+  private String host(String nodeAddress) {
     String host = context.config().getString("troupe.gateway.client-host");
-    return host.equals("auto") ? NodeAddresses.localHostFor(List.of(towards)) : host;
+    return host.equals("auto") ? NodeAddresses.localHostFor(List.of(nodeAddress)) : host;
   }
 
-  private synchronized Generation current(String towards) throws IOException {
+  private synchronized Generation current(String nodeAddress) throws IOException {
     if (closed) {
       throw new IOException("the client is closed");
     }
-    return running.stream().filter(g -> !g.isRetired()).findAny().orElseGet(() -> start(towards));
+    return running.stream().filter(g -> !g.isRetired()).findAny().orElseGet(() -> start(nodeAddress));
   }
 
-  private Generation start(String towards) {
-    LOG.info("node={} event=using-artery cause=\"the node does not accept client links\"", towards);
+  private Generation start(String nodeAddress) {
+    LOG.info("node={} event=using-artery cause=\"the node does not accept client links\"", nodeAddress);
     Config config =
         ConfigFactory.parseMap(
                 Map.of(
                     "pekko.actor.provider",
                     "remote",
                     "pekko.remote.artery.canonical.hostname",
-                    host(towards),
+                    host(nodeAddress),
                     "pekko.remote.artery.canonical.port",
                     0))
             .withFallback(context.config());

@@ -133,15 +133,15 @@ final class NodeConnectionPool {
 
   private Slot slot(Object key) {
     long now = System.nanoTime();
-    Slot known = slots.get(key);
-    if (known != null && !known.isDueForReconnect(now)) {
-      return known;
+    Slot existing = slots.get(key);
+    if (existing != null && !existing.isDueForReconnect(now)) {
+      return existing;
     }
     Slot fresh = new Slot();
     Slot slot = slots.merge(key, fresh, (old, same) -> old.isDueForReconnect(now) ? same : old);
     if (slot == fresh) {
-      if (known != null) {
-        known.close();
+      if (existing != null) {
+        existing.close();
       }
       var unused =
           CompletableFuture.completedFuture(key)
@@ -204,7 +204,7 @@ final class NodeConnectionPool {
 
   /** The first usable connection to one of the addresses. All others are closed. */
   private CompletionStage<ConnectedLink> connectToAny(
-      List<String> addresses, Optional<NodeId> wanted) {
+      List<String> addresses, Optional<NodeId> expectedNode) {
     AtomicBoolean isFound = new AtomicBoolean();
     return HedgedRequest.race(
         addresses,
@@ -219,7 +219,7 @@ final class NodeConnectionPool {
                             address,
                             String.valueOf(ClientRequestRouter.cause(failure).getMessage()));
                       }
-                      Optional<String> rejection = rejection(address, link.peer(), wanted);
+                      Optional<String> rejection = rejection(address, link.peer(), expectedNode);
                       if (rejection.isPresent() || isFound.getAndSet(true)) {
                         link.close();
                         throw unreachable(address, rejection.orElse("another node was faster"));
@@ -229,12 +229,12 @@ final class NodeConnectionPool {
   }
 
   private Optional<String> rejection(
-      String address, NodeHandshakeInfo peer, Optional<NodeId> wanted) {
+      String address, NodeHandshakeInfo peer, Optional<NodeId> expectedNode) {
     if (!peer.serves()) {
       return Optional.of("it is still starting");
     }
-    if (wanted.isPresent()) {
-      return wanted
+    if (expectedNode.isPresent()) {
+      return expectedNode
           .filter(node -> !node.equals(peer.node()))
           .map(node -> "another node listens there");
     }
@@ -245,9 +245,9 @@ final class NodeConnectionPool {
     return Optional.empty();
   }
 
-  private static FsException unreachable(String address, String why) {
-    LOG.debug("node={} event=no-link reason=\"{}\"", address, why);
-    return new FsException(Errno.EIO, "cannot connect to the node at " + address + ": " + why);
+  private static FsException unreachable(String address, String reason) {
+    LOG.debug("node={} event=no-link reason=\"{}\"", address, reason);
+    return new FsException(Errno.EIO, "cannot connect to the node at " + address + ": " + reason);
   }
 
   /** Called about every second. */

@@ -119,9 +119,9 @@ public final class RemoteRpcClient implements ClusterRpcClient {
       NodeId node,
       PartitionId partition,
       Function<ActorRef<Result<T>>, VolumeCommand.OfMember> command) {
-    Optional<String> why = whyOffline(node, "MRC");
-    return why.isPresent()
-        ? ClusterRpcClient.unreachable(Errno.EAGAIN, why.get())
+    Optional<String> reason = whyOffline(node, "MRC");
+    return reason.isPresent()
+        ? ClusterRpcClient.unreachable(Errno.EAGAIN, reason.get())
         : askForResult(
             node,
             r -> new ClientRequestEnvelope.ToMember(node, partition, command.apply(r)),
@@ -158,9 +158,9 @@ public final class RemoteRpcClient implements ClusterRpcClient {
       FileId file,
       Function<ActorRef<Result<T>>, ReplicaCommand> command,
       Duration limit) {
-    Optional<String> why = osd.isSet() ? Optional.empty() : whyOffline(osd.node(), "OSD");
-    if (why.isPresent()) {
-      return ClusterRpcClient.unreachable(Errno.ETIMEDOUT, why.get());
+    Optional<String> reason = osd.isSet() ? Optional.empty() : whyOffline(osd.node(), "OSD");
+    if (reason.isPresent()) {
+      return ClusterRpcClient.unreachable(Errno.ETIMEDOUT, reason.get());
     }
     CompletionStage<Result<T>> answer =
         askForResult(
@@ -213,10 +213,10 @@ public final class RemoteRpcClient implements ClusterRpcClient {
   }
 
   @Override
-  public void refused(OsdId osd, NodeId by) {
+  public void refused(OsdId osd, NodeId refusingNode) {
     List<NodeId> members = osd.isSet() ? members(osd) : List.of();
-    if (!members.isEmpty() && links.masters().of(osd, members).equals(by)) {
-      links.masters().skip(osd, members, by);
+    if (!members.isEmpty() && links.masters().of(osd, members).equals(refusingNode)) {
+      links.masters().skip(osd, members, refusingNode);
     }
   }
 

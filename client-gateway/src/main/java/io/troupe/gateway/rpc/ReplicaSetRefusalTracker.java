@@ -28,9 +28,9 @@ final class ReplicaSetRefusalTracker {
 
   /** Records that the member has accepted a request, whatever its result. */
   void accepted(OsdId set, NodeId member) {
-    Map<NodeId, Long> known = refusedAt.get(set);
-    if (known != null) {
-      known.remove(member);
+    Map<NodeId, Long> refusalTimes = refusedAt.get(set);
+    if (refusalTimes != null) {
+      refusalTimes.remove(member);
     }
   }
 

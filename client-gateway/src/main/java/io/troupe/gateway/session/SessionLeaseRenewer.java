@@ -203,9 +203,9 @@ public final class SessionLeaseRenewer {
   // ---- leases
 
   private Partition of(int number) {
-    Partition known = partitions.get(number);
-    return known != null
-        ? known
+    Partition existing = partitions.get(number);
+    return existing != null
+        ? existing
         : partitions.computeIfAbsent(number, n -> new Partition(new PartitionId(volume, n)));
   }
 
@@ -331,14 +331,14 @@ public final class SessionLeaseRenewer {
     long nanos = timer.nanos();
     Instant sent = clock.instant();
     UUID uuid = UUID.fromString(name());
-    CompletionStage<Result<SessionLease>> asked =
+    CompletionStage<Result<SessionLease>> pendingReply =
         cluster.askVolume(
             p.id,
             r ->
                 new VolumeCommand.RenewSession(
                     uuid, state.get().actor(), host, verify, reported, r));
     return then(
-        asked,
+        pendingReply,
         lease -> {
           mrcSyncedClock.onReply(sent, FileTime.of(lease.incarnation().toldAt()));
           return ok(new Reply(lease, nanos, sent.toEpochMilli()));

@@ -17,7 +17,7 @@ public final class DirectoryNameIndex {
     }
   }
 
-  private final Map<Long, Entry> bySubject = new HashMap<>();
+  private final Map<Long, Entry> byCacheKey = new HashMap<>();
   private final Map<Long, Entry> byInode = new HashMap<>();
 
   public synchronized void put(long parent, Name name, long inode) {
@@ -25,24 +25,24 @@ public final class DirectoryNameIndex {
     if (byInode.size() < CAPACITY) {
       Entry entry = new Entry(parent, name, inode);
       byInode.put(inode, entry);
-      bySubject.put(entry.subject(), entry);
+      byCacheKey.put(entry.subject(), entry);
     }
   }
 
   public synchronized void remove(long inode) {
     Entry entry = byInode.remove(inode);
     if (entry != null) {
-      bySubject.remove(entry.subject(), entry);
+      byCacheKey.remove(entry.subject(), entry);
     }
   }
 
-  synchronized Optional<Entry> named(long subject) {
-    return Optional.ofNullable(bySubject.get(subject));
+  synchronized Optional<Entry> named(long cacheKey) {
+    return Optional.ofNullable(byCacheKey.get(cacheKey));
   }
 
   /** Like {@link #named}, but also removes the name, which no longer refers to the directory. */
-  synchronized Optional<Entry> take(long subject) {
-    return Optional.ofNullable(bySubject.remove(subject));
+  synchronized Optional<Entry> take(long cacheKey) {
+    return Optional.ofNullable(byCacheKey.remove(cacheKey));
   }
 
   synchronized Optional<Entry> of(long inode) {

@@ -115,8 +115,8 @@ public final class KernelAttributeCacheTracker {
     return s != null && s.untilNanos - System.nanoTime() > 0;
   }
 
-  synchronized List<Long> inodes(LongPredicate which) {
-    return cached.keySet().stream().filter(which::test).toList();
+  synchronized List<Long> inodes(LongPredicate filter) {
+    return cached.keySet().stream().filter(filter::test).toList();
   }
 
   /** Invalidates the attributes. Returns empty if there is nothing left to wait for. */

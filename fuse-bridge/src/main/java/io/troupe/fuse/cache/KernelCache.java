@@ -94,13 +94,13 @@ public final class KernelCache implements OuterCache {
    * inode that it has not instantiated yet.
    */
   @Override
-  public CompletionStage<Void> recalled(List<Long> subjects, boolean changed) {
+  public CompletionStage<Void> recalled(List<Long> cacheKeys, boolean changed) {
     List<CompletableFuture<Void>> dropped = new ArrayList<>();
-    for (long subject : subjects) {
-      attributes.recalled(subject).ifPresent(dropped::add);
-      pages.recalled(subject).ifPresent(dropped::add);
+    for (long cacheKey : cacheKeys) {
+      attributes.recalled(cacheKey).ifPresent(dropped::add);
+      pages.recalled(cacheKey).ifPresent(dropped::add);
     }
-    dropped.add(names.recalled(subjects, changed));
+    dropped.add(names.recalled(cacheKeys, changed));
     return CompletableFuture.allOf(dropped.toArray(CompletableFuture<?>[]::new));
   }
 

@@ -94,12 +94,12 @@ public final class KernelDentryCacheTracker {
 
   /** The notification needs the directory's lock, so it takes effect after the pending lookup. */
   private void probeWith(long directory, Name name) {
-    long subject = DelegationCacheKeys.ofName(directory, name);
-    if (probe.begin(subject, System.nanoTime())) {
+    long cacheKey = DelegationCacheKeys.ofName(directory, name);
+    if (probe.begin(cacheKey, System.nanoTime())) {
       var unused =
           notifier
               .invalidateEntry(directory, name, FuseInvalidateEntryNotification.EXPIRE_ONLY)
-              .thenAccept(wasFound -> probe.finish(subject, wasFound, System.nanoTime()));
+              .thenAccept(wasFound -> probe.finish(cacheKey, wasFound, System.nanoTime()));
     }
   }
 
@@ -109,10 +109,10 @@ public final class KernelDentryCacheTracker {
    * @param inode the name's current inode, or 0 if it is missing
    */
   public void resolved(long directory, Name name, long inode) {
-    long subject = DelegationCacheKeys.ofName(directory, name);
-    Optional<DirectoryNameIndex.Entry> known = directories.named(subject);
+    long cacheKey = DelegationCacheKeys.ofName(directory, name);
+    Optional<DirectoryNameIndex.Entry> known = directories.named(cacheKey);
     if (known.isPresent() && known.get().inode() != inode) {
-      directories.take(subject).ifPresent(entry -> follow(entry.inode()));
+      directories.take(cacheKey).ifPresent(entry -> follow(entry.inode()));
     }
   }
 
@@ -127,11 +127,11 @@ public final class KernelDentryCacheTracker {
   /** Records the name. Returns false if its cache key collides with that of another valid name. */
   private synchronized boolean track(long directory, Name name, long inode, long nanos) {
     long now = System.nanoTime();
-    long subject = DelegationCacheKeys.ofName(directory, name);
-    CacheEntry before = cached.get(subject);
-    long left = before == null ? 0 : before.untilNanos() - now;
+    long cacheKey = DelegationCacheKeys.ofName(directory, name);
+    CacheEntry before = cached.get(cacheKey);
+    long remainingNanos = before == null ? 0 : before.untilNanos() - now;
     if (before != null
-        && left > 0
+        && remainingNanos > 0
         && (before.directory() != directory || !before.name().equals(name))) {
       return false;
     }
@@ -139,9 +139,9 @@ public final class KernelDentryCacheTracker {
       cached.values().removeIf(s -> s.untilNanos() - now < 0);
     }
     cached.put(
-        subject,
+        cacheKey,
         new CacheEntry(
-            directory, name, inode, now + Math.max(left, nanos + KernelCache.SLACK_NANOS)));
+            directory, name, inode, now + Math.max(remainingNanos, nanos + KernelCache.SLACK_NANOS)));
     return true;
   }
 
@@ -168,9 +168,9 @@ public final class KernelDentryCacheTracker {
         old.isPresent() && track(newDirectory, newName, inode, until - System.nanoTime());
     return () -> {
       moved.ifPresent(entry -> directories.put(newDirectory, newName, entry.inode()));
-      long left = old.isPresent() ? until - System.nanoTime() : 0;
-      if (left <= 0
-          || (isTracked && delegations.validNanos(newDirectory, newName, inode) >= left)) {
+      long remainingNanos = old.isPresent() ? until - System.nanoTime() : 0;
+      if (remainingNanos <= 0
+          || (isTracked && delegations.validNanos(newDirectory, newName, inode) >= remainingNanos)) {
         return DONE;
       }
       boolean expires = expiresNames.getAsBoolean();
@@ -187,9 +187,9 @@ public final class KernelDentryCacheTracker {
 
   /** Forgets a name before the reply that confirms its removal to the kernel. */
   public synchronized void removed(long directory, Name name) {
-    long subject = DelegationCacheKeys.ofName(directory, name);
-    cached.remove(subject);
-    var unused = directories.take(subject);
+    long cacheKey = DelegationCacheKeys.ofName(directory, name);
+    cached.remove(cacheKey);
+    var unused = directories.take(cacheKey);
   }
 
   synchronized List<Long> subjects(LongPredicate directories) {
@@ -203,31 +203,31 @@ public final class KernelDentryCacheTracker {
    * Drops changed names; merely expiring them would let a lookup in flight renew them. Other names
    * are left to expire, because a drop detaches whatever is mounted there.
    */
-  CompletableFuture<Void> recalled(List<Long> subjects, boolean changed) {
+  CompletableFuture<Void> recalled(List<Long> cacheKeys, boolean changed) {
     long now = System.nanoTime();
     List<CacheEntry> valid = new ArrayList<>();
     synchronized (this) {
-      for (long subject : subjects) {
-        CacheEntry s = cached.get(subject);
+      for (long cacheKey : cacheKeys) {
+        CacheEntry s = cached.get(cacheKey);
         if (s != null && s.untilNanos() - now > 0) {
           valid.add(s);
         } else {
-          cached.remove(subject);
+          cached.remove(cacheKey);
         }
       }
     }
     List<Long> moved = new ArrayList<>();
     if (changed) {
-      subjects.forEach(s -> directories.named(s).ifPresent(entry -> moved.add(entry.inode())));
+      cacheKeys.forEach(s -> directories.named(s).ifPresent(entry -> moved.add(entry.inode())));
     }
-    long left = valid.stream().mapToLong(s -> s.untilNanos() - now).max().orElse(0);
+    long remainingNanos = valid.stream().mapToLong(s -> s.untilNanos() - now).max().orElse(0);
     CompletableFuture<Void> dropped =
         changed
             ? CompletableFuture.allOf(
                 valid.stream().map(s -> drop(s, now)).toArray(CompletableFuture<?>[]::new))
             : new CompletableFuture<>();
     CompletableFuture<Void> invalid =
-        KernelCache.completeBy(dropped.copy(), now + left).thenRun(() -> forget(valid));
+        KernelCache.completeBy(dropped.copy(), now + remainingNanos).thenRun(() -> forget(valid));
     if (moved.isEmpty()) {
       return invalid;
     }

@@ -178,8 +178,8 @@ public final class KernelPageCacheTracker {
   }
 
   /** Returns the open inodes that match. */
-  public synchronized List<Long> inodes(LongPredicate which) {
-    return files.keySet().stream().filter(which::test).toList();
+  public synchronized List<Long> inodes(LongPredicate filter) {
+    return files.keySet().stream().filter(filter::test).toList();
   }
 
   /** Invalidates the file's pages. Returns empty if there is nothing to wait for. */

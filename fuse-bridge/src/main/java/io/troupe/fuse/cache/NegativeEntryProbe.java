@@ -35,32 +35,32 @@ final class NegativeEntryProbe {
   }
 
   /** Must be called before the kernel learns that the name exists. */
-  void exists(long subject) {
+  void exists(long cacheKey) {
     if (!hasPassed()) {
       synchronized (this) {
-        existing.set(DelegationCacheKeys.slot(subject, FILTER_BITS));
+        existing.set(DelegationCacheKeys.slot(cacheKey, FILTER_BITS));
       }
     }
   }
 
   /** Whether the caller should expire this missing name, and then call {@link #finish}. */
-  synchronized boolean begin(long subject, long nowNanos) {
-    if (hasPassed() || isRunning || nowNanos - nextNanos < 0 || mayExist(subject)) {
+  synchronized boolean begin(long cacheKey, long nowNanos) {
+    if (hasPassed() || isRunning || nowNanos - nextNanos < 0 || mayExist(cacheKey)) {
       return false;
     }
     isRunning = true;
     return true;
   }
 
-  synchronized void finish(long subject, boolean wasFound, long nowNanos) {
+  synchronized void finish(long cacheKey, boolean wasFound, long nowNanos) {
     isRunning = false;
-    boolean isSuccess = wasFound && !mayExist(subject);
+    boolean isSuccess = wasFound && !mayExist(cacheKey);
     int before = wasFound ? successes : 0;
     successes = isSuccess ? before + 1 : before;
     nextNanos = isSuccess ? nowNanos : nowNanos + RETRY_NANOS;
   }
 
-  private boolean mayExist(long subject) {
-    return existing.get(DelegationCacheKeys.slot(subject, FILTER_BITS));
+  private boolean mayExist(long cacheKey) {
+    return existing.get(DelegationCacheKeys.slot(cacheKey, FILTER_BITS));
   }
 }

@@ -68,18 +68,18 @@ public final class FileDescriptorSyscalls {
    * is closed once no call uses it.
    */
   public static int replaceByNull(int fd) {
-    int nothing = openReadWrite("/dev/null");
-    if (nothing < 0) {
-      return nothing;
+    int devNull = openReadWrite("/dev/null");
+    if (devNull < 0) {
+      return devNull;
     }
     try (Arena arena = Arena.ofConfined()) {
       ErrnoBuffer state = ErrnoBuffer.allocate(arena);
-      int r = (int) DUP3.invokeExact(state.memory(), nothing, fd, O_CLOEXEC);
+      int r = (int) DUP3.invokeExact(state.memory(), devNull, fd, O_CLOEXEC);
       return r < 0 ? -state.errno() : 0;
     } catch (Throwable t) {
       throw LibcLinker.unexpected(t);
     } finally {
-      close(nothing);
+      close(devNull);
     }
   }
 

@@ -100,8 +100,8 @@ public final class MountHelperRunner {
           "socketpair",
           (int) SOCKETPAIR.invokeExact(state.memory(), AF_UNIX, SOCK_STREAM_CLOEXEC, 0, pair),
           state);
-      int ours = pair.getAtIndex(JAVA_INT, 0);
-      int theirs = pair.getAtIndex(JAVA_INT, 1);
+      int parentFd = pair.getAtIndex(JAVA_INT, 0);
+      int childFd = pair.getAtIndex(JAVA_INT, 1);
       MemorySegment pipe = arena.allocate(JAVA_INT, 2);
       int piped = (int) PIPE2.invokeExact(state.memory(), pipe, O_CLOEXEC);
       int errors = pipe.getAtIndex(JAVA_INT, 0);
@@ -109,17 +109,17 @@ public final class MountHelperRunner {
         check("pipe2", piped, state);
         int pid;
         try {
-          pid = spawn(arena, command, environment, theirs, pipe.getAtIndex(JAVA_INT, 1));
+          pid = spawn(arena, command, environment, childFd, pipe.getAtIndex(JAVA_INT, 1));
         } finally {
           FileDescriptorSyscalls.close(pipe.getAtIndex(JAVA_INT, 1));
-          FileDescriptorSyscalls.close(theirs);
-          theirs = -1;
+          FileDescriptorSyscalls.close(childFd);
+          childFd = -1;
         }
-        return supervise(arena, state, pid, ours, errors, limit);
+        return supervise(arena, state, pid, parentFd, errors, limit);
       } finally {
-        FileDescriptorSyscalls.close(ours);
-        if (theirs >= 0) {
-          FileDescriptorSyscalls.close(theirs);
+        FileDescriptorSyscalls.close(parentFd);
+        if (childFd >= 0) {
+          FileDescriptorSyscalls.close(childFd);
         }
         if (piped == 0) {
           FileDescriptorSyscalls.close(errors);
@@ -250,16 +250,16 @@ public final class MountHelperRunner {
     return pointers;
   }
 
-  static void check(String what, int result, ErrnoBuffer state) throws IOException {
+  static void check(String operation, int result, ErrnoBuffer state) throws IOException {
     if (result < 0) {
-      throw new IOException(what + ": errno " + state.errno());
+      throw new IOException(operation + ": errno " + state.errno());
     }
   }
 
   /** The posix_spawn family returns the error number itself. */
-  private static void checkCode(String what, int code) throws IOException {
+  private static void checkCode(String operation, int code) throws IOException {
     if (code != 0) {
-      throw new IOException(what + (code == 2 ? ": not found" : ": errno " + code));
+      throw new IOException(operation + (code == 2 ? ": not found" : ": errno " + code));
     }
   }
 }

@@ -66,17 +66,17 @@ public final class ProcessSpawner {
   /**
    * Starts a child that reads from a pipe and shares the output of this process.
    *
-   * @param kept the only other descriptors that it inherits, under the same numbers
+   * @param inheritedFds the only other descriptors that it inherits, under the same numbers
    */
   public static Child start(
-      List<String> command, Map<String, String> environment, List<Integer> kept)
+      List<String> command, Map<String, String> environment, List<Integer> inheritedFds)
       throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       ErrnoBuffer state = ErrnoBuffer.allocate(arena);
       MemorySegment pipe = arena.allocate(JAVA_INT, 2);
       MountHelperRunner.check(
           "pipe2", (int) MountHelperRunner.PIPE2.invokeExact(state.memory(), pipe, CLOEXEC), state);
-      int theirs = pipe.getAtIndex(JAVA_INT, 0);
+      int childFd = pipe.getAtIndex(JAVA_INT, 0);
       int end = descriptorLimit(openDescriptors());
       try {
         int pid =
@@ -85,9 +85,9 @@ public final class ProcessSpawner {
                 command,
                 environment.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList(),
                 actions -> {
-                  MountHelperRunner.duplicate(actions, theirs, 0);
+                  MountHelperRunner.duplicate(actions, childFd, 0);
                   for (int fd = 3; fd < end; fd++) {
-                    if (kept.contains(fd)) {
+                    if (inheritedFds.contains(fd)) {
                       MountHelperRunner.duplicate(actions, fd, fd); // clears close-on-exec
                     } else {
                       int unused = (int) ACTIONS_CLOSE.invokeExact(actions, fd);
@@ -96,7 +96,7 @@ public final class ProcessSpawner {
                 });
         return new Child(pid, pipe.getAtIndex(JAVA_INT, 1));
       } finally {
-        FileDescriptorSyscalls.close(theirs);
+        FileDescriptorSyscalls.close(childFd);
       }
     } catch (IOException e) {
       throw e;

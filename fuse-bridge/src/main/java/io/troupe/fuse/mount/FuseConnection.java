@@ -38,12 +38,12 @@ public record FuseConnection(int minor) {
    * @return whether it was set
    */
   public boolean setReadAhead(long bytes) {
-    Path knob = Path.of("/sys/class/bdi/0:" + minor + "/read_ahead_kb");
+    Path sysfsFile = Path.of("/sys/class/bdi/0:" + minor + "/read_ahead_kb");
     try {
-      Files.writeString(knob, Long.toString(bytes / 1024));
+      Files.writeString(sysfsFile, Long.toString(bytes / 1024));
       return true;
     } catch (IOException e) {
-      LOG.info("read-ahead stays at the kernel's default, {} cannot be written", knob);
+      LOG.info("read-ahead stays at the kernel's default, {} cannot be written", sysfsFile);
       LOG.debug("cause", e);
       return false;
     }

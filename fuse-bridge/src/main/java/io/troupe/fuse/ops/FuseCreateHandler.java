@@ -27,9 +27,9 @@ final class FuseCreateHandler implements FuseOperation {
   public void handle(FuseRequest r) {
     Name name = FuseRequestArguments.name(r, FuseCreateRequest.BYTES);
     int flags = FuseCreateRequest.flags(r.memory(), r.body());
-    int wanted = FuseCreateRequest.mode(r.memory(), r.body());
+    int requestedMode = FuseCreateRequest.mode(r.memory(), r.body());
     int umask = FuseCreateRequest.umask(r.memory(), r.body());
-    int permissions = FuseRequestArguments.permissions(wanted & ~umask);
+    int permissions = FuseRequestArguments.permissions(requestedMode & ~umask);
     boolean truncates = FuseOpenRequest.truncates(flags);
     // If the key maps the caller to another owner, the file's owner does not identify its creator.
     boolean mustBeNew = r.uid() != ROOT && !session.fs().ownsCreatedFiles(r.uid());
@@ -40,7 +40,7 @@ final class FuseCreateHandler implements FuseOperation {
                 r.nodeId(),
                 name,
                 permissions,
-                FuseRequestArguments.creator(r, wanted, umask),
+                FuseRequestArguments.creator(r, requestedMode, umask),
                 FuseOpenRequest.isExclusive(flags) || mustBeNew,
                 false);
     if (!FuseOpenRequest.isExclusive(flags)) {

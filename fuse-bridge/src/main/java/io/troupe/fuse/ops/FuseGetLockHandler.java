@@ -22,21 +22,21 @@ final class FuseGetLockHandler implements FuseOperation {
       r.fail(Errno.EINVAL);
       return;
     }
-    Lock wanted = FuseSetLockHandler.lock(m, r.body());
+    Lock requested = FuseSetLockHandler.lock(m, r.body());
     r.replyWhenDone(
-        session.fs().locks().conflict(r.nodeId(), wanted),
-        (request, held) -> reply(request, wanted, held));
+        session.fs().locks().conflict(r.nodeId(), requested),
+        (request, held) -> reply(request, requested, held));
   }
 
-  private static void reply(FuseRequest r, Lock wanted, Optional<Lock> held) {
+  private static void reply(FuseRequest r, Lock requested, Optional<Lock> held) {
     MemorySegment m = r.memory();
-    Lock shown = held.orElse(wanted);
+    Lock reported = held.orElse(requested);
     int type =
         held.isEmpty()
             ? FuseLockRequest.UNLOCK
-            : shown.exclusive() ? FuseLockRequest.WRITE : FuseLockRequest.READ;
+            : reported.exclusive() ? FuseLockRequest.WRITE : FuseLockRequest.READ;
     FuseLockRequest.writeReply(
-        m, FuseRequest.REPLY_BODY, shown.start(), shown.end(), type, shown.pid());
+        m, FuseRequest.REPLY_BODY, reported.start(), reported.end(), type, reported.pid());
     r.reply(FuseLockRequest.REPLY_BYTES);
   }
 }

@@ -49,7 +49,7 @@ final class FuseGetXattrHandler implements FuseOperation {
                   found ->
                       session
                           .removed()
-                          .withFallback(inode, found, kept -> Result.failed(Errno.ENODATA))),
+                          .withFallback(inode, found, removedInode -> Result.failed(Errno.ENODATA))),
           (request, value) -> FuseReplyWriter.xattr(request, value, capacity));
     }
   }
@@ -74,7 +74,7 @@ final class FuseGetXattrHandler implements FuseOperation {
                   }
                   return session
                       .removed()
-                      .withFallback(inode, found, kept -> Result.failed(Errno.ENODATA));
+                      .withFallback(inode, found, removedInode -> Result.failed(Errno.ENODATA));
                 }),
         (request, value) -> FuseReplyWriter.xattr(request, value, capacity));
   }

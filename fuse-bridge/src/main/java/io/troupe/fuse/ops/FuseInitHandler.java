@@ -54,13 +54,13 @@ final class FuseInitHandler implements FuseOperation {
   /** Marks a recorded offer whose DIRECT_IO_ALLOW_MMAP was accepted; release 0.2 declined it. */
   private static final long ACCEPTED_MMAP = 1L << 63;
 
-  private final long wanted;
+  private final long requestedFlags;
   private volatile Optional<FuseInitRequest> offer = Optional.empty();
   private volatile long agreed;
   private volatile boolean done;
 
   FuseInitHandler(KernelCachePolicy kernelCachePolicy) {
-    wanted =
+    requestedFlags =
         REQUESTED_FLAGS
             | (kernelCachePolicy.dropChangedPages() ? FuseInitFlags.AUTO_INVAL_DATA : 0);
   }
@@ -75,7 +75,7 @@ final class FuseInitHandler implements FuseOperation {
     }
     // A kernel with a higher major version gets ours in the reply, and repeats INIT with it.
     done = in.major() == MAJOR;
-    agreed = wanted & in.flags();
+    agreed = requestedFlags & in.flags();
     new FuseInitReply(
             MAJOR,
             Math.min(MINOR, done ? in.minor() : MINOR),
@@ -101,7 +101,7 @@ final class FuseInitHandler implements FuseOperation {
   void restore(int minor, long flags) {
     offer = Optional.of(new FuseInitRequest(MAJOR, minor, 0, flags));
     long declined = (flags & ACCEPTED_MMAP) == 0 ? FuseInitFlags.DIRECT_IO_ALLOW_MMAP : 0;
-    agreed = wanted & flags & ~declined;
+    agreed = requestedFlags & flags & ~declined;
     done = true;
   }
 

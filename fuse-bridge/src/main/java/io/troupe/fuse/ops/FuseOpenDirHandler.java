@@ -23,10 +23,10 @@ final class FuseOpenDirHandler implements FuseOperation {
             .fs()
             .mayOpen(r.nodeId(), r.uid(), PermissionBits.READ)
             .thenApply(
-                may ->
-                    may instanceof Result.Failed<Done> f && f.errno() == Errno.ENOENT
+                authorization ->
+                    authorization instanceof Result.Failed<Done> f && f.errno() == Errno.ENOENT
                         ? Result.ok(Done.DONE)
-                        : may),
+                        : authorization),
         FuseOpenDirHandler::reply);
   }
 

@@ -32,13 +32,13 @@ final class FuseOpenHandler implements FuseOperation {
     CompletionStage<Result<Done>> allowed = session.fs().mayOpen(inode, r.uid(), rights(flags));
     CompletionStage<Result<OpenedFile>> opened =
         allowed.thenCompose(
-            may ->
-                may instanceof Result.Failed<Done> f
+            authorization ->
+                authorization instanceof Result.Failed<Done> f
                     ? CompletableFuture.completedFuture(f.<OpenedFile>as())
                     : open(inode, thread));
     if (truncates) {
-      IdempotencyRecord memo = IdempotencyRecord.ofCall();
-      opened = opened.thenCompose(file -> memo.during(() -> truncated(file)));
+      IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
+      opened = opened.thenCompose(file -> idempotency.during(() -> truncated(file)));
     }
     if (truncates && FuseOpenRequest.killsPrivileges(r.memory(), r.body())) {
       SetGidClearingPolicy caller = SetGidClearingPolicy.of(r);

@@ -35,8 +35,8 @@ final class FuseRenameHandler implements FuseOperation {
     Optional<Attributes> moved = entryRemovalSupport.target(r.nodeId(), name);
     Optional<Attributes> target = entryRemovalSupport.target(newParent, newName);
     KernelDentryCacheTracker dentries = session.kernel().names();
-    var forth = dentries.beforeRename(r.nodeId(), name, newParent, newName);
-    Supplier<CompletableFuture<Void>> back =
+    var forward = dentries.beforeRename(r.nodeId(), name, newParent, newName);
+    Supplier<CompletableFuture<Void>> reverse =
         mode == RenameMode.EXCHANGE
             ? dentries.beforeRename(newParent, newName, r.nodeId(), name)
             : () -> {
@@ -47,7 +47,7 @@ final class FuseRenameHandler implements FuseOperation {
         AsyncResults.then(
             entryRemovalSupport.staleIfDirectoryGone(
                 r.nodeId(), session.fs().rename(r.nodeId(), name, newParent, newName, mode)),
-            done -> forth.get().thenCombine(back.get(), (first, second) -> Result.ok(done)));
+            done -> forward.get().thenCombine(reverse.get(), (first, second) -> Result.ok(done)));
     r.replyWhenDone(
         newParent == r.nodeId()
             ? renamed

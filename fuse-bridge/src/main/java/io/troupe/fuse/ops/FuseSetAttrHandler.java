@@ -43,13 +43,13 @@ final class FuseSetAttrHandler implements FuseOperation {
       r.replyWhenDone(session.changed(apply(r)), attributes);
       return;
     }
-    IdempotencyRecord memo = IdempotencyRecord.ofCall();
+    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
     r.replyWhenDone(
         session.changed(
             session
                 .accessTimes()
                 .beforeExplicitSet(r.nodeId())
-                .thenCompose(none -> memo.during(() -> apply(r)))),
+                .thenCompose(none -> idempotency.during(() -> apply(r)))),
         attributes);
   }
 
@@ -82,16 +82,16 @@ final class FuseSetAttrHandler implements FuseOperation {
           .setAttributes(inode, change)
           .thenApply(
               changed ->
-                  session.removed().withFallback(inode, changed, kept -> change(kept, change)));
+                  session.removed().withFallback(inode, changed, removedInode -> change(removedInode, change)));
     }
     // chown(2) with both ids -1 still clears setuid and setgid.
     return AsyncResults.then(session.fs().getAttributes(inode), a -> clearPrivileges(a, caller))
         .thenApply(found -> session.removed().withFallback(inode, found, Result::ok));
   }
 
-  private Result<Attributes> change(Attributes kept, AttributeChange change) {
+  private Result<Attributes> change(Attributes removedInode, AttributeChange change) {
     return Result.ok(
-        session.removed().change(kept, change, FileTime.of(session.clock().instant())));
+        session.removed().change(removedInode, change, FileTime.of(session.clock().instant())));
   }
 
   /**
@@ -104,7 +104,7 @@ final class FuseSetAttrHandler implements FuseOperation {
     if (byHandle) {
       return session.fs().truncate(inode, size);
     }
-    IdempotencyRecord memo = IdempotencyRecord.ofCall();
+    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
     return session
         .fs()
         .getAttributes(inode)
@@ -112,7 +112,7 @@ final class FuseSetAttrHandler implements FuseOperation {
             found ->
                 found instanceof Result.Ok<Attributes>(Attributes a) && session.isStale(a, thread)
                     ? CompletableFuture.completedFuture(Result.failed(Errno.ESTALE))
-                    : memo.during(() -> session.fs().truncate(inode, size)));
+                    : idempotency.during(() -> session.fs().truncate(inode, size)));
   }
 
   /** Clears setuid and setgid. Sends a second change only if they are set. */
@@ -156,10 +156,10 @@ final class FuseSetAttrHandler implements FuseOperation {
         clearsSetGid);
   }
 
-  private Optional<FileTime> time(int valid, int given, int now, long seconds, int nanos) {
+  private Optional<FileTime> time(int valid, int setFlag, int now, long seconds, int nanos) {
     if ((valid & now) != 0) {
       return Optional.of(FileTime.of(session.clock().instant()));
     }
-    return (valid & given) != 0 ? Optional.of(new FileTime(seconds, nanos)) : Optional.empty();
+    return (valid & setFlag) != 0 ? Optional.of(new FileTime(seconds, nanos)) : Optional.empty();
   }
 }

@@ -38,9 +38,9 @@ final class FuseWriteHandler implements FuseOperation {
     boolean clearsSetGid =
         killsPrivileges
             && session.attributes().last(inode).filter(a -> clearsSetGid(r, a)).isPresent();
-    IdempotencyRecord memo = IdempotencyRecord.ofCall();
+    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
     Supplier<CompletionStage<Result<Long>>> write =
-        () -> withoutSetGid(r, clearsSetGid, () -> store(r, memo, source, killsPrivileges));
+        () -> withoutSetGid(r, clearsSetGid, () -> store(r, idempotency, source, killsPrivileges));
     boolean isDirect =
         FuseWriteRequest.bypassesCache(m, r.body()) && session.handles().isDirect(handle);
     r.replyWhenDone(
@@ -50,7 +50,7 @@ final class FuseWriteHandler implements FuseOperation {
 
   /** Yields the offset at which the data was written. */
   private CompletionStage<Result<Long>> store(
-      FuseRequest r, IdempotencyRecord memo, MemorySegment source, boolean killsPrivileges) {
+      FuseRequest r, IdempotencyRecord idempotency, MemorySegment source, boolean killsPrivileges) {
     MemorySegment m = r.memory();
     long handle = FuseWriteRequest.handle(m, r.body());
     long offset = FuseWriteRequest.offset(m, r.body());
@@ -63,7 +63,7 @@ final class FuseWriteHandler implements FuseOperation {
           result -> result instanceof Result.Failed<Integer> f ? f.<Long>as() : Result.ok(offset));
     }
     Supplier<CompletionStage<Result<Long>>> append =
-        () -> memo.during(() -> session.fs().append(handle, source, killsPrivileges));
+        () -> idempotency.during(() -> session.fs().append(handle, source, killsPrivileges));
     if (!FuseWriteRequest.hasDirectFlag(m, r.body())) {
       return append.get();
     }

@@ -97,13 +97,13 @@ final class HandoverStateRecorder {
       operation.handle(r);
       return;
     }
-    IdempotencyRecord memo = IdempotencyRecord.NONE;
+    IdempotencyRecord idempotency = IdempotencyRecord.NONE;
     if (needsDeduplication && target.isPresent()) {
       HandoverRequestTable.PendingRequest pending = target.get().state().requests().of(r.id());
       r.onReplied(pending::answered);
-      memo = pending;
+      idempotency = pending;
     }
-    ScopedValue.where(IdempotencyRecord.OF_CALL, memo.by(r.uid())).run(() -> operation.handle(r));
+    ScopedValue.where(IdempotencyRecord.OF_CALL, idempotency.by(r.uid())).run(() -> operation.handle(r));
   }
 
   private static boolean needsDeduplication(FuseRequest r) {

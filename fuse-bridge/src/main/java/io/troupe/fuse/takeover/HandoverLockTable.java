@@ -70,12 +70,12 @@ public final class HandoverLockTable {
     change(inode, locks -> locks.removeByHandle(handle));
   }
 
-  private void change(long inode, Consumer<PerFileLockQueue<Done>> how) {
+  private void change(long inode, Consumer<PerFileLockQueue<Done>> mutation) {
     LockedFile file = files.get(inode);
     if (file == null) {
       return;
     }
-    how.accept(file.locks());
+    mutation.accept(file.locks());
     Set<Lock> held = new HashSet<>(file.locks().held());
     for (Lock lock : held) {
       long flags = (lock.exclusive() ? EXCLUSIVE : 0) | (lock.owner().flock() ? FLOCK : 0);

@@ -49,7 +49,7 @@ public final class HandoverRequestTable {
   public final class PendingRequest implements IdempotencyRecord {
     private final long request;
     private final Optional<IdempotencyRecord.Note> before;
-    private final List<Runnable> afterwards = new ArrayList<>(1);
+    private final List<Runnable> afterReplyActions = new ArrayList<>(1);
     private Optional<Integer> slot;
     private boolean isAnswered;
 
@@ -85,7 +85,7 @@ public final class HandoverRequestTable {
       if (isAnswered) {
         action.run();
       } else {
-        afterwards.add(action);
+        afterReplyActions.add(action);
       }
     }
 
@@ -94,7 +94,7 @@ public final class HandoverRequestTable {
       isAnswered = true;
       slot.ifPresent(sharedMemorySlotTable::remove);
       slot = Optional.empty();
-      afterwards.forEach(Runnable::run);
+      afterReplyActions.forEach(Runnable::run);
     }
   }
 }

@@ -56,11 +56,11 @@ final class LeaseAcceptor {
     this.touched = now;
   }
 
-  Optional<LeaseMessage> prepare(NodeId from, LeaseMessage.Prepare m, boolean alone, long now) {
+  Optional<LeaseMessage> prepare(NodeId from, LeaseMessage.Prepare m, boolean isSoleMember, long now) {
     if (isStaleView(m.view())) {
       return wrongView(m.ballot());
     }
-    if (isMuteFor(m.began(), alone)) {
+    if (isMuteFor(m.began(), isSoleMember)) {
       return Optional.empty();
     }
     if (m.ballot().isBelow(promised)) {
@@ -78,11 +78,11 @@ final class LeaseAcceptor {
     return Optional.of(new LeaseMessage.Promise(cell, m.ballot(), voted, epoch));
   }
 
-  Optional<LeaseMessage> accept(LeaseMessage.Accept m, boolean alone, long now) {
+  Optional<LeaseMessage> accept(LeaseMessage.Accept m, boolean isSoleMember, long now) {
     if (isStaleView(m.view())) {
       return wrongView(m.ballot());
     }
-    if (isMuteFor(m.began(), alone) || !isVotable(m.lease(), now)) {
+    if (isMuteFor(m.began(), isSoleMember) || !isVotable(m.lease(), now)) {
       return Optional.empty();
     }
     if (rules.isEnabled(Rule.PROMISE) && m.ballot().isBelow(promised)) {
@@ -141,8 +141,8 @@ final class LeaseAcceptor {
    * Whether a round falls in the mute period. A cell's only participant is never mute, because its
    * leases ended with its previous process.
    */
-  private boolean isMuteFor(long began, boolean alone) {
-    return !alone && began < muteUntil;
+  private boolean isMuteFor(long roundStart, boolean isSoleMember) {
+    return !isSoleMember && roundStart < muteUntil;
   }
 
   /** Whether this participant has voted for the lease, and knows that it has been released. */

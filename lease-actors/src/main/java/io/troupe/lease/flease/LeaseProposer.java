@@ -288,8 +288,8 @@ final class LeaseProposer {
       }
       return;
     }
-    Optional<Lease> mine = held(now);
-    MasterEpoch epoch = mine.isPresent() ? mine.get().epoch() : nextEpoch(r, now);
+    Optional<Lease> ownLease = held(now);
+    MasterEpoch epoch = ownLease.isPresent() ? ownLease.get().epoch() : nextEpoch(r, now);
     propose(r, new Lease(self, epoch, r.began + duration), now);
   }
 
@@ -366,8 +366,8 @@ final class LeaseProposer {
               cell, "no majority of its participants answers", now + timing.maxLease() / 4));
     }
     // A holder has no competitor to back off from, and little time left.
-    long most = held != null ? timing.timeout() / 4 + 1 : timing.timeout() << Math.min(attempt, 3);
-    nextTry = now + 1 + effects.random(Math.min(most, timing.maxLease() / 2));
+    long maxDelay = held != null ? timing.timeout() / 4 + 1 : timing.timeout() << Math.min(attempt, 3);
+    nextTry = now + 1 + effects.random(Math.min(maxDelay, timing.maxLease() / 2));
   }
 
   private void refused(String reason, long retryAt, long now) {
