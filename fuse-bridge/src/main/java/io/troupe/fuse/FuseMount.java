@@ -152,9 +152,7 @@ public final class FuseMount implements AutoCloseable {
     fuseOperationDispatcher.startNotifications(channels.getFirst());
     if (!fuseOperationDispatcher.resend()) {
       throw new MountException(
-          "cannot take the mount on "
-              + previous.directory()
-              + " over: it has ended; mount it again");
+          "cannot take over the mount on " + previous.directory() + ": its FUSE connection has ended; mount it again");
     }
     FuseRequestPool pool = new FuseRequestPool(Math.max(settings.requests(), channels.size() + 1));
     FuseMount mount =
@@ -403,7 +401,7 @@ public final class FuseMount implements AutoCloseable {
       drained = pool.awaitAll(settings.unmountTimeout());
       if (!drained) {
         LOG.error(
-            "requests are still in flight after {}; their buffers are not freed",
+            "FUSE requests are still in flight {} after the unmount; their buffers are not freed",
             settings.unmountTimeout());
       }
       drained &= fuseOperationDispatcher.shutDown(settings.unmountTimeout());
@@ -470,11 +468,11 @@ public final class FuseMount implements AutoCloseable {
     try {
       if (!unmountedInTime()) {
         LOG.warn(
-            "directory={} was in use for {}: detaching it", directory, settings.unmountTimeout());
+            "directory={} is still in use after {}: detaching it (lazy unmount)", directory, settings.unmountTimeout());
         detach();
       }
       if (!hasEndedWithin(settings.unmountTimeout().multipliedBy(3))) {
-        LOG.error("directory={} is detached, but still served", directory);
+        LOG.error("directory={} is unmounted, but its FUSE session has not ended; a program may still have files open in it", directory);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -525,7 +523,7 @@ public final class FuseMount implements AutoCloseable {
     } catch (TimeoutException e) {
       return false;
     } catch (ExecutionException e) {
-      throw new AssertionError("never completes exceptionally", e);
+      throw new AssertionError("unexpected failure while waiting for the mount to end", e);
     }
   }
 }

@@ -61,7 +61,7 @@ record RemountHandover(
       LOG.info("event=handed-over");
       Runtime.getRuntime().halt(0); // the shutdown hooks would unmount, and close the open files
     }
-    throw new AssertionError("halt has returned");
+    throw new AssertionError("Runtime.halt did not end the process");
   }
 
   private void quiesce() throws IOException, InterruptedException {
@@ -104,6 +104,6 @@ record RemountHandover(
       cause = "no answer within " + limit.toSeconds() + " s";
     }
     throw new MountException(
-        "its changes cannot be flushed (" + cause + "); check troupe status, and try again");
+        "the mount's buffered changes cannot be flushed (" + cause + "); check troupe status, and try again");
   }
 }

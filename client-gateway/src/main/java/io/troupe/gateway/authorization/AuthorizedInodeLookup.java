@@ -62,7 +62,7 @@ record AuthorizedInodeLookup(
                 : AsyncResults.denied(
                     "inode "
                         + inode
-                        + " lies outside of "
+                        + " is outside the directory that this client's key may access: "
                         + grant().place().orElseThrow().label()));
   }
 
@@ -90,7 +90,7 @@ record AuthorizedInodeLookup(
     if (requiresParents && child.lacksParent()) {
       return AsyncResults.failed(
           Errno.EAGAIN,
-          "the directory of inode "
+          "cannot check access yet: the parent directory of inode "
               + child.attributes().inode()
               + " is still being recorded after the upgrade; try again later");
     }
@@ -99,7 +99,7 @@ record AuthorizedInodeLookup(
         && child.attributes().nlink() == 0
         && !identity.users().test(child.attributes().uid())) {
       return AsyncResults.denied(
-          "the directory of the deleted inode " + child.attributes().inode() + " is unknown");
+          "cannot check access: the parent directory of the deleted inode " + child.attributes().inode() + " is unknown");
     }
     long now = searchPermissions.now();
     if (child.attributes().inode() == grant().root()
@@ -121,7 +121,7 @@ record AuthorizedInodeLookup(
                 return onMissingParent(child, found, now);
               }
               if (!PosixPermissions.may(identity, found.orThrow(), PermissionBits.SEARCH)) {
-                return AsyncResults.denied("directory " + child.parent() + " may not be searched");
+                return AsyncResults.denied("no search (x) permission on directory inode " + child.parent());
               }
               return checkAncestors(identity, found.orThrow(), depth + 1)
                   .thenApply(
@@ -146,6 +146,6 @@ record AuthorizedInodeLookup(
     return isGone && !child.attributes().isDirectory()
         ? AsyncResults.ok(now)
         : AsyncResults.failed(
-            Errno.EAGAIN, "the path to inode " + child.attributes().inode() + " is not known now");
+            Errno.EAGAIN, "cannot check access to inode " + child.attributes().inode() + ": the lookup of its parent directory failed; try again");
   }
 }

@@ -100,20 +100,20 @@ final class SessionProxyRegistry {
       String address, CertificateSubject client, Consumer<SessionEventEnvelope> eventSink) {
     Matcher m = ADDRESS.matcher(address);
     if (!m.matches()) {
-      throw new SerializationException("the actor is not a session");
+      throw new SerializationException("the request names an actor that is not a client session");
     }
     String name = m.group(1);
     EndedSession dead = ended.get(name);
     if (dead != null) {
       // A durable session still has its opens and locks under this actor.
       if (!dead.keyId().equals(client.id())) {
-        throw new SerializationException("the session of another client");
+        throw new SerializationException("the request names the session of another client");
       }
       return dead.actor();
     }
     SessionProxy existing = active.computeIfAbsent(name, n -> createProxy(n, "", client, eventSink));
     if (!refreshIfOwner(existing, client, eventSink)) {
-      throw new SerializationException("the session of another client");
+      throw new SerializationException("the request names the session of another client");
     }
     return existing.actor;
   }
@@ -129,7 +129,7 @@ final class SessionProxyRegistry {
       CertificateSubject client,
       Consumer<SessionEventEnvelope> eventSink) {
     if (isAtLimit(client)) {
-      throw new SerializationException("more than " + MAX_SESSIONS_PER_KEY + " sessions");
+      throw new SerializationException("one client key cannot have more than " + MAX_SESSIONS_PER_KEY + " sessions on a node");
     }
     try {
       SessionProxy fresh = new SessionProxy(system, name, suffix, client.id(), eventSink);
@@ -137,7 +137,7 @@ final class SessionProxyRegistry {
       fresh.lastSeenMillis = clock.millis();
       return fresh;
     } catch (InvalidActorNameException e) {
-      throw new SerializationException("the session of another client", e);
+      throw new SerializationException("the request names the session of another client", e);
     }
   }
 
@@ -194,7 +194,7 @@ final class SessionProxyRegistry {
   }
 
   private void expire(String name) {
-    LOG.info("actor={} seconds={} event=client-silent", name, TIMEOUT_SECONDS);
+    LOG.info("actor={} seconds={} event=client-silent cause=\"no heartbeat from the client\"", name, TIMEOUT_SECONDS);
     end(name);
   }
 

@@ -40,7 +40,7 @@ record TrustedConnectionHandler(
     switch (command) {
       case ClientRequestEnvelope.ToVolume c -> {
         if (UntrustedConnectionHandler.lockingSession(c).filter(sessions::hasEnded).isPresent()) {
-          replyTo.tell(Result.failed(Errno.EAGAIN, "the session has expired"));
+          replyTo.tell(Result.failed(Errno.EAGAIN, "the client's session has expired"));
         } else if (checkMembership(c.partition(), replyTo)) {
           entities.tell(dirViewCache.self(), c.partition(), c.command());
         }
@@ -66,7 +66,7 @@ record TrustedConnectionHandler(
     if (!isMember) {
       entities.askForNewer();
       replyTo.tell(
-          Result.failed(Errno.EAGAIN, "this node is not a member of partition " + partition));
+          Result.failed(Errno.EAGAIN, "this node has no replica of metadata partition " + partition));
     }
     return isMember;
   }

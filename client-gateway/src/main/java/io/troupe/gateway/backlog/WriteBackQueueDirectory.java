@@ -109,7 +109,7 @@ public record WriteBackQueueDirectory(Path directory, VolumeId volume, KryoSeria
       return Optional.of(createFile(path, partition, holder));
     } catch (IOException e) {
       LOG.warn(
-          "file={} event=no-backlog cause=\"{}\" effect=\"each change waits for the MRC\"",
+          "file={} event=no-backlog cause=\"{}\" effect=\"no metadata write-back: each change waits for the MRC\"",
           path,
           e.toString());
       return Optional.empty();
@@ -150,7 +150,7 @@ public record WriteBackQueueDirectory(Path directory, VolumeId volume, KryoSeria
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (IOException | DirectoryIteratorException e) {
-      LOG.warn("directory={} event=backlogs-not-read cause=\"{}\"", directory, e.toString());
+      LOG.warn("directory={} event=backlogs-not-read cause=\"{}\" effect=\"unflushed metadata changes of earlier mounts may not be replayed\"", directory, e.toString());
     }
     return found;
   }
@@ -189,7 +189,7 @@ public record WriteBackQueueDirectory(Path directory, VolumeId volume, KryoSeria
     } catch (NoSuchFileException | OverlappingFileLockException e) {
       return Optional.empty(); // another mount is handling the file
     } catch (IOException e) {
-      LOG.warn("file={} event=backlog-not-read cause=\"{}\"", path, e.toString());
+      LOG.warn("file={} event=backlog-not-read cause=\"{}\" effect=\"the unflushed metadata changes in this file are not replayed\"", path, e.toString());
       return Optional.empty();
     }
   }
@@ -207,7 +207,7 @@ public record WriteBackQueueDirectory(Path directory, VolumeId volume, KryoSeria
 
     if (file.hasNewerFormat()) {
       LOG.warn(
-          "file={} event=backlog-of-later-version advice=\"mount the volume with that version\"",
+          "file={} event=backlog-of-later-version advice=\"a newer Troupe release wrote this metadata write-back queue; mount the volume with that release to replay it\"",
           entry.path());
       return Optional.empty();
     }

@@ -57,10 +57,10 @@ final class ApplicationBufferAdapter {
 
   private static void requireUsable(MemorySegment memory) {
     if (!memory.scope().isAlive()) {
-      throw new IllegalArgumentException("the segment's arena is closed");
+      throw new IllegalArgumentException("the memory segment's arena is closed");
     }
     if (!memory.isAccessibleBy(Thread.currentThread())) {
-      throw new IllegalArgumentException("the segment is confined to another thread");
+      throw new IllegalArgumentException("the memory segment is confined to another thread");
     }
   }
 

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 final class ClientCredentials implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClientCredentials.class);
   private static final String MISSING_KEY_HINT =
-      "troupe client create makes one, --key or troupe.tls.key names it"
-          + " (root on the node's machine: --config DATA/access.conf)";
+      "create a key with troupe client create, and pass it with --key or troupe.tls.key"
+          + " (root on the node's machine can use --config DATA/access.conf)";
 
   private final Config config;
 

@@ -100,7 +100,7 @@ final class RemoteClusterConnection implements AutoCloseable {
     List<String> nodes = seeds.candidates(DirectoryView.EMPTY);
     if (nodes.stream().allMatch(node -> NodeAddresses.socket(node).isUnresolved())) {
       throw new FsException(
-          Errno.EIO, "no node answers at " + seeds.describe() + ": the name has no address");
+          Errno.EIO, "no node answers at " + seeds.describe() + ": the host name cannot be resolved");
     }
     return connect(seeds, config, settings, hasSessions, true)
         .or(() -> connect(seeds, config, settings, hasSessions, false))
@@ -222,7 +222,7 @@ final class RemoteClusterConnection implements AutoCloseable {
     String address = listening.orElseGet(seeds::last);
     InetSocketAddress socket = NodeAddresses.socket(address);
     if (socket.isUnresolved()) {
-      return new Diagnosis(none + ": the name has no address", false);
+      return new Diagnosis(none + ": the host name cannot be resolved", false);
     }
     TcpLivenessProbe.Outcome probed =
         listening.isPresent()

@@ -124,7 +124,7 @@ public final class TroupeAdmin implements AutoCloseable {
                         ? CompletableFuture.completedFuture(
                             Result.failed(
                                 Errno.EAGAIN,
-                                "some of the registered nodes run an earlier version of Troupe"))
+                                "some of the registered nodes run an earlier version of Troupe; upgrade all nodes first"))
                         : cluster.askDirectory(
                             r -> new DirServiceCommand.ChangeDurability(volume, durability, r)));
     return unwrap(changed);

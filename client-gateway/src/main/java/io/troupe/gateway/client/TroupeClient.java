@@ -528,7 +528,7 @@ public final class TroupeClient implements AutoCloseable {
         + cluster
             .grant()
             .flatMap(KeyPermissions::place)
-            .map(p -> " for this key, which is for " + p.label())
+            .map(p -> " for this key, which is restricted to " + p.label())
             .orElse("");
   }
 

@@ -588,7 +588,7 @@ final class BufferedWriteSender {
     long current = leases.leaseGeneration(inode);
     if (leases.expectsDelegations()
         && (soleWriterSince == 0 || soleWriterSince != leases.soleWriterSince(inode))) {
-      failed(true, "other clients keep recalling the file");
+      failed(true, "cannot regain exclusive write access: other clients keep using the file");
       return Optional.of(file);
     }
     if (leases.expectsDelegations()

@@ -273,7 +273,7 @@ public final class FileFlusher {
         case FlushAction.LogLoss(String by) ->
             LOG.error("file={} by=\"{}\" event=unsynced-writes-lost", open.file(), by);
         case FlushAction.LogRepeatedReport(long sizeBytes) ->
-            LOG.warn("file={} size={} event=told-again", open.file(), sizeBytes);
+            LOG.warn("file={} size={} event=told-again cause=\"the MRC has lost the file size that this client reported\"", open.file(), sizeBytes);
       }
     }
   }

@@ -355,7 +355,7 @@ final class FlushStateMachine {
     SyncRequest q = syncRequests.get(osd);
     List<FlushAction> steps = new ArrayList<>(3);
     if (q == null) {
-      throw new IllegalStateException("OSD " + osd + " was not asked");
+      throw new IllegalStateException("unexpected sync reply: no sync was sent to OSD " + osd);
     }
     if (!(reply instanceof Result.Ok<DataSyncReply>(DataSyncReply s))) {
       if (rules.isEnabled(FlushSafetyRules.Rule.SYNC_AGAIN)) {
@@ -430,7 +430,7 @@ final class FlushStateMachine {
    * Handles the MRC's reply to a size report. An accepted report stands even if the flush fails.
    */
   List<FlushAction> onReported(Result<Attributes> reply) {
-    FileWriteState.SizeReport sentReport = Objects.requireNonNull(report, "nothing was reported");
+    FileWriteState.SizeReport sentReport = Objects.requireNonNull(report, "no file size report was sent to the MRC");
     report = null;
     if (reply instanceof Result.Ok<Attributes>(Attributes a)) {
       content.applyAttributes(a);

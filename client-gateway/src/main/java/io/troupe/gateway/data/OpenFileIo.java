@@ -537,7 +537,7 @@ public record OpenFileIo(
                     .complete(
                         Result.failed(
                             Errno.EIO,
-                            "file " + open.file() + " kept being truncated or migrated"));
+                            "file " + open.file() + " kept being truncated or migrated during the I/O; try again"));
               }
             });
   }

@@ -212,11 +212,11 @@ public final class WriteJournalRecovery {
             .addAcknowledged(entry.request(volume), memory.adopt(entry), DataWriteBack.NO_ATTEMPT);
       } else {
         sender.recordLoss(
-            memory.adopt(entry), Errno.EIO, "the previous process could not write them");
+            memory.adopt(entry), Errno.EIO, "the mount's previous process could not write them to the OSDs");
       }
     }
     for (WriteJournalEntry entry : entries.outdated()) {
-      sender.recordLoss(memory.adopt(entry), Errno.EIO, "another mount has written the file since");
+      sender.recordLoss(memory.adopt(entry), Errno.EIO, "another mount wrote to the file before they could be replayed");
     }
     if (!entries.unsent().isEmpty()) {
       sender.recover(entries.unsent().stream().map(memory::adopt).toList());

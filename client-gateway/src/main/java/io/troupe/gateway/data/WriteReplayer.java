@@ -275,7 +275,7 @@ public final class WriteReplayer {
             : open.content().uncommitted().takeForReplay(osd, before.incarnation(), MAX_IN_FLIGHT);
     if (lost.isEmpty()) {
       if (count > 0) {
-        LOG.info("file={} osd={} writes={} event=written-again", open.file(), osd, count);
+        LOG.info("file={} osd={} writes={} event=written-again detail=\"replayed unsynced writes after an OSD restart or failover\"", open.file(), osd, count);
       }
       return CompletableFuture.completedFuture(before.result());
     }

@@ -75,7 +75,7 @@ record DirectoryOperations(
   CompletionStage<Result<Done>> rename(
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
     if (mode.leavesWhiteout() && cluster.view().protocol() < ProtocolVersions.WHITEOUTS) {
-      return failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version");
+      return failed(Errno.EINVAL, "RENAME_WHITEOUT requires all nodes to be upgraded");
     }
     IdempotencyRecord idempotency = mrc.mailbox().memo();
     Supplier<CompletionStage<Result<Done>>> rename =

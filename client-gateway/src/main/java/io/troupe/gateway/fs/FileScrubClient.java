@@ -63,7 +63,7 @@ record FileScrubClient(
         answer,
         e -> {
           if (!e.checked()) {
-            return failed(Errno.EOPNOTSUPP, "OSD " + osd + " runs an earlier version");
+            return failed(Errno.EOPNOTSUPP, "OSD " + osd + " runs an earlier version of Troupe that cannot verify files; upgrade it");
           }
           CheckedContent all =
               total.and(new CheckedContent(e.bytes(), e.mended(), e.damaged(), e.notCompared()));

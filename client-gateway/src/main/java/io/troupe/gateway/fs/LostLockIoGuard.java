@@ -159,7 +159,7 @@ final class LostLockIoGuard {
                     renewed ->
                         leases.remainingNanos(inode) > 0
                             ? done()
-                            : failed(Errno.EAGAIN, "the session was renewed too late")));
+                            : failed(Errno.EAGAIN, "the lease on this client's file locks expired before its renewal arrived")));
   }
 
   /**

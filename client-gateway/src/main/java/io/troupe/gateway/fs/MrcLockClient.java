@@ -99,7 +99,7 @@ record MrcLockClient(
     Optional<PartitionServerIncarnation> incarnation =
         opener.openTracker().incarnation(partition(inode));
     if (incarnation.isEmpty() || opener.openTracker().hasStrayClose(partition(inode), inode)) {
-      return failed(Errno.EAGAIN, "the opens are being reported again");
+      return failed(Errno.EAGAIN, "cannot update locks until this client has registered its open files with the MRC again");
     }
     CompletionStage<Result<FileLockReply>> reply =
         cluster.askVolume(

@@ -475,7 +475,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             name.equals(Name.NONE) && cluster.view().protocol() < ProtocolVersions.UNNAMED_FILES
                 ? failed(
                     Errno.EOPNOTSUPP,
-                    "files without a name need a cluster whose nodes all run this version")
+                    "unnamed files (O_TMPFILE) require all nodes to be upgraded")
                 : opened(
                     parts.opener.create(
                         parent, name, mode, caller, exclusive, truncate, gateway.memo())));
@@ -615,7 +615,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
           FileId id = new FileId(volume, file.inode());
           OpenInode open = parts.files.ofInode(file.inode());
           return open != null && open.content().hasBufferedWrites()
-              ? failed(Errno.EAGAIN, "the OSDs do not have all writes yet")
+              ? failed(Errno.EAGAIN, "the allocated size is unknown until the file's buffered writes reach the OSDs")
               : parts.space.allocatedBytes(id, file);
         });
   }

@@ -139,7 +139,7 @@ public final class HeldCapabilities {
                                 .<Result<CachedCapability>>map(Result::ok)
                                 .orElse(
                                     Result.failed(
-                                        Errno.EACCES, "the file has set-user-id or set-group-id"));
+                                        Errno.EACCES, "a restricted key cannot write to the file while its setuid or setgid bit is set"));
                         case Result.Failed<Optional<CachedCapability>> f -> f.as();
                       };
                   if (found instanceof Result.Failed<CachedCapability> f

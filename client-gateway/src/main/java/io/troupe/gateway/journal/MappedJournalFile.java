@@ -70,7 +70,7 @@ final class MappedJournalFile implements JournalFile {
     long format = file.readLong();
     if (format > FORMAT) {
       LOG.warn(
-          "file={} event=journal-of-later-version advice=\"mount the volume with that version\"",
+          "file={} event=journal-of-later-version advice=\"a newer Troupe release wrote this write journal; mount the volume with that release to replay it\"",
           path);
       return Optional.empty();
     }

@@ -474,7 +474,7 @@ public final class MetadataRpcClient {
             .map(n -> new OperationId(new UUID(n.a(), n.b()), (int) n.c(), n.d()));
     Optional<OperationId> allocatedId = before.or(changes::allocate);
     if (allocatedId.isEmpty()) {
-      return failed(Errno.EIO, "this client has " + OperationId.PLACES + " changes in flight");
+      return failed(Errno.EIO, "this client has reached its limit of " + OperationId.PLACES + " metadata changes in flight");
     }
     OperationId id = allocatedId.get();
     idempotency.note(

@@ -54,7 +54,7 @@ final class CopyMoveOperation {
         case StandardCopyOption.COPY_ATTRIBUTES -> attributes = true;
         case StandardCopyOption.ATOMIC_MOVE -> atomic = true;
         case LinkOption.NOFOLLOW_LINKS -> follow = false;
-        default -> throw new UnsupportedOperationException("option " + option);
+        default -> throw new UnsupportedOperationException("unsupported copy option: " + option);
       }
     }
   }
@@ -257,7 +257,7 @@ final class CopyMoveOperation {
 
   private Result<Done> rename() throws IOException {
     if (source.fileSystem() != target.fileSystem()) {
-      return Result.failed(Errno.EXDEV, "they are in different volumes");
+      return Result.failed(Errno.EXDEV, "source and target are in different volumes");
     }
     if (atomic || replace) {
       return replace(source, target);

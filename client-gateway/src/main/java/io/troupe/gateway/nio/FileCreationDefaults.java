@@ -18,7 +18,7 @@ record FileCreationDefaults(Caller caller, int umask) {
   FileCreationDefaults {
     if ((umask & ~ALL_PERMISSIONS) != 0) {
       throw new IllegalArgumentException(
-          "a umask is 0 to 0777, not 0" + Integer.toOctalString(umask));
+          "the umask must be 0 to 0777, not 0" + Integer.toOctalString(umask));
     }
   }
 

@@ -72,7 +72,7 @@ final class NamedAttributeAccessor {
       int colon = attributes.indexOf(':');
       String view = colon < 0 ? "basic" : attributes.substring(0, colon);
       if (!VIEWS.contains(view)) {
-        throw new UnsupportedOperationException("no view " + view + "; there are " + VIEWS);
+        throw new UnsupportedOperationException("unsupported file attribute view " + view + "; use one of " + VIEWS);
       }
       return new AttributeSpec(view, attributes.substring(colon + 1));
     }
@@ -96,7 +96,7 @@ final class NamedAttributeAccessor {
     AttributeSpec parsed = AttributeSpec.of(attributes);
     List<String> names = List.of(parsed.names().split(",", -1));
     if (parsed.names().isEmpty()) {
-      throw new IllegalArgumentException("no attributes are named");
+      throw new IllegalArgumentException("the list of file attribute names is empty");
     }
     if (parsed.view().equals("user")) {
       return xattrs(new UserXattrView(path, follow), names);

@@ -29,7 +29,7 @@ record NioFileSystemOptions(
   static NioFileSystemOptions of(Map<String, ?> env) {
     for (String key : env.keySet()) {
       if (!KEYS.contains(key)) {
-        throw new IllegalArgumentException("no key '" + key + "'; there are " + KEYS);
+        throw new IllegalArgumentException("unknown file system option '" + key + "'; use one of " + KEYS);
       }
     }
     return new NioFileSystemOptions(
@@ -46,7 +46,7 @@ record NioFileSystemOptions(
     Object value = env.get(key);
     if (value != null && !type.isInstance(value)) {
       throw new IllegalArgumentException(
-          "'%s' has to be a %s, not a %s"
+          "file system option '%s' must be a %s, not a %s"
               .formatted(key, type.getSimpleName(), value.getClass().getSimpleName()));
     }
     return Optional.ofNullable(type.cast(value));

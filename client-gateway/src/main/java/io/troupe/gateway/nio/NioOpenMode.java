@@ -36,7 +36,7 @@ record NioOpenMode(
       if (!(option instanceof StandardOpenOption) && option != LinkOption.NOFOLLOW_LINKS) {
         throw option == null
             ? new NullPointerException()
-            : new UnsupportedOperationException("option " + option);
+            : new UnsupportedOperationException("unsupported open option: " + option);
       }
     }
     boolean append = options.contains(StandardOpenOption.APPEND);

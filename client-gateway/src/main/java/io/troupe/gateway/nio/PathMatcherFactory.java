@@ -24,7 +24,7 @@ final class PathMatcherFactory {
   static PathMatcher matcher(String syntaxAndPattern) {
     int colon = syntaxAndPattern.indexOf(':');
     if (colon <= 0) {
-      throw new IllegalArgumentException("not SYNTAX:PATTERN: " + syntaxAndPattern);
+      throw new IllegalArgumentException("expected glob:PATTERN or regex:PATTERN, not " + syntaxAndPattern);
     }
     String syntax = syntaxAndPattern.substring(0, colon);
     String expression = syntaxAndPattern.substring(colon + 1);
@@ -34,7 +34,7 @@ final class PathMatcherFactory {
     } else if (syntax.equalsIgnoreCase("regex")) {
       pattern = Pattern.compile(expression);
     } else {
-      throw new UnsupportedOperationException("patterns are glob: or regex:, not " + syntax + ":");
+      throw new UnsupportedOperationException("a pattern must start with glob: or regex:, not " + syntax + ":");
     }
     return path -> pattern.matcher(path.toString()).matches();
   }
@@ -119,7 +119,7 @@ final class PathMatcherFactory {
     while (!atEnd() && !isNext(']')) {
       char c = glob.charAt(at++);
       if (c == '/') {
-        throw syntaxError("a slash between brackets");
+        throw syntaxError("a bracket expression cannot contain a slash");
       }
       if (c != '-') {
         member(c);
@@ -127,7 +127,7 @@ final class PathMatcherFactory {
         continue;
       }
       if (first == 0) {
-        throw syntaxError("a range without a beginning");
+        throw syntaxError("the character range has no first character");
       }
       if (atEnd() || isNext(']')) {
         regex.append("\\-");
@@ -135,7 +135,7 @@ final class PathMatcherFactory {
       }
       char last = glob.charAt(at++);
       if (last < first) {
-        throw syntaxError("a range that runs backwards");
+        throw syntaxError("the character range ends before it starts");
       }
       regex.append('-');
       member(last);

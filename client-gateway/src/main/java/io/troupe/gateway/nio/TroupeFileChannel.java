@@ -101,7 +101,7 @@ final class TroupeFileChannel extends FileChannel {
 
   static void requireNotNegative(long offset) {
     if (offset < 0) {
-      throw new IllegalArgumentException("a negative offset: " + offset);
+      throw new IllegalArgumentException("the position or size must not be negative: " + offset);
     }
   }
 
@@ -378,7 +378,7 @@ final class TroupeFileChannel extends FileChannel {
   @Override
   public MappedByteBuffer map(MapMode mapMode, long offset, long size) {
     throw new UnsupportedOperationException(
-        "files of a volume cannot be mapped by this provider; those of a mount can");
+        "troupe:// files cannot be memory-mapped; open the file through a FUSE mount instead");
   }
 
   // ---- locks

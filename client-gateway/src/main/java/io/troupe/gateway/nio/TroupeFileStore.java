@@ -82,7 +82,7 @@ final class TroupeFileStore extends FileStore {
       case "totalSpace" -> getTotalSpace();
       case "usableSpace" -> getUsableSpace();
       case "unallocatedSpace" -> getUnallocatedSpace();
-      default -> throw new UnsupportedOperationException("no attribute " + attribute);
+      default -> throw new UnsupportedOperationException("unsupported file store attribute: " + attribute);
     };
   }
 

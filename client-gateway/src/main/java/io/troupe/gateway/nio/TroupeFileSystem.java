@@ -226,7 +226,7 @@ final class TroupeFileSystem extends FileSystem {
 
   @Override
   public WatchService newWatchService() {
-    throw new UnsupportedOperationException("changes of a volume cannot be watched");
+    throw new UnsupportedOperationException("WatchService is not supported; use TroupeVolume.watch instead");
   }
 
   @Override

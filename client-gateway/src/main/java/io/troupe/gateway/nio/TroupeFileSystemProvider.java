@@ -183,7 +183,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
   public InputStream newInputStream(Path path, OpenOption... options) throws IOException {
     NioOpenMode mode = NioOpenMode.of(new HashSet<>(List.of(options)));
     if (mode.write()) {
-      throw new UnsupportedOperationException("an input stream does not write");
+      throw new UnsupportedOperationException("an input stream cannot be opened with WRITE or APPEND");
     }
     return new TroupeInputStream(channel(path, mode));
   }
@@ -196,7 +196,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
       all.add(StandardOpenOption.TRUNCATE_EXISTING);
     }
     if (all.contains(StandardOpenOption.READ)) {
-      throw new IllegalArgumentException("an output stream does not read");
+      throw new IllegalArgumentException("an output stream cannot be opened with READ");
     }
     all.add(StandardOpenOption.WRITE);
     NioOpenMode mode = NioOpenMode.of(all);
@@ -320,7 +320,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
   public <A extends BasicFileAttributes> A readAttributes(
       Path path, Class<A> type, LinkOption... options) throws IOException {
     if (type != BasicFileAttributes.class && type != PosixFileAttributes.class) {
-      throw new UnsupportedOperationException("attributes of " + type);
+      throw new UnsupportedOperationException("unsupported file attributes type: " + type);
     }
     TroupePath p = TroupePath.of(path);
     return type.cast(p.fileSystem().stat(p, NioOpenMode.follows(options)));

@@ -77,7 +77,7 @@ final class TroupePath implements Path {
       return p;
     }
     throw new ProviderMismatchException(
-        "a path of " + path.getFileSystem().provider().getScheme() + ", not of troupe: " + path);
+        "expected a troupe path, not a " + path.getFileSystem().provider().getScheme() + " path: " + path);
   }
 
   List<Name> names() {
@@ -157,7 +157,7 @@ final class TroupePath implements Path {
   public Path subpath(int begin, int end) {
     if (begin < 0 || end > names.size() || begin >= end) {
       throw new IllegalArgumentException(
-          "no names %d to %d in a path of %d".formatted(begin, end, names.size()));
+          "invalid subpath range %d to %d for a path with %d elements".formatted(begin, end, names.size()));
     }
     return new TroupePath(fs, false, names.subList(begin, end));
   }
@@ -222,7 +222,7 @@ final class TroupePath implements Path {
   public Path relativize(Path other) {
     TroupePath to = of(other);
     if (to.absolute != absolute) {
-      throw new IllegalArgumentException("only one of the paths is absolute: " + this + ", " + to);
+      throw new IllegalArgumentException("cannot relativize an absolute and a relative path: " + this + ", " + to);
     }
     if (isEmpty()) {
       return to;
@@ -275,7 +275,7 @@ final class TroupePath implements Path {
   @Override
   public WatchKey register(
       WatchService watcher, WatchEvent.Kind<?>[] events, WatchEvent.Modifier... modifiers) {
-    throw new UnsupportedOperationException("changes of a volume cannot be watched");
+    throw new UnsupportedOperationException("WatchService is not supported; use TroupeVolume.watch instead");
   }
 
   /** Compares bytewise, like the JDK's Unix paths. */

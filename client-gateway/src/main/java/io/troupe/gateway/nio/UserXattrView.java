@@ -63,7 +63,7 @@ record UserXattrView(TroupePath path, boolean follow) implements UserDefinedFile
       throw new FileSystemException(
           path.toString(),
           null,
-          "attribute %s has %d bytes, the buffer %d"
+          "extended attribute %s has %d bytes, but the buffer has space for only %d"
               .formatted(name, value.length, destination.remaining()));
     }
     destination.put(value);

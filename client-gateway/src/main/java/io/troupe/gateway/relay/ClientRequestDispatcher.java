@@ -112,7 +112,7 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
               maxBytes(config),
               requests));
     } catch (IOException e) {
-      LOG.warn("event=no-direct-requests reason=\"{}\"", e.getMessage());
+      LOG.warn("event=no-direct-requests reason=\"{}\" effect=\"the request port for older clients is not open\"", e.getMessage());
       return Optional.empty();
     }
   }

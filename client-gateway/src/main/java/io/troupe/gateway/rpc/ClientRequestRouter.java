@@ -319,7 +319,7 @@ public final class ClientRequestRouter {
       CompletableFuture<byte[]> answer = link.ask(bytes, limit);
       awaited = answer;
       if (result.isDone()) { // the timer may have missed it
-        answer.completeExceptionally(new TimeoutException("no answer"));
+        answer.completeExceptionally(new TimeoutException("no answer from the node before the timeout"));
       }
       return answer;
     }
@@ -331,7 +331,7 @@ public final class ClientRequestRouter {
         cancelTimer = context.schedule(Duration.ofNanos(leftNanos), this::expire);
         return;
       }
-      TimeoutException timeout = new TimeoutException("no answer");
+      TimeoutException timeout = new TimeoutException("no answer from the node before the timeout");
       result.completeExceptionally(timeout);
       CompletableFuture<byte[]> answer = awaited;
       if (answer != null) {

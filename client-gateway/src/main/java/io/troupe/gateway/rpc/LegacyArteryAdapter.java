@@ -74,7 +74,7 @@ final class LegacyArteryAdapter {
           .join();
     } catch (CompletionException e) {
       throw new IOException(
-          ("it is not a node, or it runs release 0.2 and has another --host or cannot connect back"
+          ("it is not a Troupe node, or it runs release 0.2 and either was started with a different --host or cannot connect back"
                   + " to this client at %s (troupe.gateway.client-host)")
               .formatted(host(address)),
           e);
@@ -94,7 +94,7 @@ final class LegacyArteryAdapter {
   }
 
   private Generation start(String nodeAddress) {
-    LOG.info("node={} event=using-artery cause=\"the node does not accept client links\"", nodeAddress);
+    LOG.info("node={} event=using-artery cause=\"the node does not accept the current client protocol; trying that of release 0.2\"", nodeAddress);
     Config config =
         ConfigFactory.parseMap(
                 Map.of(
@@ -115,7 +115,7 @@ final class LegacyArteryAdapter {
         system.systemActorOf(
             Behaviors.receiveMessage(
                 event -> {
-                  LOG.info("node={} event=does-not-listen-any-more", event.remoteAddress());
+                  LOG.info("node={} event=does-not-listen-any-more cause=\"the node has quarantined this client, which will reconnect\"", event.remoteAddress());
                   generation.retire();
                   return Behaviors.same();
                 }),

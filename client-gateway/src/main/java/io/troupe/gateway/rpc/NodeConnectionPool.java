@@ -185,7 +185,7 @@ final class NodeConnectionPool {
               if (failure == null) {
                 useAsGateway(connectedLink);
               } else if (!closed && !aliases.isEmpty() && !isUnreachable.getAndSet(true)) {
-                LOG.warn("gateway={} event=away", seeds.describe());
+                LOG.warn("gateway={} event=away cause=\"cannot connect to any node\"", seeds.describe());
               }
             })
         .thenApply(ConnectedLink::link);
@@ -198,7 +198,7 @@ final class NodeConnectionPool {
     }
     seeds.markReachable(connectedLink.address());
     if (isUnreachable.getAndSet(false)) {
-      LOG.info("gateway={} event=back", seeds.describe());
+      LOG.info("gateway={} event=back detail=\"reconnected to the cluster\"", seeds.describe());
     }
   }
 
@@ -222,7 +222,7 @@ final class NodeConnectionPool {
                       Optional<String> rejection = rejection(address, link.peer(), expectedNode);
                       if (rejection.isPresent() || isFound.getAndSet(true)) {
                         link.close();
-                        throw unreachable(address, rejection.orElse("another node was faster"));
+                        throw unreachable(address, rejection.orElse("a parallel connection attempt succeeded first"));
                       }
                       return new ConnectedLink(address, link);
                     }));

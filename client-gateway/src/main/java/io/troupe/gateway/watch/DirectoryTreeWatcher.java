@@ -69,7 +69,7 @@ public final class DirectoryTreeWatcher {
   /** Returns the next changes in order, or an empty list if a brief wait yields none. */
   public List<FileChange> next() throws InterruptedException {
     if (isGone) {
-      throw new FsException(Errno.ENOENT, "the watched directory is removed");
+      throw new FsException(Errno.ENOENT, "the watched directory was removed");
     }
     notices.fetch(Arrays.stream(notices.sizes()).sum() == 0);
     int[] ready = notices.sizes();

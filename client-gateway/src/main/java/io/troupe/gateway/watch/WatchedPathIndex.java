@@ -38,7 +38,7 @@ final class WatchedPathIndex {
           Errno.E2BIG,
           "more than "
               + MAX_FILES
-              + " files cannot be watched at once; watch a directory further down");
+              + " files cannot be watched at once; watch a subdirectory instead");
     }
   }
 

@@ -33,6 +33,6 @@ final class LibcLinker {
 
   /** Wraps a throwable from a downcall, which can only mean a JVM fault or a wrong handle. */
   static AssertionError unexpected(Throwable t) {
-    return new AssertionError("downcall failed", t);
+    return new AssertionError("a native call to libc threw an unexpected exception", t);
   }
 }

@@ -69,7 +69,7 @@ public final class MmapAllocator {
                   -1,
                   0L);
       if (address == -1) {
-        throw new OutOfMemoryError("mmap of " + bytes + " bytes: errno " + state.errno());
+        throw new OutOfMemoryError("mmap of " + bytes + " bytes failed: errno " + state.errno());
       }
       return MemorySegment.ofAddress(address).reinterpret(bytes, arena, MmapAllocator::unmap);
     } catch (OutOfMemoryError e) {
@@ -109,7 +109,7 @@ public final class MmapAllocator {
       ErrnoBuffer state = ErrnoBuffer.allocate(scratch);
       int r = (int) MUNMAP.invokeExact(state.memory(), segment.address(), segment.byteSize());
       if (r < 0) {
-        throw new IllegalStateException("munmap: errno " + state.errno());
+        throw new IllegalStateException("munmap failed: errno " + state.errno());
       }
     } catch (IllegalStateException e) {
       throw e;

@@ -38,7 +38,7 @@ public final class StagingMountPoint implements AutoCloseable {
       }
       stage.close();
     } catch (IOException e) {
-      LOG.debug("no second root", e);
+      LOG.debug("cannot create a temporary mount point; mounting directly on the target", e);
     }
     return Optional.empty();
   }

@@ -80,7 +80,7 @@ final class DirectoryListingWriter {
       // An empty reply would silently truncate the listing.
       throw new IllegalStateException(
           page.entries().isEmpty()
-              ? "empty page before the last"
+              ? "the directory listing returned an empty page before its end"
               : "the reply buffer is too small for one entry");
     }
     r.reply(used);

@@ -77,14 +77,14 @@ final class FuseCreateHandler implements FuseOperation {
     return opened instanceof Result.Ok<OpenedFile>(OpenedFile file)
             && caller != ROOT
             && file.attributes().uid() != caller
-        ? fileOpenSupport.releaseAndFail(file, Errno.ESTALE, "created by another user")
+        ? fileOpenSupport.releaseAndFail(file, Errno.ESTALE, "the file was created concurrently by another user")
         : CompletableFuture.completedFuture(opened);
   }
 
   /** ESTALE makes the kernel look the name up again, and check the permissions. */
   private static Result<OpenedFile> staleIfExists(Result<OpenedFile> created) {
     return created instanceof Result.Failed<OpenedFile> f && f.errno() == Errno.EEXIST
-        ? Result.failed(Errno.ESTALE, "created by another client")
+        ? Result.failed(Errno.ESTALE, "the file was created concurrently by another client")
         : created;
   }
 

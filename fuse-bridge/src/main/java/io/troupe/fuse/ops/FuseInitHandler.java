@@ -145,6 +145,6 @@ final class FuseInitHandler implements FuseOperation {
                     + in.minor()
                     + ", agreed flags 0x"
                     + Long.toHexString(agreed))
-        .orElse("no INIT yet");
+        .orElse("the kernel has not sent FUSE_INIT");
   }
 }

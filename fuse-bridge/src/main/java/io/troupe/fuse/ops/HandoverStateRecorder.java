@@ -77,7 +77,7 @@ final class HandoverStateRecorder {
     List<Long> lost = client.takeOver(state.identity(), files, state.locks().all(), cachesExpireIn);
     if (!lost.isEmpty()) {
       LOG.warn(
-          "files={} event=not-opened-again effect=\"calls on their handles fail with EBADF\"",
+          "files={} event=not-opened-again effect=\"the restarted mount could not reopen these files; calls on their handles fail with EBADF\"",
           lost.size());
     }
     handles.forEach(h -> byRequest.put(h.request(), h.file()));

@@ -46,7 +46,7 @@ public final class RemountProtocol {
     }
     if (!request.equals(current)) {
       if (!request.matches(ProcessHandle.current().pid() + "-[0-9a-f-]+")) {
-        return "its process was restarted meanwhile; see the mount's log, and try again";
+        return "the mount's process was restarted meanwhile; see the mount's log, and try again";
       }
       if (!outcome.isDone()) {
         return "another remount is in progress; try again when it has finished";

@@ -44,7 +44,7 @@ final class SpareMountProcess {
     try {
       if (process != null && !process.isAlive()) {
         stop();
-        failed("it has exited");
+        failed("the standby mount process has exited");
       } else if (process == null && failures < MAX_FAILURES && running.isUnchanged()) {
         startNanos = System.nanoTime();
         process = launcher.start();

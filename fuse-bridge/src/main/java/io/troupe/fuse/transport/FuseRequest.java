@@ -236,7 +236,7 @@ public final class FuseRequest {
 
   /** Returns a handle for replying after the buffer has been reused. */
   public DeferredFuseReply deferReply() {
-    return new DeferredFuseReply(Objects.requireNonNull(channel, "no request to reply to"), unique);
+    return new DeferredFuseReply(Objects.requireNonNull(channel, "cannot reply: this buffer holds no FUSE request"), unique);
   }
 
   /** Finishes a request that needs no reply, or whose reply is sent separately. */
@@ -302,8 +302,8 @@ public final class FuseRequest {
       return;
     }
     // No stack trace, because the failure may affect every request of a busy mount.
-    LOG.error("request failed: opcode={} inode={} cause={}", opcode, nodeId, cause.toString());
-    LOG.debug("request failed", cause);
+    LOG.error("FUSE request failed: opcode={} inode={} cause={}", opcode, nodeId, cause.toString());
+    LOG.debug("FUSE request failed", cause);
     if (!replied) {
       fail(Errno.EIO);
     }
@@ -311,18 +311,18 @@ public final class FuseRequest {
 
   private boolean transmit(int error, int bodyBytes) {
     if (replied) {
-      throw new IllegalStateException("second reply to a request");
+      throw new IllegalStateException("the FUSE request has already been answered");
     }
     replied = true;
     FuseChannel c = channel;
     if (c == null) {
-      throw new IllegalStateException("no request to reply to");
+      throw new IllegalStateException("cannot reply: this buffer holds no FUSE request");
     }
     int bytes = FuseReplyHeader.BYTES + bodyBytes;
     FuseReplyHeader.write(memory, REPLY, bytes, error, unique);
     int r = c.send(memory.address() + REPLY, bytes, state);
     if (r < 0 && r != -ENOENT && r != -ENODEV && r != -ENOTCONN) {
-      LOG.error("reply refused: opcode={} inode={} bytes={} errno={}", opcode, nodeId, bytes, -r);
+      LOG.error("the kernel rejected a FUSE reply: opcode={} inode={} bytes={} errno={}", opcode, nodeId, bytes, -r);
     }
     whenReplied.run();
     pool.slowRequests().replied(opcode, nodeId(), -error, receivedNanos);
@@ -396,7 +396,7 @@ public final class FuseRequest {
       }
     } catch (Throwable t) {
       if (handedOver) {
-        LOG.error("handler failed after handing off its request", t);
+        LOG.error("the FUSE handler failed after handing off its request", t);
       } else {
         failWithException(t);
       }
@@ -405,7 +405,7 @@ public final class FuseRequest {
       return phase.getAndSet(READER_LEFT) == ANSWERED;
     }
     if (!replied) {
-      failWithException(new IllegalStateException("handler did not reply"));
+      failWithException(new IllegalStateException("the FUSE handler did not reply"));
     }
     return true;
   }

@@ -14,7 +14,7 @@ public record LeaseResourceLimits(int cells, int unopened, int queued, int batch
   public LeaseResourceLimits {
     if (cells < 1 || unopened < 1 || batch < 1 || queued < batch) {
       throw new IllegalArgumentException(
-          "limits must be positive and a queue hold a batch: "
+          "the lease limits (cells, unopened, queued, batch) must be positive, with queued >= batch: "
               + cells
               + ", "
               + unopened

@@ -148,7 +148,7 @@ public final class LeaseStateMachine {
     advanceTo(at);
     LeaseParticipantState cell = cells.get(id);
     if (cell == null) {
-      effects.emit(new LeaseEvent.Refused(id, "the cell is not open", now));
+      effects.emit(new LeaseEvent.Refused(id, "this node has not loaded the lease's state", now));
       return;
     }
     if (!LeaseProposer.isMember(self, view)) {

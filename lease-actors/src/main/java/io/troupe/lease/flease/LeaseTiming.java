@@ -12,14 +12,14 @@ public record LeaseTiming(long maxLease, long drift, long timeout, int retries) 
   public LeaseTiming {
     if (maxLease <= 0 || drift < 0 || timeout <= 0 || retries < 0) {
       throw new IllegalArgumentException(
-          "times must be positive: lease %d µs, drift %d µs, timeout %d µs, %d retries"
+          "lease duration and timeout must be positive, and drift and retries not negative: lease %d µs, drift %d µs, timeout %d µs, %d retries"
               .formatted(maxLease, drift, timeout, retries));
     }
     long least = minLease(drift, timeout);
     if (maxLease < least) {
       throw new IllegalArgumentException(
           ("a lease of %d ms is too short for clocks that may be %d ms off and messages that may"
-                  + " take %d ms: it must last 7 times the drift and 6 times the message timeout, %d"
+                  + " take %d ms: it must last 7 times the drift plus 6 times the message timeout, %d"
                   + " ms")
               .formatted(maxLease / 1000, drift / 1000, timeout / 1000, least / 1000));
     }

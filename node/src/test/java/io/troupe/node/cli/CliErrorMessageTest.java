@@ -105,7 +105,7 @@ final class CliErrorMessageTest {
         node("--roles", "dir", "--seed", "a:b", "--port", "0"), "not an address", "a:b");
     assertOneLineError(
         run("status", "--node", UNRESOLVABLE_HOST),
-        UNRESOLVABLE_HOST + ":2551: the name has no address");
+        UNRESOLVABLE_HOST + ":2551: the host name cannot be resolved");
     assertOneLineError(run("status", "--node", "::1"), "with an IPv6 address in brackets");
   }
 
