@@ -11,7 +11,7 @@ import org.apache.pekko.dispatch.ExecutorServiceFactory;
 
 /**
  * The {@code executor} of the gateway actors' dispatcher. It runs an actor in a {@link
- * GatewayTurn}, on the sender's thread if that offers itself, and otherwise in a pool.
+ * GatewayTurn}, on the sender's thread if that thread allows it, and otherwise in a pool.
  */
 public final class GatewayExecutorConfigurator extends ExecutorServiceConfigurator {
   /** At least two, so that an actor continues while the effects of its last turn run. */

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/** The way into and out of a volume's {@link VolumeGatewayActor}. Thread-safe. */
+/** Passes calls and replies to and from a volume's {@link VolumeGatewayActor}. Thread-safe. */
 public interface GatewayMailbox extends Executor {
   /** For a component that belongs to no volume: everything runs at once on the calling thread. */
   GatewayMailbox NONE = Runnable::run;

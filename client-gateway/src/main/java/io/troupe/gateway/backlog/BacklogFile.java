@@ -59,7 +59,7 @@ public final class BacklogFile {
     this.codec = codec;
   }
 
-  /** Initializes a backlog in zero-filled memory. */
+  /** Initializes a write-back queue in zero-filled memory. */
   public static BacklogFile begin(MemorySegment memory, Codec codec, long holder) {
     WORD.setRelease(memory, (long) BOOT, BootId.ID);
     WORD.setRelease(memory, (long) HOLDER, holder);

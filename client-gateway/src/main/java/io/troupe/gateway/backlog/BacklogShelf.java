@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Stores the backlog files of one volume. */
+/** Stores the write-back queue files of one volume. */
 public interface BacklogShelf {
-  /** A backlog file that this process has open. */
+  /** A write-back queue file that this process has open. */
   interface Entry {
     int partition();
 
@@ -16,11 +16,11 @@ public interface BacklogShelf {
     void putBack();
   }
 
-  /** Creates a backlog file; returns empty if there is no space. */
+  /** Creates a write-back queue file; returns empty if there is no space. */
   Optional<Entry> begin(int partition, long holder);
 
   /**
-   * Returns the backlogs whose process has exited. An empty one still names a holder whose
+   * Returns the write-back queues whose process has exited. An empty one still names a holder whose
    * exclusive delegations must be released.
    *
    * @param dead a holder that is known to be dead

@@ -46,7 +46,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Manages the backlogs of one client in one volume. No change is buffered before {@link #enable}.
+ * Manages the write-back queues of one client in one volume. No change is buffered before {@link #enable}.
  * Confined to the gateway actor, except that the mounting thread calls {@code enable}.
  */
 public final class MetadataWriteBack {
@@ -55,7 +55,7 @@ public final class MetadataWriteBack {
   private static final Duration RECOVERED_OPEN_RETENTION = Duration.ofMinutes(2);
 
   /**
-   * One attempt each for backlog space, an exclusive delegation, inode numbers, an allowance, and
+   * One attempt each for write-back queue space, an exclusive delegation, inode numbers, an allowance, and
    * the change itself.
    */
   private static final int MAX_ATTEMPTS = 5;
@@ -63,7 +63,7 @@ public final class MetadataWriteBack {
   /**
    * The dependencies of metadata write-back.
    *
-   * @param mrc an MRC client without delegations, which waits for no backlog
+   * @param mrc an MRC client without delegations, which waits for no write-back queue
    */
   public record WriteBackContext(
       VolumeId volume,
@@ -84,7 +84,7 @@ public final class MetadataWriteBack {
         MetadataChangePredictor predictor, Supplier<Optional<MetadataChangePredictor.Place>> places);
   }
 
-  /** How the backlog treats a change. */
+  /** How the write-back queue treats a change. */
   enum Kind {
     PLAIN,
     /** Creates a file and leaves it open. */
@@ -264,7 +264,7 @@ public final class MetadataWriteBack {
   }
 
   /**
-   * Adds a change to the backlog, if the mount has the quota for it.
+   * Adds a change to the write-back queue, if the mount has the quota for it.
    *
    * @param uncovered receives the cost if no allowance covers it
    */
@@ -339,8 +339,8 @@ public final class MetadataWriteBack {
   }
 
   /**
-   * Appends the size report of an fsync to the backlog if that still has the file's create, so that
-   * one synced commit has both. For any other file, the backlog would begin to wait for its OSDs.
+   * Appends the size report of an fsync to the write-back queue if that still has the file's create, so that
+   * one synced commit has both. For any other file, the write-back queue would begin to wait for its OSDs.
    *
    * @return empty if the report has still to be sent by itself
    */
@@ -421,7 +421,7 @@ public final class MetadataWriteBack {
   }
 
   /**
-   * Replays the backlogs of dead processes. The files that they created stay open for a while,
+   * Replays the write-back queues of dead processes. The files that they created stay open for a while,
    * because a process that takes such a mount over may find one of them open and unlinked.
    *
    * @param dead see {@link BacklogShelf#abandoned}
@@ -456,7 +456,7 @@ public final class MetadataWriteBack {
   }
 
   /**
-   * Runs in the background, so that an unavailable partition with an empty backlog delays no mount.
+   * Runs in the background, so that an unavailable partition with an empty write-back queue delays no mount.
    */
   private void releaseClaims(BacklogShelf.Entry entry, MetadataWriteBackFlusher flusher) {
     long holder = entry.file().holder();

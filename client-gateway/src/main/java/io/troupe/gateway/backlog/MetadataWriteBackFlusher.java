@@ -99,7 +99,7 @@ final class MetadataWriteBackFlusher {
   }
 
   /**
-   * Keeps the timestamps in a backlog monotonic if the clock goes back. Otherwise a later timestamp
+   * Keeps the timestamps in a write-back queue monotonic if the clock goes back. Otherwise a later timestamp
    * would be mistaken for another client's change.
    */
   FileTime notBeforeLast(FileTime now) {
@@ -107,7 +107,7 @@ final class MetadataWriteBackFlusher {
   }
 
   /**
-   * Appends a change; returns false if the backlog rejects it. On success, call {@link
+   * Appends a change; returns false if the write-back queue rejects it. On success, call {@link
    * #sendOrSchedule}.
    */
   boolean add(PredictedMetadataChange change, boolean opens, IdempotencyRecord idempotency) {
@@ -127,8 +127,8 @@ final class MetadataWriteBackFlusher {
   }
 
   /**
-   * Back-pressure: if the backlog is full, completes when its oldest batch is answered or overdue.
-   * A change that went to the MRC instead would wait for the whole backlog.
+   * Back-pressure: if the write-back queue is full, completes when its oldest batch is answered or overdue.
+   * A change that went to the MRC instead would wait for the whole write-back queue.
    */
   Optional<CompletionStage<?>> awaitCapacity() {
     if (!backlog.isFull() || isClosed) {

@@ -107,7 +107,7 @@ final class MetadataWriteBackQueue {
   }
 
   /**
-   * Appends a change; returns false if the backlog is full or overdue.
+   * Appends a change; returns false if the write-back queue is full or overdue.
    *
    * @param opens whether the change creates a file and leaves it open
    * @param before receives the change's number before the record becomes valid
@@ -136,7 +136,7 @@ final class MetadataWriteBackQueue {
     return MAX_AGE_NANOS - (waiting.isEmpty() ? 0 : nanos - waiting.getFirst().sinceNanos());
   }
 
-  /** The number of the oldest change. The backlog must not be empty. */
+  /** The number of the oldest change. The write-back queue must not be empty. */
   long first() {
     return waiting.getFirst().logged().number();
   }

@@ -77,7 +77,7 @@ final class QuotaAllowancePool {
   }
 
   /**
-   * Draws the cost of a change, and adds the change to the backlog in the same step: an allowance
+   * Draws the cost of a change, and adds the change to the write-back queue in the same step: an allowance
    * is returned only after all changes that used it were flushed.
    */
   boolean draw(PredictedMetadataChange.Cost cost, BooleanSupplier add) {

@@ -35,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores backlogs as files in a local directory, each locked by its process. Other users may write
+ * Stores write-back queues as files in a local directory, each locked by its process. Other users may write
  * to the directory, so only the current user's files are considered.
  *
  * @param volume the id in the names of the files that this store replays

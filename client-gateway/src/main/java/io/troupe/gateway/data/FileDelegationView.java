@@ -31,10 +31,10 @@ public interface FileDelegationView {
    */
   boolean isClaimed(long inode);
 
-  /** Whether the backlog has a change of the file. */
+  /** Whether the metadata write-back queue has a change of the file. */
   boolean hasBufferedChanges(long inode);
 
-  /** Whether the create of the file is in the backlog and has not been sent to the MRC yet. */
+  /** Whether the create of the file is in the metadata write-back queue and has not been sent to the MRC yet. */
   boolean isUnpublished(long inode);
 
   /** Whether this client takes delegations, or will once it is mounted. */

@@ -185,7 +185,7 @@ public final class FileFlusher {
 
   /**
    * Runs the flush that a close waits for. A small new file whose writes are all in the journal
-   * only has its size put into the backlog; {@link #afterClose} does the rest.
+   * only has its size put into the metadata write-back queue; {@link #afterClose} does the rest.
    */
   public CompletionStage<Result<Done>> close(OpenInode open) {
     boolean isInBackground =
@@ -194,7 +194,7 @@ public final class FileFlusher {
     return flush(open, isInBackground ? FlushDurabilityLevel.REPORT : FlushDurabilityLevel.CLOSE);
   }
 
-  /** Finishes a close in the background, without hurrying the buffered writes. */
+  /** Finishes a close in the background, without sending the buffered writes early. */
   public CompletionStage<Result<Done>> afterClose(OpenInode open) {
     return open.afterDrain(
         WriteDrainReason.BACKGROUND, () -> flush(open, FlushDurabilityLevel.CLOSE));

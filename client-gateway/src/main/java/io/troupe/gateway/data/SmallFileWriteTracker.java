@@ -27,7 +27,7 @@ final class SmallFileWriteTracker {
     return isComplete;
   }
 
-  /** Takes over a write that its OSD has acknowledged without a rank. */
+  /** Takes over a write that its OSD has acknowledged without a sequence number. */
   void add(OsdId osd, WriteMemoryBudget.Copy copy, long fileSizeBytes) {
     writes.add(new Write(++lastNumber, osd, copy));
     if (!isComplete || fileSizeBytes > MAX_FILE_BYTES || writes.size() > MAX_WRITES) {

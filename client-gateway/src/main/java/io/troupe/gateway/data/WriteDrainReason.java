@@ -10,9 +10,9 @@ public enum WriteDrainReason {
   READ(WriteBackSafetyRule.DRAIN_BEFORE_READ),
   /** Before a recall is answered. */
   RECALL(WriteBackSafetyRule.DRAIN_BEFORE_RECALL),
-  /** Before the backlog sends the name or size of the file. */
+  /** Before the metadata write-back queue sends the name or size of the file. */
   PUBLISH(WriteBackSafetyRule.DATA_BEFORE_NAME),
-  /** After a close that did not wait; the writes are not hurried, so that files go in batches. */
+  /** After a close that did not wait; the writes are not sent early, so that files go in batches. */
   BACKGROUND(WriteBackSafetyRule.DRAIN_BEFORE_SYNC);
 
   final WriteBackSafetyRule rule;
@@ -21,7 +21,7 @@ public enum WriteDrainReason {
     this.rule = rule;
   }
 
-  /** Suspended writes need the MRC, which answers only after the recall or the backlog. */
+  /** Suspended writes need the MRC, which answers only after the recall or the metadata write-back queue. */
   boolean skipsSuspendedWrites() {
     return this == RECALL || this == PUBLISH;
   }

@@ -127,7 +127,7 @@ public final class WriteJournalRecovery {
   /**
    * Sends the writes to a file that no other client can have seen without them: the MRC does not
    * know the file, or still reserves it for the dead process. To be called before that process's
-   * backlog is flushed and its lease is ended. The first failure leaves the rest to {@link #adopt}.
+   * metadata write-back queue is flushed and its lease is ended. The first failure leaves the rest to {@link #adopt}.
    */
   public CompletionStage<?> sendProtected(long inode, Optional<PredecessorLease> lease) {
     List<WriteJournalEntry> entries = unsent(inode);

@@ -6,7 +6,7 @@ import io.troupe.actors.fs.Attributes;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Gives a {@link DelegationClient} access to its client's open files and backlogs. */
+/** Gives a {@link DelegationClient} access to its client's open files and write-back queues. */
 public interface ClientDirtyState {
   /**
    * Reports the file's size to the MRC if it has changed. Completes whether or not that succeeds.

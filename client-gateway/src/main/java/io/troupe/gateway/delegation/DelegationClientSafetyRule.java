@@ -15,7 +15,7 @@ public enum DelegationClientSafetyRule {
   FORGET_EARLIER_TERMS,
   /** A file's size is reported to the MRC before its recall is answered. */
   HAND_BACK,
-  /** The backlog is flushed before a recall is answered. */
+  /** The write-back queue is flushed before a recall is answered. */
   HAND_OVER,
   /** Buffered changes are flushed before any request that depends on them. */
   DEFERRED_FIRST,

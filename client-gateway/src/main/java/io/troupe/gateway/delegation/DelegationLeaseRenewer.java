@@ -370,7 +370,7 @@ final class DelegationLeaseRenewer {
     }
     var unused = outer.lost(partition);
     // Ending the lease releases the exclusive delegations, which must protect the remaining
-    // backlog.
+    // write-back queue.
     CompletionStage<Result<Done>> pendingReply =
         then(
             context.writes().handOver(partition),

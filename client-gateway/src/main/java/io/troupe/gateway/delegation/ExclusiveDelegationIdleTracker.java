@@ -21,7 +21,7 @@ final class ExclusiveDelegationIdleTracker {
     used(nanos);
   }
 
-  /** Records that a change has been added to the backlog. */
+  /** Records that a change has been added to the write-back queue. */
   void used(long nanos) {
     usedNanos = nanos;
   }

@@ -22,8 +22,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Predicts whether the MRC will authorize a buffered change under a key that maps users, with the
- * MRC's own rules. The mount knows neither ACLs nor unmapped owners, so it assumes the worst. It
- * sends doubtful changes synchronously, so that the gate can fail the call itself.
+ * MRC's own rules. The mount knows neither ACLs nor unmapped owners, so it assumes the worst. It sends changes that might be denied synchronously, so that the gate can fail the call itself.
  */
 record LocalPermissionChecker(DelegationCache cache, KeyPermissions grant, UserIdTranslator numbers)
     implements NamespaceChangeAuthorizer.InodeLookup {

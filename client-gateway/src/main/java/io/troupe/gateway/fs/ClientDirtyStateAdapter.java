@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Exposes a client's open files and backlogs to its delegation holder.
+ * Exposes a client's open files and write-back queues to its delegation holder.
  *
  * @param flusher supplied lazily, because the flusher depends on the holder
  * @param backlogs supplied lazily for the same reason

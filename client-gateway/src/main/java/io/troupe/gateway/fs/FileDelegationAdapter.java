@@ -5,7 +5,7 @@ import io.troupe.gateway.data.FileDelegationView;
 import io.troupe.gateway.delegation.DelegationClient;
 import java.util.function.BooleanSupplier;
 
-/** The delegations and the backlog of a client, as write-back needs them. */
+/** The delegations and the metadata write-back queue of a client, as data write-back needs them. */
 record FileDelegationAdapter(
     DelegationClient holder, MetadataWriteBack metadataWriteBack, BooleanSupplier takesDelegations)
     implements FileDelegationView {

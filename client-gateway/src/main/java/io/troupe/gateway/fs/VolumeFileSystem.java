@@ -165,7 +165,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   /**
-   * Sets the store for the backlogs of this user's mounts; see {@link Succession#begin}.
+   * Sets the store for the write-back queues of this user's mounts; see {@link Succession#begin}.
    *
    * @param defers whether this mount also uses metadata write-back, if it has delegations
    */

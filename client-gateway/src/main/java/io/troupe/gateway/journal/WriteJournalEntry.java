@@ -69,7 +69,7 @@ public final class WriteJournalEntry {
     UNPUBLISHED(1),
     /** Send it, unless another client has changed the file since. */
     BUFFERED(2),
-    /** Replay it by its rank if the OSD has restarted without it. */
+    /** Replay it by its write sequence number (rank) if the OSD has restarted without it. */
     ACKNOWLEDGED(3),
     /** Fail the next fsync of the file: a write was lost, and no call has reported that. */
     LOST(4);
@@ -291,7 +291,7 @@ public final class WriteJournalEntry {
     return record.get(JAVA_LONG, INCARNATION);
   }
 
-  /** The ranks of an acknowledged write. */
+  /** The write sequence numbers of an acknowledged write. */
   public ObjectRequest.Rewrite ranks() {
     return new ObjectRequest.Rewrite(
         record.get(JAVA_LONG, RANK),

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Selects the client's queued metadata changes that must reach the MRC before a request. */
 sealed interface WriteBackDependency {
-  /** Returns the partitions whose backlogs must be flushed. */
+  /** Returns the partitions whose write-back queues must be flushed. */
   List<Integer> partitions(DelegationClient holder, PartitionId target);
 
   record OnCacheKey(long subject) implements WriteBackDependency {

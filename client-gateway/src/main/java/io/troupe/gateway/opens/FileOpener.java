@@ -75,7 +75,7 @@ public final class FileOpener implements WriteBackOpenTracker {
   private final MetadataChangeRouter changes;
   private boolean closed;
 
-  /** Creates an opener. With backlogs, it may create files locally. */
+  /** Creates an opener. With write-back queues, it may create files locally. */
   public FileOpener(
       VolumeId volume,
       ClusterRpcClient cluster,

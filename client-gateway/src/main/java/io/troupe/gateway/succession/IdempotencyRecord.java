@@ -18,7 +18,7 @@ public interface IdempotencyRecord {
 
   /** Four numbers, whose meaning is defined by the code that saves them. */
   record Note(long a, long b, long c, long d) {
-    /** Identifies a change by its number in a holder's backlog. */
+    /** Identifies a change by its number in a holder's write-back queue. */
     public static Note deferred(long holder, long inode, long number) {
       return new Note(holder, inode, -1, number);
     }

@@ -173,7 +173,7 @@ final class AccessTimeUpdater {
 
   /**
    * Skips an inode that was removed after it was read, as by {@code rm -r}. A change of it could
-   * not be deferred, and would stall write-back until the whole backlog is flushed.
+   * not be deferred, and would stall write-back until the whole queue is flushed.
    */
   private void send(long inode, InFlightUpdate update) {
     var unused =
