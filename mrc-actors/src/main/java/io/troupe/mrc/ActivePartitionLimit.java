@@ -48,7 +48,7 @@ final class ActivePartitionLimit {
           return Behaviors.receiveMessage(
               command -> {
                 if (command instanceof VolumeCommand.Asked asked) {
-                  asked.refuse(Errno.EAGAIN, "this MRC serves too many partitions");
+                  asked.refuse(Errno.EAGAIN, "this MRC serves too many partitions; raise troupe.mrc.max-active-volumes");
                 }
                 return Behaviors.stopped();
               });

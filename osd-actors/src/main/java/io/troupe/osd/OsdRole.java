@@ -213,7 +213,7 @@ public final class OsdRole implements AutoCloseable {
       return file(ownStore, id, end);
     }
     if (all == null) {
-      return ReplicaEntity.refusing(Errno.EREMCHG, "the OSD has just been started", end);
+      return ReplicaEntity.refusing(Errno.EREMCHG, "the OSD is still starting; try again", end);
     }
     if (isSegment) {
       return all.segment(id.file(), disk);
@@ -222,7 +222,7 @@ public final class OsdRole implements AutoCloseable {
     return all.servedStore(set)
         .map(served -> file(served, id, end))
         .orElseGet(
-            () -> ReplicaEntity.refusing(Errno.EREMCHG, "set " + set + " is not served here", end));
+            () -> ReplicaEntity.refusing(Errno.EREMCHG, "this OSD is not the master of replica set " + set, end));
   }
 
   private Behavior<ReplicaCommand> file(
@@ -342,7 +342,7 @@ public final class OsdRole implements AutoCloseable {
     if (request.kind() != ObjectRequest.Kind.BATCH) {
       entities.tellHere(owner, file, task);
     } else if (file.inode() != FileId.ROOT_INODE || ReplicaSetHost.isSegment(file)) {
-      task.responder().failed(Errno.EINVAL, "a batch must name the root inode of a volume");
+      task.responder().failed(Errno.EINVAL, "a batch of small reads and writes must be addressed to the root inode of a volume");
     } else {
       Optional<CertificateSubject> guest = task.responder().untrustedClient();
       entities.tellHere(

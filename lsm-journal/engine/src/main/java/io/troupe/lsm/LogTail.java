@@ -64,7 +64,7 @@ public final class LogTail implements AutoCloseable {
    */
   public Optional<LoggedBatch> poll() {
     if (closed) {
-      throw new IllegalStateException("the tail is closed");
+      throw new IllegalStateException("the reader that tails the write-ahead log is closed");
     }
     try {
       if (!log.next(limit.getAsLong())) {

@@ -95,7 +95,7 @@ final class LsmStoreRecovery {
         disk.list().stream().map(TableFormat::number).flatMap(Optional::stream).toList();
     if (loaded.isEmpty() && !(segments.isEmpty() && files.isEmpty())) {
       throw new CorruptionException(
-          "CURRENT", 0, "the file is missing, though there are data files");
+          "CURRENT", 0, "the file is missing, although the directory has tables or log segments");
     }
     LsmTreeVersion version = loaded.orElse(LsmTreeVersion.empty());
     for (Index index : version.indices()) {

@@ -55,7 +55,7 @@ public record Selection(List<Part> parts) {
    */
   public Selection and(Index index, KeyRange range) {
     if (parts.isEmpty()) {
-      throw new IllegalArgumentException("everything is selected already");
+      throw new IllegalArgumentException("cannot add a key range: the selection already covers the whole store");
     }
     List<Part> more = new ArrayList<>(parts);
     more.add(new Part(index, range));

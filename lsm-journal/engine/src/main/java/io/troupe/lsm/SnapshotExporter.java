@@ -92,10 +92,10 @@ final class SnapshotExporter implements Materialisation {
     } catch (IOException e) {
       failure =
           new StoreException(
-              StoreException.Kind.FAILED, "the copy could not be written: " + e.getMessage(), e);
+              StoreException.Kind.FAILED, "the copy of the store could not be written: " + e.getMessage(), e);
     } catch (RuntimeException | Error e) {
       failure =
-          new StoreException(StoreException.Kind.FAILED, "the copy was not finished: " + e, e);
+          new StoreException(StoreException.Kind.FAILED, "the copy of the store was not finished: " + e, e);
     } finally {
       unpin.run();
       if (failure == null) {
@@ -158,7 +158,7 @@ final class SnapshotExporter implements Materialisation {
       try (Cursor cursor = source.cursor(index, left)) {
         while (bytes.get() < goal) {
           if (cancelled) {
-            throw new CancellationException("the copy was cancelled");
+            throw new CancellationException("the copy of the store was cancelled");
           }
           if (!cursor.next()) {
             return;

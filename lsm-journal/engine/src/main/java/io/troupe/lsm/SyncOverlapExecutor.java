@@ -86,7 +86,7 @@ final class SyncOverlapExecutor {
     Throwable failed = failure;
     if (failed != null) {
       failure = null;
-      throw new IllegalStateException("the work failed on " + thread, failed);
+      throw new IllegalStateException("a task that ran during a log sync failed on " + thread, failed);
     }
   }
 

@@ -89,7 +89,7 @@ class LogEndTest {
 
     assertThatThrownBy(() -> SingleThreadedEngineDriver.open(after, OPTIONS))
         .isInstanceOf(CorruptionException.class)
-        .hasMessageContaining("the file ends");
+        .hasMessageContaining("the log segment is truncated");
   }
 
   private static void write(LsmEngine engine, Durability durability) throws IOException {

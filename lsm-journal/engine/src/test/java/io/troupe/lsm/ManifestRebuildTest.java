@@ -54,7 +54,7 @@ class ManifestRebuildTest {
 
     RepairReport report = repair();
 
-    assertThat(report.steps()).anyMatch(step -> step.startsWith("set 0000000000000007.sst aside"));
+    assertThat(report.steps()).anyMatch(step -> step.startsWith("quarantine 0000000000000007.sst"));
     assertThat(quarantines.getFirst().list()).contains(TableFormat.fileName(7));
     assertThat(read("j")).isEqualTo("one");
     assertThat(read("k")).isEqualTo("two");
@@ -101,7 +101,7 @@ class ManifestRebuildTest {
 
     RepairReport report = repair();
 
-    assertThat(report.steps()).anyMatch(step -> step.startsWith("set 0000000000000001.sst aside"));
+    assertThat(report.steps()).anyMatch(step -> step.startsWith("quarantine 0000000000000001.sst"));
     assertThat(quarantines.getFirst().list()).contains(TableFormat.fileName(1));
     assertThat(read("b")).isEqualTo("nothing");
     assertThat(read("c")).isEqualTo("kept");
@@ -135,7 +135,7 @@ class ManifestRebuildTest {
     assertThat(sum(disk, "c")).isEqualTo(5);
     assertThat(read("m")).isEqualTo("one");
     assertThat(read("z")).isEqualTo("two");
-    assertThat(report.losses()).extracting(Loss::what).anyMatch(what -> what.contains("in part"));
+    assertThat(report.losses()).extracting(Loss::what).anyMatch(what -> what.contains("both the inputs and the outputs"));
   }
 
   /** The second failure occurs before the interrupted repair is rerun. */

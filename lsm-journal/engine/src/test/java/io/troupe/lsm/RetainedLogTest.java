@@ -123,7 +123,7 @@ class RetainedLogTest {
                 false,
                 kept.getFileName().toString(),
                 4096,
-                "a segment that recovery does not need, with a frame that does not verify"));
+                "a log segment that recovery does not need, with an incomplete or corrupt frame"));
 
     try (LsmEngine engine =
         SingleThreadedEngineDriver.open(LocalDirectoryDisk.in(store), retaining(2))) {
@@ -173,7 +173,7 @@ class RetainedLogTest {
       disk.rename(WalReplay.fileName(1), WalReplay.fileName(2));
       long first = WalSalvageScanner.read(disk, 3).frames().getFirst().first();
       try (LogTail tail = engine.tail(first - 1, true, () -> {})) {
-        assertThatThrownBy(tail::poll).hasMessageContaining("the segment says that it is 1");
+        assertThatThrownBy(tail::poll).hasMessageContaining("header, which has log segment number 1");
       }
     }
   }

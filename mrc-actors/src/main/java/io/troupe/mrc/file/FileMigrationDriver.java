@@ -102,7 +102,7 @@ record FileMigrationDriver(
   private CompletionStage<Result<ReplicasStatus>> migrateTo(PlacementGoal goal) {
     if (dirViewCache.view().protocol() < ProtocolVersions.MOVES) {
       return failed(
-          Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe");
+          Errno.EOPNOTSUPP, "some nodes run an earlier version of Troupe; upgrade them to migrate data");
     }
     return file.describe()
         .thenCompose(
@@ -111,7 +111,7 @@ record FileMigrationDriver(
                   case Result.Failed<AttributesAndLayout> f -> done(f.as());
                   case Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
                       when d.xlocs().isEmpty() ->
-                      failed(Errno.EINVAL, "only regular files have content");
+                      failed(Errno.EINVAL, "only regular files have data to migrate");
                   case Result.Ok<AttributesAndLayout>(AttributesAndLayout d) ->
                       migrateTo(goal, d.xlocs().get(), d.attributes().sizeBytes());
                 });

@@ -228,6 +228,6 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
   <T> CompletionStage<Result<T>> askVolume(Function<ActorRef<Result<T>>, VolumeCommand> command) {
     CompletionStage<Result<T>> answer = peers.askVolume(file.partition(), command, timeout);
     return answer.exceptionally(
-        e -> Result.failed(Errno.EIO, "the volume of " + file + " did not answer"));
+        e -> Result.failed(Errno.EIO, "the MRC that serves file " + file + " did not answer"));
   }
 }

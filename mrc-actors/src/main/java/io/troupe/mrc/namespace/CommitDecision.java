@@ -43,7 +43,7 @@ public record CommitDecision(List<PreparedParticipant> participants) {
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("decision has format " + format);
+      throw new IllegalStateException("a transaction's commit record has unsupported format " + format);
     }
     int count = Short.toUnsignedInt(in.getShort());
     List<PreparedParticipant> participants = new ArrayList<>(count);

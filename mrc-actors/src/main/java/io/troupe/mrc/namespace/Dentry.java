@@ -26,7 +26,7 @@ record Dentry(long cookie, long inode, Name name) {
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("dentry " + cookie + " has format " + format);
+      throw new IllegalStateException("dentry " + cookie + " has unsupported format " + format);
     }
     long inode = in.getLong();
     byte[] name = new byte[in.remaining()];

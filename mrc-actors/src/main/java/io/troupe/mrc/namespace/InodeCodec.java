@@ -87,13 +87,13 @@ final class InodeCodec {
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("inode " + inode + " has format " + format);
+      throw new IllegalStateException("inode " + inode + " has unsupported format " + format);
     }
     int flags = in.get();
     if ((flags & ~KNOWN_FLAGS) != 0) {
       // Flags determine the layout, so ignoring one would misparse the rest.
       throw new IllegalStateException(
-          "inode %d has the flags %x, of which this version knows %x"
+          "inode %d has the flags %x, but this release supports only %x"
               .formatted(inode, flags & 0xff, KNOWN_FLAGS));
     }
     int mode = in.getInt();

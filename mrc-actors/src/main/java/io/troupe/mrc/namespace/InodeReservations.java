@@ -169,7 +169,7 @@ final class InodeReservations {
   private static ReservedRange decode(byte[] key, byte[] value) {
     ByteBuffer in = ByteBuffer.wrap(value);
     if (in.get() != FORMAT) {
-      throw new IllegalStateException("a reservation has format " + value[0]);
+      throw new IllegalStateException("an inode number reservation has unsupported format " + value[0]);
     }
     long second = in.getLong();
     long previous = in.getLong();

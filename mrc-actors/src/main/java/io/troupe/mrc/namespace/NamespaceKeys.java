@@ -133,6 +133,6 @@ final class NamespaceKeys {
         return Arrays.copyOf(next, i + 1);
       }
     }
-    throw new IllegalArgumentException("an all-ones prefix has no successor");
+    throw new IllegalArgumentException("a key prefix of only 0xff bytes has no upper bound");
   }
 }

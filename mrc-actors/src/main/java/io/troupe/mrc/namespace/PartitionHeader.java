@@ -49,7 +49,7 @@ record PartitionHeader(
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT && format != FORMAT_MAY_LOSE) {
-      throw new IllegalStateException("partition header has format " + format);
+      throw new IllegalStateException("partition header has unsupported format " + format);
     }
     StripingPolicy striping = new StripingPolicy(in.getInt(), Short.toUnsignedInt(in.getShort()));
     VolumePolicy policy = new VolumePolicy(striping, in.getInt(), in.getInt(), in.getInt());

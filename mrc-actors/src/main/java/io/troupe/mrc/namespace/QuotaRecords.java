@@ -219,7 +219,7 @@ public final class QuotaRecords {
 
   private static ByteBuffer open(byte[] value) {
     if (value[0] != FORMAT) {
-      throw new IllegalStateException("a record of quotas has format " + value[0]);
+      throw new IllegalStateException("a quota record has unsupported format " + value[0]);
     }
     return ByteBuffer.wrap(value).position(1);
   }

@@ -52,7 +52,7 @@ public record ReplyCacheEntry(long number, long atSecond, Result<Value> reply) {
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT && format != WITHOUT_ERRNO) {
-      throw new IllegalStateException("outcome of a change has format " + format);
+      throw new IllegalStateException("a reply cache entry has unsupported format " + format);
     }
     long number = in.getLong();
     long atSecond = in.getLong();

@@ -64,7 +64,7 @@ public final class SessionFileRecords {
   private static Entry decode(byte[] key, byte[] value) {
     ByteBuffer in = ByteBuffer.wrap(value);
     if (in.get() != FORMAT) {
-      throw new IllegalStateException("a session record has format " + value[0]);
+      throw new IllegalStateException("a session record has unsupported format " + value[0]);
     }
     boolean isLocked = in.get() != 0;
     Optional<NodeProcess> host =

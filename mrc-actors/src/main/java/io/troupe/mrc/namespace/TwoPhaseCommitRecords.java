@@ -243,7 +243,7 @@ record TwoPhaseCommitRecords(
     if (there.isEmpty()) {
       boolean entered = tables.addEntry(e.directory(), e.name(), e.to());
       if (!entered) {
-        throw new IllegalStateException("no hash slot for " + e + ", which was prepared");
+        throw new IllegalStateException("too many name hash collisions to commit the prepared directory entry " + e);
       }
     } else if (e.to() == 0) {
       tables.remove(e.directory(), there.get());

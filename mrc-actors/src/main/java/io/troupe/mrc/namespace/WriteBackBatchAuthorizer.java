@@ -67,7 +67,7 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   public CompletionStage<Result<InodePermissions>> find(UserIdentity who, long inode, Name name) {
     return seesAll || reachable.contains(inode)
         ? protection(Optional.of(who), inode, name)
-        : AsyncResults.denied("the client's key does not reach inode " + inode);
+        : AsyncResults.denied("the client's key does not grant access to inode " + inode);
   }
 
   @Override

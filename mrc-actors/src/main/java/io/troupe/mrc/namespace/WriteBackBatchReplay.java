@@ -79,7 +79,7 @@ final class WriteBackBatchReplay {
     long refusedFrom =
         lastRefusal.map(o -> o.reply().orThrow().inode()).filter(n -> n <= refusedUpTo).orElse(0L);
     if (refusedUpTo >= c.first()) {
-      refusal = Optional.of("an earlier attempt of this batch was refused");
+      refusal = Optional.of("an earlier attempt of this write-back flush was refused");
     }
     isRestricted = c.restriction().isPresent();
     long skipped = Math.max(c.first(), before + 1) - c.first();
@@ -158,7 +158,7 @@ final class WriteBackBatchReplay {
 
   private boolean mutate(BufferedMetadataChange.Mutation change) {
     if (change instanceof BufferedMetadataChange.Make c && !pipeline.mayUseNumber(c)) {
-      finish(c, pipeline.refuse(c, Errno.EEXIST, "inode " + c.inode() + " is not reserved"));
+      finish(c, pipeline.refuse(c, Errno.EEXIST, "inode " + c.inode() + " is not reserved for this client's new files"));
       return true;
     }
     Step step = run(change);
@@ -177,10 +177,10 @@ final class WriteBackBatchReplay {
 
   private Step run(BufferedMetadataChange.Mutation change) {
     if (refusal.isPresent()) {
-      return pipeline.refuse(change, Errno.EIO, "its backlog is refused");
+      return pipeline.refuse(change, Errno.EIO, "the MRC has rejected this mount's buffered metadata changes");
     }
     if (isRestricted && !isPlausible(change.at())) {
-      return pipeline.refuse(change, Errno.EINVAL, "its time is not plausible");
+      return pipeline.refuse(change, Errno.EINVAL, "the change has an implausible timestamp; check the client's clock");
     }
     for (ExpectedEntry expectedEntry : expectedEntries(change)) {
       if (!isCurrent(expectedEntry)) {

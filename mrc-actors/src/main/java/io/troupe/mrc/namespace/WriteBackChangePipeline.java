@@ -150,7 +150,7 @@ final class WriteBackChangePipeline {
           VolumeCommand.SetXattr _,
           VolumeCommand.RemoveXattr _,
           VolumeCommand.Retire _ ->
-          throw new IllegalArgumentException("no deferred change has the form " + change);
+          throw new IllegalArgumentException("metadata write-back does not support the operation " + change);
     };
   }
 

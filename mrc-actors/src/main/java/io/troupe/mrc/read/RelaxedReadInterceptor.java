@@ -164,7 +164,7 @@ public final class RelaxedReadInterceptor
         result -> {
           boolean isHeld = result instanceof Result.Failed<?> f && f.errno() == Errno.EBUSY;
           if (isHeld) {
-            relaxed.refuse(Errno.EAGAIN, "partition " + partition + " is in a transaction");
+            relaxed.refuse(Errno.EAGAIN, "partition " + partition + " is busy with a cross-partition transaction");
           }
           return isHeld;
         };

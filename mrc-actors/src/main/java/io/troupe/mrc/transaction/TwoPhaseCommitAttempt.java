@@ -239,7 +239,7 @@ final class TwoPhaseCommitAttempt {
     } else if (at == FileId.ROOT_INODE) {
       checkCycles(checkIndex + 1);
     } else if (steps == 0) {
-      abort(Errno.ESTALE, "the cycle check did not reach the root");
+      abort(Errno.ESTALE, "the rename's check for directory cycles did not reach the root directory");
     } else {
       peers.walkAncestors(
           id,

@@ -322,7 +322,7 @@ final class ClientSessionTable implements LockSessionTracker {
           then.accept(
               wanted.equals(s.locked.get(inode)) && epoch == epoch(actor)
                   ? result
-                  : Result.failed(Errno.EAGAIN, "the session has changed meanwhile"));
+                  : Result.failed(Errno.EAGAIN, "the client's session changed while the request was in progress"));
         });
   }
 

@@ -134,7 +134,7 @@ final class FileLockCoordinator {
     } else if (mayBeLocked(inode)
         && (!isLocked(inode) || (isDurable(session) && hasClaim(inode, session)))) {
       answer.accept(
-          Result.failed(Errno.EAGAIN, "another client may still report locks on file " + inode));
+          Result.failed(Errno.EAGAIN, "lock recovery is in progress: another client may still reclaim locks on file " + inode));
     } else if (openCounts.opens(inode, session) == 0) {
       answer.accept(notOpen(inode));
     } else if (sessions.revokeOverdue(inode, otherClaimants(inode, session))) {
@@ -321,7 +321,7 @@ final class FileLockCoordinator {
     }
     return sessions.awaitsSilent(c.inode(), otherClaimants(c.inode(), c.session()))
         ? Result.ok(List.of(new Lock(c.wanted().owner(), 0, true, 0, Long.MAX_VALUE, 0)))
-        : Result.failed(Errno.EAGAIN, "another client has yet to report its locks");
+        : Result.failed(Errno.EAGAIN, "waiting for another client to report its file locks");
   }
 
   /** Ends the grace period. Clients that have not reported hold no locks. */

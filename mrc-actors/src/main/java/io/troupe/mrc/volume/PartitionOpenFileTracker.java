@@ -382,7 +382,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
         (open, failure) ->
             failure == null && open instanceof Result.Ok<AttributesAndLayout>
                 ? result
-                : Result.failed(Errno.EAGAIN, "the file's entity does not answer"));
+                : Result.failed(Errno.EAGAIN, "the MRC's actor for the file does not answer"));
   }
 
   /** Whether more opens can be counted here. */
@@ -567,7 +567,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
         CompletionStage<Result<Done>> reply =
             context.askFile(inode, r -> new FileCommand.Reopened(session, entityOpens, r));
         return reply.exceptionally(
-            e -> Result.failed(Errno.EAGAIN, "the entity of file " + inode + " does not answer"));
+            e -> Result.failed(Errno.EAGAIN, "the MRC's actor for file " + inode + " does not answer"));
       }
     }
     return CompletableFuture.completedFuture(Result.ok(Done.DONE));

@@ -348,7 +348,7 @@ final class PartitionServer {
       case VolumeCommand.Collect c -> quotaRebalancer.returnUnused(c);
       case VolumeCommand.Audit c -> changeAuditor.add(c.entry(), c.replyTo()::tell);
       case VolumeCommand.OfMember c ->
-          c.refuse(Errno.EOPNOTSUPP, "there are no other replicas of " + partition);
+          c.refuse(Errno.EOPNOTSUPP, "partition " + partition + " is not replicated");
 
       case VolumeCommand.OpenFile c -> open(c, Optional.empty(), command);
       case VolumeCommand.OpenFiles c -> openAll(c, Optional.empty());
@@ -425,7 +425,7 @@ final class PartitionServer {
                 c.replyTo()::tell));
       }
       case VolumeCommand.Destroy c ->
-          throw new IllegalArgumentException("must be handled by the entity: " + c);
+          throw new IllegalArgumentException("internal error: only the volume's actor can handle " + c);
     }
   }
 

@@ -150,7 +150,7 @@ final class SharedLockArbiter {
       long previousSequence,
       long clientId) {
     if (c.held().size() > MAX_HELD || c.wishes().size() > VolumeCommand.MAX_LOCKS) {
-      return Result.failed(Errno.ENOLCK, "more than " + VolumeCommand.MAX_LOCKS + " locks");
+      return Result.failed(Errno.ENOLCK, "the client has too many locks on the file: more than " + VolumeCommand.MAX_LOCKS);
     }
     SharedFile known = files.get(c.inode());
     ClientLockState existing = known == null ? null : known.clients.get(c.session());
@@ -266,7 +266,7 @@ final class SharedLockArbiter {
     SharedFile file = files.get(c.inode());
     ClientLockState client = file == null ? null : file.clients.get(c.session());
     if (file == null || client == null || !file.isSettled) {
-      return Result.failed(Errno.EAGAIN, "other clients have yet to report their locks");
+      return Result.failed(Errno.EAGAIN, "waiting for other clients to report their file locks");
     }
     return Result.ok(
         table

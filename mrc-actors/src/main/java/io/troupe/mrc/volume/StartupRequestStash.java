@@ -71,7 +71,7 @@ final class StartupRequestStash {
 
   private static void refuse(VolumeCommand command) {
     if (command instanceof VolumeCommand.Asked asked) {
-      asked.refuse(Errno.EAGAIN, "the partition is not served yet");
+      asked.refuse(Errno.EAGAIN, "the metadata partition is still starting; try again");
     }
   }
 }

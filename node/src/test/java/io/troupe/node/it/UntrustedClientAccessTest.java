@@ -229,7 +229,7 @@ final class UntrustedClientAccessTest {
             "has presented a capability of another client",
             "has presented a capability for another file",
             "has presented a capability that no running MRC has signed",
-            "names a later view",
+            "has presented a capability for an outdated location",
             "has sent a request that is reserved for OSDs")) {
       MultiTenantClusterFixture.assertLoggedOnce(
           multiTenantClusterFixture.osd, "client liar " + cause);

@@ -125,7 +125,7 @@ public final class CapabilityVerifier {
           "has presented no valid capability to " + (reads ? "read" : "write") + " that file");
     }
     return request.viewVersion() > found.get().view()
-        ? Optional.of("names a later view than its capability")
+        ? Optional.of("has presented a capability for an outdated location of the file")
         : Optional.empty();
   }
 

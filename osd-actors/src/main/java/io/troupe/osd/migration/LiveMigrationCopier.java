@@ -150,7 +150,7 @@ final class LiveMigrationCopier {
   private void changed() {
     syncCoversAll &= !rules.isEnabled(MigrationSafetyRules.Rule.SYNC_AFTER_LAST_CHANGE);
     if (queue.hasOverflowed()) {
-      owner.abort(new Result.Failed<>(Errno.EIO, "the target has fallen too far behind"));
+      owner.abort(new Result.Failed<>(Errno.EIO, "the target OSD has fallen too far behind"));
     } else if (!throttles()) {
       queue.raiseLimit();
     }
@@ -262,7 +262,7 @@ final class LiveMigrationCopier {
     pauseMillis = Math.max(0, pauseMillis - elapsed.toMillis());
     if (paused && pauseMillis == 0) {
       resume();
-      owner.delayed("the target does not sync within the 3 s for which writes may pause");
+      owner.delayed("the target OSD does not sync within the 3 s for which writes may pause");
     }
   }
 
@@ -275,7 +275,7 @@ final class LiveMigrationCopier {
     inFlight.remove(object);
     cursorTransfers -= change.isEmpty() ? 1 : 0;
     switch (result) {
-      case Result.Ok<Long>(Long by) when hasRestarted(by) -> owner.restart("the target restarted");
+      case Result.Ok<Long>(Long by) when hasRestarted(by) -> owner.restart("the target OSD restarted");
       case Result.Ok<Long> _ when change.isPresent() -> {
         queue.acknowledge(change.get());
         stalledMillis = 0;
@@ -303,7 +303,7 @@ final class LiveMigrationCopier {
         queue.acknowledgeTruncate();
         stalledMillis = 0;
       }
-      case Result.Ok<Long>(Long by) when hasRestarted(by) -> owner.restart("the target restarted");
+      case Result.Ok<Long>(Long by) when hasRestarted(by) -> owner.restart("the target OSD restarted");
       case Result.Ok<Long> _ -> {
         hasSynced = true;
         if (syncCoversAll) {

@@ -88,7 +88,7 @@ public final class MigrationStateMachine {
   private static final Duration MAX_WITHOUT_PROGRESS = Duration.ofSeconds(50);
 
   private static final int MAX_RESTARTS = 5;
-  private static final String NO_REPLY = "the target does not reply";
+  private static final String NO_REPLY = "the target OSD does not reply";
 
   private static final Backoff INITIAL_BACKOFF = Backoff.ofMillis(200, 3_000);
 
@@ -313,7 +313,7 @@ public final class MigrationStateMachine {
   public void notCommitted() {
     if (phase == Phase.LEAVING && mirror != null) {
       mirror.resume();
-      delayCause = "the source's index is full or overloaded";
+      delayCause = "the source OSD's object index is full or overloaded";
       enter(Phase.COPYING);
     } else {
       backOff(next);

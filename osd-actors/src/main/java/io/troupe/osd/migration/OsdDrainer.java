@@ -149,7 +149,7 @@ public final class OsdDrainer {
   /** Returns why the drain is blocked, or empty if it is progressing or finished. */
   public synchronized Optional<String> blockedReason() {
     return outcome.isDone() && orphanChecks > MAX_ORPHAN_CHECKS
-        ? Optional.of("no volume references the remaining data")
+        ? Optional.of("no volume references the remaining data on this OSD")
         : outcome.blockedReason();
   }
 

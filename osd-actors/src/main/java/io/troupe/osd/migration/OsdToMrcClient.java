@@ -38,7 +38,7 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
   @Override
   public Optional<String> unavailableReason() {
     return dirViewCache.view().protocol() < ProtocolVersions.MOVES
-        ? Optional.of("some of the registered nodes run an earlier version of Troupe")
+        ? Optional.of("some nodes run an earlier version of Troupe; upgrade them to migrate data")
         : Optional.empty();
   }
 
@@ -70,7 +70,7 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
     InodePathResolver.NameLookup limited =
         (partition, inode, directory, cookie) ->
             deadline.hasExpired()
-                ? Result.failed(Errno.ETIMEDOUT, "the search takes too long")
+                ? Result.failed(Errno.ETIMEDOUT, "the search for the file's path timed out")
                 : findName(partition, inode, directory, cookie);
     if (volume.isPresent()
         && new InodePathResolver(limited, volume.get()).pathOf(file.inode())

@@ -77,7 +77,7 @@ public final class InodePathResolver {
         partition = PartitionId.ofInode(volume.id(), at.directory());
       }
     }
-    return Result.failed(Errno.ENOENT, "inode " + inode + " has no name");
+    return Result.failed(Errno.ENOENT, "inode " + inode + " has no directory entry");
   }
 
   /**

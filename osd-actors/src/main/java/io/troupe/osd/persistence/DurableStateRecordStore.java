@@ -193,7 +193,7 @@ final class DurableStateRecordStore implements IndexRecordStore {
 
           @Override
           public void add(Index index, byte[] key, long delta) {
-            throw new IllegalArgumentException("the plugin cannot persist a counter");
+            throw new IllegalArgumentException("the object index does not support counter increments");
           }
         });
     return changes;

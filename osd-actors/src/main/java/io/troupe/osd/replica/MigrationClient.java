@@ -88,7 +88,7 @@ public final class MigrationClient {
   }
 
   private static <T> Result<T> unconnected() {
-    return Result.failed(Errno.EBUSY, "the OSD has just been started");
+    return Result.failed(Errno.EBUSY, "the OSD is still starting; try again");
   }
 
   /** Keeps a migrating entity from being passivated as idle. */
@@ -138,7 +138,7 @@ public final class MigrationClient {
     }
     int length = task.request().lengthBytes();
     if (!forwardedBytes.tryAcquire(length)) {
-      task.responder().failed(Errno.EBUSY, "too many reads are being forwarded");
+      task.responder().failed(Errno.EBUSY, "too many reads of migrated files are being forwarded to other OSDs");
       return;
     }
     Arena arena = Arena.ofShared();
@@ -292,7 +292,7 @@ public final class MigrationClient {
     return switch (migrationRequest) {
       case MigrationRequest.PrepareTarget q when isInReplayGrace(migrationContext) ->
           CompletableFuture.completedFuture(
-              Result.failed(Errno.EBUSY, "clients may still replay lost writes"));
+              Result.failed(Errno.EBUSY, "the migration must wait: clients may still resend writes that the OSD lost"));
       case MigrationRequest.PrepareTarget q ->
           isDecommissioned(q.to())
               ? CompletableFuture.completedFuture(
@@ -376,7 +376,7 @@ public final class MigrationClient {
             view ->
                 view.volume(file.volume()).isEmpty()
                     ? Result.<Long>failed(Errno.ENOENT, "volume " + file.volume() + " is gone")
-                    : Result.<Long>failed(Errno.EAGAIN, "the volume was just created"))
+                    : Result.<Long>failed(Errno.EAGAIN, "this OSD does not know the newly created volume yet"))
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "the DIR does not answer"));
   }
 
@@ -402,16 +402,16 @@ public final class MigrationClient {
       case ReplicaRequest.Describe d -> forward(to, file, d, ReplicaCommand.Describe::new);
       case ReplicaRequest.FindExtents f ->
           forward(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r));
-      case ReplicaRequest.Sync s -> throw new IllegalArgumentException("cannot be forwarded");
+      case ReplicaRequest.Sync s -> throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.SyncOfFormerOsd _, ReplicaRequest.GetSyncedEnd _ ->
-          throw new IllegalArgumentException("cannot be forwarded");
-      case ReplicaRequest.Delete d -> throw new IllegalArgumentException("must also run locally");
-      case ReplicaRequest.Move m -> throw new IllegalArgumentException("cannot be forwarded");
+          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
+      case ReplicaRequest.Delete d -> throw new IllegalArgumentException("this request must also run on the source OSD");
+      case ReplicaRequest.Move m -> throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.PrepareTarget r ->
-          throw new IllegalArgumentException("cannot be forwarded");
+          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.TakeOwnership k ->
-          throw new IllegalArgumentException("cannot be forwarded");
-      case ReplicaRequest.Discard d -> throw new IllegalArgumentException("cannot be forwarded");
+          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
+      case ReplicaRequest.Discard d -> throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
     }
   }
 

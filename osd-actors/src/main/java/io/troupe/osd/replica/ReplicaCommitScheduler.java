@@ -413,7 +413,7 @@ final class ReplicaCommitScheduler {
       busyTries = 0;
     }
     String detail =
-        lacksQuorum(refusal) ? "too few replicas answer" : "the log of the OSD's node is busy";
+        lacksQuorum(refusal) ? "too few replicas answer" : "the OSD's write-ahead log is overloaded";
     switch (done) {
       case Commit.Sync s when tooOften -> refuse(s, Errno.EBUSY, detail);
       case Commit.Sync s -> {

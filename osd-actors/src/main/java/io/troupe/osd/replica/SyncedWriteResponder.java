@@ -51,7 +51,7 @@ final class SyncedWriteResponder implements ObjectResponder {
 
   @Override
   public void appended(long end, long incarnation) {
-    throw new IllegalStateException("an append cannot ask for a sync");
+    throw new IllegalStateException("an append request cannot have the sync flag");
   }
 
   @Override

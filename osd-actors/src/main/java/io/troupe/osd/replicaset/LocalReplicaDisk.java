@@ -130,7 +130,7 @@ public final class LocalReplicaDisk implements SegmentDisk {
   private <T> T change(DiskCall<T> call) throws IOException {
     synchronized (directory) {
       if (isRetired) {
-        throw new IOException("this node has left the set of " + name());
+        throw new IOException("this node has left the replica set stored in " + name());
       }
       health.begins(Operation.SYNC);
       try {
@@ -167,7 +167,7 @@ public final class LocalReplicaDisk implements SegmentDisk {
   @Override
   public SegmentFileHandle open(int id) throws IOException {
     if (isRetired) { // the directory may belong to a later membership
-      throw new IOException("this node has left the set of " + name());
+      throw new IOException("this node has left the replica set stored in " + name());
     }
     return tracked(id, disk.open(id));
   }

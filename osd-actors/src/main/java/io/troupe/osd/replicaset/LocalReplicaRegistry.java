@@ -69,7 +69,7 @@ final class LocalReplicaRegistry {
     synchronized ReplicaSetMember open() throws IOException {
       int set = records.set();
       if (hasEnded) {
-        throw new IOException("this node has left set " + set);
+        throw new IOException("this node has left replica set " + set);
       }
       ReplicaSetMember opened = member;
       if (opened == null) {
@@ -181,7 +181,7 @@ final class LocalReplicaRegistry {
 
   private SetMembership membership(int set) throws IOException {
     return Optional.ofNullable(joined.get(set))
-        .orElseThrow(() -> new IOException("this node has not joined set " + set));
+        .orElseThrow(() -> new IOException("this node has not joined replica set " + set));
   }
 
   ReplicaSetMember member(int set) throws IOException {
@@ -254,7 +254,7 @@ final class LocalReplicaRegistry {
       try {
         while (membership(set).records.position() < request.position()) {
           if (deadline.hasExpired()) {
-            return Result.failed(Errno.EBUSY, "this member's index is behind");
+            return Result.failed(Errno.EBUSY, "this replica's object index has not caught up with the master");
           }
           LockSupport.parkNanos(CATCH_UP.toNanos() / 400);
         }

@@ -48,7 +48,7 @@ final class RecoverySourceSelector {
               (report, silence) -> {
                 throw silence == null && report.health() != StorageHealthMonitor.State.FAILING
                     ? error
-                    : new FsException(Errno.EBUSY, "the disk of OSD " + node + " fails");
+                    : new FsException(Errno.EBUSY, "the disk of OSD " + node + " is failing");
               });
     }
 
@@ -81,7 +81,7 @@ final class RecoverySourceSelector {
     @Override
     public CompletionStage<Void> read(int segment, long offset, MemorySegment into) {
       return CompletableFuture.failedFuture(
-          new FsException(Errno.EBUSY, "the DIR does not list OSD " + node + " in the set"));
+          new FsException(Errno.EBUSY, "the DIR does not list OSD " + node + " in the replica set"));
     }
 
     @Override

@@ -80,7 +80,7 @@ final class RemoteReplicaDisk implements SegmentDisk {
   }
 
   private static UnsupportedOperationException cannotReclaim() {
-    return new UnsupportedOperationException("only the OSD of a disk can reclaim its space");
+    return new UnsupportedOperationException("cannot reclaim space on another OSD's disk");
   }
 
   private final class RemoteFile implements SegmentFileHandle {

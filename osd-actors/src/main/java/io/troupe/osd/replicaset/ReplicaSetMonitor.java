@@ -238,7 +238,7 @@ public final class ReplicaSetMonitor implements ReplicaSetMember.Leadership {
     StorageHealthMonitor.State health = localMember.health();
     if (disk.syncsWithoutQuorum().get() >= MAX_SYNCS_WITHOUT_QUORUM) {
       disk.syncsWithoutQuorum().set(0);
-      return Optional.of("its blocks do not reach a quorum, although its log does");
+      return Optional.of("the master can replicate its log to a quorum, but not its data blocks");
     }
     boolean hasSuccessor =
         replicaSetClient.members().stream()

@@ -53,7 +53,7 @@ final class RetryingLogProposal {
    */
   CompletionStage<Long> submit(MasterEpoch epoch) {
     if (log.isDeposed()) {
-      return CompletableFuture.failedFuture(new NotReplicaSetMasterException("the set"));
+      return CompletableFuture.failedFuture(new NotReplicaSetMasterException("the replica set"));
     }
     return log.propose(batch, epoch)
         .exceptionallyCompose(
@@ -71,7 +71,7 @@ final class RetryingLogProposal {
                       || p.kind() == ProposalException.Kind.UNKNOWN;
               if (deadline.hasExpired()) {
                 return CompletableFuture.failedFuture(
-                    new NotReplicaSetMasterException("the set", cause));
+                    new NotReplicaSetMasterException("the replica set", cause));
               }
               return log.retryEpoch(epoch).thenCompose(this::submit);
             });
@@ -86,7 +86,7 @@ final class RetryingLogProposal {
     return switch (p.kind()) {
       case NO_SPACE -> Optional.of(new StoreException(StoreException.Kind.NO_SPACE, why, p));
       case OVERLOADED -> Optional.of(new StoreException(StoreException.Kind.OVERLOADED, why, p));
-      case TOO_LARGE -> throw new IllegalStateException("a batch is too large", p);
+      case TOO_LARGE -> throw new IllegalStateException("an index update is too large for the replica set's log", p);
       case NOT_MASTER, UNKNOWN, REFUSED, ENDED -> Optional.empty();
     };
   }

@@ -56,7 +56,7 @@ final class UnsyncedBlockResender {
           long end = (below - base) * BLOCK;
           for (long at = (from - base) * BLOCK; at < end; at += ReplicationBufferPool.BYTES) {
             if (!isStillNeeded.getAsBoolean()) {
-              throw new IOException("the sync no longer needs this member");
+              throw new IOException("resending was cancelled: the sync no longer needs this replica");
             }
             send(
                 member,

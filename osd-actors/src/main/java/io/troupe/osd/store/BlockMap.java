@@ -367,7 +367,7 @@ final class BlockMap {
 
   void set(int block, long location, int checksum) {
     if (block >= MAX_BLOCKS) {
-      throw new IllegalArgumentException("block " + block + " of an object of at most 1 MiB");
+      throw new IllegalArgumentException("block " + block + " is out of range for an object of at most 1 MiB");
     }
     growTo(block + 1);
     dropInline(block);
@@ -563,7 +563,7 @@ final class BlockMap {
   private static int visit(ByteBuffer in, RecordVisitor each) {
     byte format = in.get();
     if (format < FORMAT || format > FORMAT_STAGED) {
-      throw new IllegalStateException("object record has format " + format);
+      throw new IllegalStateException("object record has unsupported format " + format);
     }
     int epoch = format >= FORMAT_WITH_EPOCH ? in.getInt() : 0;
     for (int runs = Short.toUnsignedInt(in.getShort()); runs > 0; runs--) {

@@ -217,7 +217,7 @@ public final class BlockRepair implements AutoCloseable {
       } else if (copy.disk().isReplicated()) {
         into.fill((byte) 0);
       } else {
-        return Optional.of("there is no segment " + run.segment());
+        return Optional.of("there is no segment file with number " + run.segment());
       }
     } catch (IOException e) {
       return Optional.of("cannot be read: " + e.getMessage());

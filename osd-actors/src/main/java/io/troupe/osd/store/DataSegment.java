@@ -141,7 +141,7 @@ final class DataSegment implements AutoCloseable {
       throw new NotReplicaSetMasterException(name());
     }
     if (first != null) {
-      throw new IOException(name() + " failed a sync before");
+      throw new IOException(name() + " cannot be made durable, because an earlier sync failed");
     }
   }
 

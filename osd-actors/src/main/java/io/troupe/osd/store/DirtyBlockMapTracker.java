@@ -126,7 +126,7 @@ final class DirtyBlockMapTracker {
   /** Moves the dirty maps into a commit. They remain visible here until it ends. */
   Map<Long, BlockMap> beginCommit() {
     if (!committing.isEmpty()) {
-      throw new IllegalStateException("a commit is under way");
+      throw new IllegalStateException("a commit of the file's block maps is still in progress");
     }
     committing = Map.copyOf(dirty);
     Set<Integer> segments = new HashSet<>();
@@ -172,7 +172,7 @@ final class DirtyBlockMapTracker {
   /** Drops all in-memory state after a commit has superseded it. */
   void forget() {
     if (!committing.isEmpty()) {
-      throw new IllegalStateException("a commit is under way");
+      throw new IllegalStateException("a commit of the file's block maps is still in progress");
     }
     dirty.clear();
     unforced = Set.of();

@@ -641,14 +641,14 @@ public final class FileDataHandle {
 
   private void requireNoCommit() {
     if (inFlight != null) {
-      throw new IllegalStateException("a commit of file " + file + " is under way");
+      throw new IllegalStateException("a commit of file " + file + " is in progress");
     }
   }
 
   private Commit takeCommit() {
     Commit c = inFlight;
     if (c == null) {
-      throw new IllegalStateException("no commit of file " + file + " is under way");
+      throw new IllegalStateException("no commit of file " + file + " is in progress");
     }
     inFlight = null;
     return c;

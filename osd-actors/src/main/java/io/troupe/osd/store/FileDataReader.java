@@ -126,7 +126,7 @@ public final class FileDataReader {
     requireNoPossibleLoss(first);
     if (objects.record().mayMissTruncates()) { // the migration's target would trust the data
       throw new ObjectStoreException(
-          Errno.EIO, "truncates of file " + file + " may be lost; it can be copied to a new one");
+          Errno.EIO, "truncates of file " + file + " may be lost; copy its data to a new file");
     }
     BlockMapPage blockMapPage = objectsFrom(first);
     return new ObjectPage(List.copyOf(blockMapPage.objects().keySet()), blockMapPage.next());

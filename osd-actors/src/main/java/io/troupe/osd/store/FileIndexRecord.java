@@ -285,7 +285,7 @@ record FileIndexRecord(
           List.of());
     }
     if (format < LONG_FORMAT || format > LONG_FORMAT + MISSES + WITH_MIGRATION_STATE + MAY_MISS) {
-      throw new IllegalStateException("file record has format " + format);
+      throw new IllegalStateException("file record has unsupported format " + format);
     }
     OptionalLong deletedAt = known(in.getLong());
     OptionalLong intactFrom = known(in.getLong());

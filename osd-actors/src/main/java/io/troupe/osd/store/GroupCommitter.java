@@ -104,7 +104,7 @@ final class GroupCommitter {
       return r.done();
     }
     if (inFlight.putIfAbsent(change.file(), r.done()) != null) {
-      throw new IllegalStateException("a commit of file " + change.file() + " is under way");
+      throw new IllegalStateException("a commit of file " + change.file() + " is in progress");
     }
     if (dirtySegments.isEmpty() && change.record().filter(FileIndexRecord::isDeleted).isPresent()) {
       deletions.add(r);

@@ -60,7 +60,7 @@ record IndexLossRecord(
           return k;
         }
       }
-      throw new IllegalStateException("record of a loss has kind " + code);
+      throw new IllegalStateException("the record of lost index entries has unknown kind " + code);
     }
   }
 
@@ -99,7 +99,7 @@ record IndexLossRecord(
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("record of a loss has format " + format);
+      throw new IllegalStateException("the record of lost index entries has unsupported format " + format);
     }
     Kind kind = Kind.of(in.get());
     int segments = in.getInt();

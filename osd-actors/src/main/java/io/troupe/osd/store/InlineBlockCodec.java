@@ -43,7 +43,7 @@ final class InlineBlockCodec {
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("inline record has format " + format);
+      throw new IllegalStateException("an inline data record has unsupported format " + format);
     }
     Map<Integer, byte[]> blocks = new TreeMap<>();
     while (in.hasRemaining()) {

@@ -98,7 +98,7 @@ public sealed interface MigrationState {
       case 1 -> new Incoming(number, Optional.of(other).filter(o -> !o.uuid().equals(NO_OSD)));
       case 2 -> new Outgoing(number, other);
       case 3, 4 -> new Migrated(number, other, last, kind == 4);
-      default -> throw new IllegalStateException("file record has migration state " + kind);
+      default -> throw new IllegalStateException("file record has unknown migration state " + kind);
     };
   }
 }

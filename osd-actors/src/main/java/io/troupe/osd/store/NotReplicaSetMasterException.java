@@ -10,10 +10,10 @@ public final class NotReplicaSetMasterException extends IOException {
   private static final long serialVersionUID = 1L;
 
   public NotReplicaSetMasterException(String content) {
-    super(content + " is served by another OSD, or will be");
+    super(content + " has failed over, or is failing over, to another OSD");
   }
 
   public NotReplicaSetMasterException(String content, Throwable cause) {
-    super(content + " is served by another OSD, or will be: " + cause.getMessage(), cause);
+    super(content + " has failed over, or is failing over, to another OSD: " + cause.getMessage(), cause);
   }
 }

@@ -135,7 +135,7 @@ final class ObjectStoreIdentity {
                 IndexLossRecord.Kind.RIGHT,
                 segmentLimit,
                 superblock.get().marks(),
-                "the object index is a new one"));
+                "the object index was recreated empty"));
       } else if (ObjectIndex.isEmpty(indexRecordStore)) {
         requireNoContent(segments);
       } else {
@@ -197,7 +197,7 @@ final class ObjectStoreIdentity {
                 IndexLossRecord.Kind.ROLLED_BACK,
                 segmentLimit,
                 w.marks(),
-                "the object index is an older one"));
+                "the object index is older than the data segments"));
       }
     } else if (w.replaced().equals(store)) {
       losses.add(
@@ -205,7 +205,7 @@ final class ObjectStoreIdentity {
               IndexLossRecord.Kind.NOT_TRUNCATED,
               segmentLimit,
               w.marks(),
-              "another object index was in use meanwhile"));
+              "the data segments have since been used with another object index"));
     } else {
       throw new IOException(
           "the object index (lsm) belongs to other segments than those in "
@@ -251,7 +251,7 @@ final class ObjectStoreIdentity {
     ByteBuffer in = ByteBuffer.wrap(record);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("record of the object store has format " + format);
+      throw new IllegalStateException("the object store's identity record has unsupported format " + format);
     }
     store = new UUID(in.getLong(), in.getLong());
     replaced = new UUID(in.getLong(), in.getLong());

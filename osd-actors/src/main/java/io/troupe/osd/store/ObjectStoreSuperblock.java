@@ -47,7 +47,7 @@ record ObjectStoreSuperblock(
     }
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IOException("the file \"" + NOTE + "\" beside the segments has format " + format);
+      throw new IOException("the file \"" + NOTE + "\" beside the segments has unsupported format " + format);
     }
     UUID store = new UUID(in.getLong(), in.getLong());
     UUID replaced = new UUID(in.getLong(), in.getLong());

@@ -35,7 +35,7 @@ final class OpenFileTracker {
       }
       if (exclusive.contains(file)) {
         throw new ObjectStoreException(
-            Errno.EBUSY, "a batch is reading, writing or deleting the file");
+            Errno.EBUSY, "the file is busy with a batched read, write or delete");
       }
       open.merge(file, 1, Integer::sum);
     }

@@ -47,7 +47,7 @@ final class RepairLossAnalyzer {
         from.orElse(new byte[0]),
         through.orElse(new byte[0]),
         kind,
-        "a repair of the object index gave up " + file);
+        "a repair of the object index discarded data in " + file);
   }
 
   /** An empty bound stands for the start of all keys. */

@@ -266,7 +266,7 @@ final class SegmentAllocator implements AutoCloseable {
     try {
       Optional<SegmentFileHandle> file = id < firstNew ? disk.find(id) : Optional.empty();
       if (file.isEmpty()) {
-        throw ObjectStoreException.damage("there is no segment " + id);
+        throw ObjectStoreException.damage("there is no segment file with number " + id);
       }
       DataSegment s = new DataSegment(id, file.get(), false);
       s.seal();

@@ -136,7 +136,7 @@ final class FileRangeSyscalls {
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {
-      throw new IllegalStateException("a system call cannot throw", e);
+      throw new IllegalStateException("unexpected exception from a native system call", e);
     }
   }
 }

@@ -118,7 +118,7 @@ final class UninterruptibleLogFile implements DiskFile {
   @Override
   public void write(long offset, ByteBuffer source) throws IOException {
     if (!source.isDirect()) {
-      throw new IllegalArgumentException("a log is written from direct buffers");
+      throw new IllegalArgumentException("a write to the log file requires a direct buffer");
     }
     checkOpen();
     while (source.hasRemaining()) {
@@ -235,6 +235,6 @@ final class UninterruptibleLogFile implements DiskFile {
   }
 
   private static Error impossible(Throwable e) {
-    return e instanceof Error error ? error : new AssertionError("a system call cannot throw", e);
+    return e instanceof Error error ? error : new AssertionError("unexpected exception from a native system call", e);
   }
 }

@@ -99,7 +99,7 @@ final class MemtableArena {
 
   private int add(MemorySegment slab) {
     if (count == 1 << (Integer.SIZE - 1 - shift)) {
-      throw new IllegalStateException("a memtable with more than " + count + " slabs");
+      throw new IllegalStateException("a memtable cannot have more than " + count + " slabs");
     }
     if (count == 0 && slab.byteSize() != pool.slabBytes()) {
       add(pool.acquire()); // otherwise the large allocation would get address 0

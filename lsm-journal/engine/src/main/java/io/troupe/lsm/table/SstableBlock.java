@@ -199,7 +199,7 @@ final class SstableBlock implements PointLookupResult.Pin {
   void parseData(String file) throws CorruptionException {
     parseTrailer(file);
     if (!isTagged()) {
-      throw new CorruptionException(file, offset, "no block of data");
+      throw new CorruptionException(file, offset, "the table section is not a data block");
     }
   }
 
@@ -212,7 +212,7 @@ final class SstableBlock implements PointLookupResult.Pin {
     int each = (wideOffsets ? 4 : 2) + (tagged ? 1 : 0);
     if (entries == 0 || entries > (length - 4) / each) {
       throw new CorruptionException(
-          file, offset, "a block of " + entries + " entries in " + length + " bytes");
+          file, offset, "invalid block trailer: " + entries + " entries in " + length + " bytes");
     }
     count = entries;
     wide = wideOffsets;

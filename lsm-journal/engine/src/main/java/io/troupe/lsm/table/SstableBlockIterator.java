@@ -156,7 +156,7 @@ final class SstableBlockIterator {
   SstableBlock block() {
     SstableBlock taken = block;
     if (taken == null) {
-      throw new IllegalStateException("there is no block");
+      throw new IllegalStateException("the iterator has no table block to read");
     }
     return taken;
   }

@@ -104,7 +104,7 @@ public final class SstableVerifyingScan {
       visitor.broken(e.offset(), e.what());
       return Optional.empty();
     } catch (BufferUnderflowException e) {
-      visitor.broken(sectionsEnd, "the fence ends too early: " + e);
+      visitor.broken(sectionsEnd, "the table's top-level index is truncated: " + e);
       return Optional.empty();
     }
     byte[] before = new byte[0];
@@ -114,11 +114,11 @@ public final class SstableVerifyingScan {
     List<RangeTombstone> ranges = ranges(file, footer);
     expect(footer.fenceOffset(), footer.fenceLength());
     if (at != sectionsEnd) {
-      visitor.broken(at, "bytes that belong to no section");
+      visitor.broken(at, "the table has bytes outside its data, index and filter blocks");
     }
     compare("entries", footer.entries(), entries);
     compare("deletes", footer.tombstones(), tombstones);
-    compare("deletes of ranges", footer.ranges(), ranges.size());
+    compare("range tombstones", footer.ranges(), ranges.size());
     if (entries == 0 && ranges.isEmpty()) {
       return Optional.empty();
     }
@@ -131,14 +131,14 @@ public final class SstableVerifyingScan {
     long size = file.size();
     sectionsEnd = size - TableFormat.FOOTER_BYTES;
     if (sectionsEnd < 0) {
-      throw new CorruptionException(name, 0, "the file has only " + size + " bytes");
+      throw new CorruptionException(name, 0, "the file is too short for a table: it has only " + size + " bytes");
     }
     ByteBuffer bytes = ByteBuffer.allocate(TableFormat.FOOTER_BYTES);
     file.read(sectionsEnd, bytes);
     TableFormat.Footer footer = TableFormat.decodeFooter(name, sectionsEnd, bytes.flip());
     if (footer.fileNumber() != number) {
       throw new CorruptionException(
-          name, sectionsEnd + 8, "the file says that it is number " + footer.fileNumber());
+          name, sectionsEnd + 8, "the file name does not match the footer, which has table number " + footer.fileNumber());
     }
     return footer;
   }
@@ -163,7 +163,7 @@ public final class SstableVerifyingScan {
     filter(file, fence.filterOffset(part), fence.filterLength(part), hashes);
     expect(fence.indexOffset(part), fence.indexLength(part));
     if (Arrays.compareUnsigned(last, through) > 0) {
-      visitor.broken(fence.indexOffset(part), "the part has keys behind the one in the fence");
+      visitor.broken(fence.indexOffset(part), "an index block has keys above its upper bound in the top-level index");
     }
     return through;
   }
@@ -185,7 +185,7 @@ public final class SstableVerifyingScan {
       try {
         entries(block(file, offset, length), offset, hashes);
         if (InternalKeyOrder.compare(last, lastSequence, separator, index.sequence()) > 0) {
-          visitor.broken(offset, "the block has entries behind the one in the index block");
+          visitor.broken(offset, "a data block has entries above its upper bound in the index block");
         }
       } catch (CorruptionException e) {
         visitor.broken(e.offset(), e.what());
@@ -230,7 +230,7 @@ public final class SstableVerifyingScan {
       if (entries == 0) {
         first = key;
       } else if (InternalKeyOrder.compare(last, lastSequence, key, data.sequence()) >= 0) {
-        visitor.broken(offset, "an entry is not behind the one before it");
+        visitor.broken(offset, "the table's entries are not in ascending order");
       }
       if (!LsmEntryType.isKnown(data.kind())) {
         visitor.broken(offset, "an entry of unknown kind " + data.kind());
@@ -258,7 +258,7 @@ public final class SstableVerifyingScan {
       MemorySegment filter = body(file, offset, length);
       for (long hash : hashes) {
         if (!BlockedBloomFilter.mayContain(filter, 0, (int) filter.byteSize(), hash)) {
-          visitor.broken(offset, "the filter does not know a key of its part");
+          visitor.broken(offset, "the Bloom filter is missing a key that the table contains");
           return;
         }
       }
@@ -281,7 +281,7 @@ public final class SstableVerifyingScan {
       }
       return ranges;
     } catch (CorruptionException e) {
-      visitor.broken(e.offset(), "deletes of ranges: " + e.what());
+      visitor.broken(e.offset(), "range tombstones: " + e.what());
       return List.of();
     }
   }
@@ -323,7 +323,7 @@ public final class SstableVerifyingScan {
 
   private void expect(long offset, int length) {
     if (offset != at) {
-      visitor.broken(at, "the next section starts at " + offset);
+      visitor.broken(at, "gap or overlap in the table: the next section starts at " + offset);
     }
     at = offset + length;
   }
@@ -331,7 +331,7 @@ public final class SstableVerifyingScan {
   private void compare(String what, long expected, long read) {
     if (expected != read) {
       visitor.broken(
-          sectionsEnd, "the footer has " + expected + " " + what + ", read were " + read);
+          sectionsEnd, "the footer has " + expected + " " + what + ", but the scan found " + read);
     }
   }
 

@@ -170,7 +170,7 @@ public final class TableFormat {
               + (broken.isEmpty() ? "" : ", ")
               + "format version "
               + bytes.getInt(4)
-              + ", known is "
+              + ", but this release reads only version "
               + VERSION);
     }
     if (!broken.isEmpty()) {

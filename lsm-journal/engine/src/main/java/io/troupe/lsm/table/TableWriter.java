@@ -146,7 +146,7 @@ public final class TableWriter implements Closeable {
    */
   public void addRange(byte[] from, byte[] toExclusive, long sequence) {
     if (Arrays.compareUnsigned(from, toExclusive) >= 0) {
-      throw new IllegalArgumentException("the range is empty");
+      throw new IllegalArgumentException("a range tombstone must not have an empty key range");
     }
     ranges.add(new RangeTombstone(from, toExclusive, sequence));
     noteSequence(sequence);

@@ -32,8 +32,8 @@ final class ManifestRebuildPlanner {
 
   /** Only a manifest records which tables existed and which are live. */
   static final String NO_MANIFEST_NOTE =
-      "no manifest: tables that are missing cannot be named, and what a merge had deleted a moment"
-          + " before may be seen again";
+      "no manifest: missing tables cannot be identified, and keys that a recent compaction"
+          + " removed may reappear";
 
   private static final int LAST_LEVEL = LsmTreeVersion.LEVELS - 1;
 
@@ -75,7 +75,7 @@ final class ManifestRebuildPlanner {
       }
       if (number.get() >= unfinished || remains.gone().contains(number.get())) {
         replaced.add(name);
-        steps.add("set " + name + " aside: it had been replaced, or was never finished");
+        steps.add("quarantine " + name + ": the table was superseded or never finished");
       } else if (bad.contains(name)) {
         salvageTable(name, number.get());
       } else {
@@ -103,7 +103,7 @@ final class ManifestRebuildPlanner {
           Loss.of(
                   TableFormat.fileName(table.number()),
                   0,
-                  "a table that is missing, if it was still needed")
+                  "the table is missing; its data is lost unless a compaction had replaced it")
               .withIndex(table.index(), named)
               .withKeyRange(Optional.of(table.smallest()), Optional.of(table.largest()))
               .withSequenceRange(table.lowestSequence(), table.highestSequence()));
@@ -155,8 +155,8 @@ final class ManifestRebuildPlanner {
                   name,
                   0,
                   table.meta().isEmpty()
-                      ? "a table of which nothing can be read"
-                      : "a table that does not say any more which index it belongs to")
+                      ? "the whole table is unreadable"
+                      : "the table is too damaged to determine which index it belongs to")
               .withSequenceRange(
                   table.meta().map(SstableMetadata::lowestSequence).orElse(0L),
                   table.meta().map(SstableMetadata::highestSequence).orElse(0L)));

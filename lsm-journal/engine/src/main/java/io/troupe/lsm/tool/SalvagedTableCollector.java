@@ -21,9 +21,9 @@ import java.util.OptionalInt;
 final class SalvagedTableCollector implements TableSalvage.Visitor {
 
   private static final String RESURRECTION_WARNING =
-      "; older versions of these keys, if there are, can be seen again";
+      "; older versions of these keys may reappear";
 
-  static final String RANGES_LOST = "deletes of ranges; what they deleted can be seen again";
+  static final String RANGES_LOST = "range tombstones are unreadable; the keys that they deleted may reappear";
 
   private final long number;
   private final Optional<TableWriter> writer;

@@ -47,7 +47,7 @@ final class SstableVerifier implements SstableVerifyingScan.Visitor {
         check.compare(expected.get(), read.get());
       }
     } catch (IndexOutOfBoundsException | BufferUnderflowException e) {
-      check.broken(0, "its sections verify and make no sense: " + e);
+      check.broken(0, "the table is malformed despite valid checksums: " + e);
     }
   }
 
@@ -56,28 +56,28 @@ final class SstableVerifier implements SstableVerifyingScan.Visitor {
     checkEqual("size", expected.bytes(), read.bytes());
     checkEqual("number of entries", expected.entries(), read.entries());
     checkEqual("number of deletes", expected.tombstones(), read.tombstones());
-    checkEqual("number of deletes of ranges", expected.ranges(), read.ranges());
+    checkEqual("number of range tombstones", expected.ranges(), read.ranges());
     checkEqual("lowest sequence number", expected.lowestSequence(), read.lowestSequence());
     checkEqual("highest sequence number", expected.highestSequence(), read.highestSequence());
     if (!Arrays.equals(expected.smallest(), read.smallest())) {
-      broken(0, "its smallest key is not the one in the manifest");
+      broken(0, "the table's smallest key is not the one in the manifest");
     }
     if (!Arrays.equals(expected.largest(), read.largest())
         || expected.openEnd() != read.openEnd()) {
-      broken(0, "its largest key is not the one in the manifest");
+      broken(0, "the table's largest key is not the one in the manifest");
     }
   }
 
   private void checkEqual(String what, long expected, long read) {
     if (expected != read) {
-      broken(0, "its " + what + " is " + read + ", the manifest says " + expected);
+      broken(0, "the table's " + what + " is " + read + ", the manifest says " + expected);
     }
   }
 
   @Override
   public void range(RangeTombstone range) {
     if (Arrays.compareUnsigned(range.from(), range.to()) >= 0) {
-      broken(0, "it deletes a range that is empty");
+      broken(0, "the table has a range tombstone with an empty key range");
     }
   }
 

@@ -176,8 +176,8 @@ final class StoreRepairExecutor {
             Loss.of(
                     CURRENT,
                     0,
-                    "tables of a merge and tables that it replaced are both there in part: what was"
-                        + " deleted may be seen again, and counters may be wrong")
+                    "parts of both the inputs and the outputs of a compaction remain: deleted"
+                        + " keys may reappear, and counters may be wrong")
                 .withIndex(merge.index(), plan.base())
                 .withKeyRange(Optional.empty(), Optional.empty()));
       }

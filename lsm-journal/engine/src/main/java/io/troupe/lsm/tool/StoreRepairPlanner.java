@@ -102,8 +102,8 @@ final class StoreRepairPlanner {
         Loss.of(
                 name,
                 0,
-                "the table is missing; older versions of its keys, and what it deleted, can be"
-                    + " seen again")
+                "the table is missing; older versions of its keys, and keys that it deleted,"
+                    + " may reappear")
             .withIndex(table.index(), version)
             .withKeyRange(Optional.of(table.smallest()), Optional.of(table.largest()))
             .withSequenceRange(table.lowestSequence(), table.highestSequence()));
@@ -118,17 +118,17 @@ final class StoreRepairPlanner {
       steps.add(
           "write "
               + name
-              + " anew: "
+              + " again, keeping "
               + summary.meta().get().entries()
               + " entries and "
               + summary.meta().get().ranges()
-              + " deletes of ranges of "
+              + " range tombstones out of "
               + table.entries()
               + " and "
               + table.ranges());
       rewrites.add(new StoreRepairPlan.Rewrite(table.number(), table.index(), level));
     } else {
-      steps.add("drop " + name + ", of which nothing can be read");
+      steps.add("drop " + name + ", which is entirely unreadable");
     }
   }
 
@@ -181,7 +181,7 @@ final class StoreRepairPlanner {
           Loss.of(
                   WalReplay.fileName(gap.segment()),
                   gap.offset(),
-                  "batches of the log; what they changed is as it was before them")
+                  "batches of the write-ahead log are lost; their keys keep their previous values")
               .withSequenceRange(gap.from(), gap.through()));
     }
     for (long segment : scanResult.unreadable()) {
@@ -189,8 +189,8 @@ final class StoreRepairPlanner {
           Loss.of(
                   WalReplay.fileName(segment),
                   0,
-                  "the header of the segment does not verify: batches in it, if no other loss"
-                      + " names them, are behind all others")
+                  "the log segment's header is corrupt: any of its batches that no other loss"
+                      + " lists were the newest in the store")
               .withSequenceRange(scanResult.plan().end() + 1, Long.MAX_VALUE));
     }
     return losses;

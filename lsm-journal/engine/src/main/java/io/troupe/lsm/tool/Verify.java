@@ -92,13 +92,13 @@ public final class Verify {
                           false,
                           torn.file(),
                           torn.offset(),
-                          "the manifest ends with an edit that does not verify")));
+                          "the manifest ends with an incomplete or corrupt edit")));
       return version;
     } catch (CorruptionException e) {
       found.accept(Finding.broken(e));
     } catch (IllegalStateException e) {
       found.accept(
-          new Finding(true, "CURRENT", 0, "its manifest contradicts itself: " + e.getMessage()));
+          new Finding(true, "CURRENT", 0, "the manifest is inconsistent: " + e.getMessage()));
     }
     return Optional.empty();
   }
@@ -119,7 +119,7 @@ public final class Verify {
     for (String name : existing) {
       Optional<Long> number = TableFormat.number(name);
       if (number.isPresent() && !known.contains(number.get())) {
-        found.accept(new Finding(false, name, 0, "a table that the manifest does not name"));
+        found.accept(new Finding(false, name, 0, "the table is not listed in the manifest"));
       }
     }
   }
@@ -142,9 +142,9 @@ public final class Verify {
                 true,
                 TableFormat.fileName(table.number()),
                 0,
-                "it has sequence number "
+                "the table has sequence number "
                     + table.highestSequence()
-                    + ", the store ends with "
+                    + ", but the store's last one is "
                     + last));
       }
     }
@@ -190,7 +190,7 @@ public final class Verify {
                 false,
                 name,
                 0,
-                "a file without content: used again, or deleted, by the next open"));
+                "a temporary file, which is reused or deleted when the store next opens"));
       } else if (ManifestLog.isManifest(name)) {
         if (current.isPresent() && !current.get().equals(name)) {
           found.accept(new Finding(false, name, 0, "a manifest that is not the current one"));
@@ -199,7 +199,7 @@ public final class Verify {
           && !segments.contains(name)
           && !KNOWN_FILES.contains(name)
           && !QUARANTINE.matcher(name).matches()) {
-        found.accept(new Finding(false, name, 0, "a file that is none of a store"));
+        found.accept(new Finding(false, name, 0, "the file does not belong to an LSM store"));
       }
     }
   }

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 final class WalVerifier {
 
   /** Describes a segment retained for log tails or left by a crash. */
-  private static final String UNNEEDED = "a segment that recovery does not need";
+  private static final String UNNEEDED = "a log segment that recovery does not need";
 
   private final Disk disk;
   private final Consumer<Finding> found;
@@ -58,7 +58,7 @@ final class WalVerifier {
     try {
       WalSalvageScanner scan = WalSalvageScanner.read(disk, segment);
       if (scan.frames().stream().anyMatch(WalSalvageScanner.Frame::behindGap)) {
-        reportNote(name, scan.end(), UNNEEDED + ", with a frame that does not verify");
+        reportNote(name, scan.end(), UNNEEDED + ", with an incomplete or corrupt frame");
       } else {
         reportNote(name, 0, UNNEEDED);
       }
@@ -87,7 +87,7 @@ final class WalVerifier {
           reportCorruption(
               name,
               scan.end(),
-              "a frame does not verify, and the one at "
+              "a log frame is corrupt, and the one at "
                   + frame.offset()
                   + " (from sequence number "
                   + frame.first()
@@ -101,7 +101,7 @@ final class WalVerifier {
             frame.offset(),
             "the frame starts with sequence number "
                 + frame.first()
-                + ", the log in front of it ends with "
+                + ", but the preceding log ends with "
                 + Math.max(end, flushed));
       }
       end = Math.max(end, frame.last());
@@ -110,7 +110,7 @@ final class WalVerifier {
     }
     last = Math.max(last, end);
     if (scan.torn() && !lost) {
-      reportNote(name, scan.end(), "the log ends with a frame that does not verify");
+      reportNote(name, scan.end(), "the log ends with an incomplete or corrupt frame");
     }
     return end;
   }
@@ -132,7 +132,7 @@ final class WalVerifier {
           });
     } catch (IndexOutOfBoundsException e) {
       reportCorruption(
-          name, frame.offset(), "the frame verifies and has operations of no sense: " + e);
+          name, frame.offset(), "the log frame is malformed despite a valid checksum: " + e);
     }
   }
 

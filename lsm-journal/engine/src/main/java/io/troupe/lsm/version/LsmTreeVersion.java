@@ -209,7 +209,7 @@ public final class LsmTreeVersion {
       tables.removeIf(table -> removed.contains(table.number()));
       if (before - tables.size() != removed.size()) {
         throw new IllegalStateException(
-            "an edit removes a table that level " + level + " does not have");
+            "a manifest edit removes a table that level " + level + " does not have");
       }
       edit.added().stream()
           .filter(a -> a.table().index() == index && a.level() == here)

@@ -70,7 +70,7 @@ final class ManifestFormat {
     }
     if (bytes.getInt(4) != VERSION) {
       throw new CorruptionException(
-          file, 4, "format version " + bytes.getInt(4) + ", known is " + VERSION);
+          file, 4, "format version " + bytes.getInt(4) + ", but this release reads only version " + VERSION);
     }
     if (bytes.getInt(16) != crc(bytes, 0, 16)) {
       throw new CorruptionException(file, 16, "the checksum does not match");
@@ -136,7 +136,7 @@ final class ManifestFormat {
     int length = lengthOfAnyVersion(bytes, offset, manifest, number);
     if (length > 0 && bytes.getInt(offset + 4) != VERSION) {
       throw new CorruptionException(
-          file, offset + 4, "format version " + bytes.getInt(offset + 4) + ", known is " + VERSION);
+          file, offset + 4, "format version " + bytes.getInt(offset + 4) + ", but this release reads only version " + VERSION);
     }
     return length;
   }
@@ -198,7 +198,7 @@ final class ManifestFormat {
       return new VersionEdit(declared, added, removed, flushed, walFrom, nextFile);
     } catch (BufferUnderflowException e) {
       CorruptionException corrupt =
-          new CorruptionException(file, offset, "the edit ends too early");
+          new CorruptionException(file, offset, "the manifest edit is truncated");
       corrupt.initCause(e);
       throw corrupt;
     }

@@ -249,11 +249,11 @@ public final class ManifestLog implements Closeable {
       edits++;
     }
     if (edits == 0) {
-      throw new CorruptionException(name, 0, "the first edit does not verify");
+      throw new CorruptionException(name, 0, "the manifest's first edit is corrupt");
     }
     for (int at = offset; at + ManifestFormat.EDIT_HEADER_BYTES <= bytes.limit(); at += 8) {
       if (ManifestFormat.lengthAt(name, bytes, at, number, -1) > 0) {
-        throw new CorruptionException(name, offset, "an edit does not verify, and one follows it");
+        throw new CorruptionException(name, offset, "an edit in the middle of the manifest is corrupt");
       }
     }
     return version;

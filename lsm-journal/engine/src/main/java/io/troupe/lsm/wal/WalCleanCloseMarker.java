@@ -37,7 +37,7 @@ public final class WalCleanCloseMarker {
     if (bytes.limit() != BYTES
         || bytes.getInt(0) != MAGIC
         || bytes.getInt(CHECKED_BYTES) != checksum(bytes)) {
-      throw new CorruptionException(FILE, 0, "the file does not verify");
+      throw new CorruptionException(FILE, 0, "the record of the last clean shutdown is corrupt");
     }
     if (bytes.getInt(4) != VERSION) {
       throw new CorruptionException(FILE, 4, "format version " + bytes.getInt(4) + " is not known");
@@ -58,7 +58,7 @@ public final class WalCleanCloseMarker {
         + last
         + ", the store was closed with "
         + known
-        + ": a segment is missing or was cut";
+        + ": a log segment is missing or truncated";
   }
 
   private static int checksum(ByteBuffer bytes) {

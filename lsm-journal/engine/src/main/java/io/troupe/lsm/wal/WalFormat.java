@@ -107,7 +107,7 @@ public final class WalFormat {
   static SegmentHeader decodeHeader(String file, ByteBuffer page, long size)
       throws CorruptionException {
     if (page.limit() < SEGMENT_HEADER_BYTES) {
-      throw new CorruptionException(file, 0, "the file ends within the segment header");
+      throw new CorruptionException(file, 0, "the log segment is truncated within its header");
     }
     if (page.getInt(0) != MAGIC) {
       throw new CorruptionException(file, 0, "not a log segment");
@@ -126,7 +126,7 @@ public final class WalFormat {
     }
     if (size < page.getInt(12)) {
       throw new CorruptionException(
-          file, size, "the file ends, which had " + page.getInt(12) + " bytes");
+          file, size, "the log segment is truncated: it should have " + page.getInt(12) + " bytes");
     }
     return new SegmentHeader(page.getLong(16), page.getLong(24));
   }

@@ -50,7 +50,7 @@ public final class WalSalvageScanner {
     WalFormat.SegmentHeader header = WalFormat.decodeHeader(name, bytes, bytes.limit());
     if (header.number() != segment) {
       throw new CorruptionException(
-          name, 16, "the segment says that it is number " + header.number());
+          name, 16, "the file name does not match the header, which has log segment number " + header.number());
     }
     return scan(bytes, header.salt());
   }
@@ -126,7 +126,7 @@ public final class WalSalvageScanner {
     WalFormat.FrameHeader header =
         WalFormat.frameAt(bytes, frame.offset(), bytes.getLong(frame.offset() + 8));
     if (header == null) {
-      throw new IllegalArgumentException("a frame of another segment");
+      throw new IllegalArgumentException("the frame belongs to another log segment");
     }
     WalFormat.visit(bytes, frame.offset(), header, 0, visitor);
   }

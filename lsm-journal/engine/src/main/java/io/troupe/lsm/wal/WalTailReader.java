@@ -183,7 +183,7 @@ public final class WalTailReader implements Closeable {
   private void read(int bytes) throws IOException {
     DiskFile open = file;
     if (open == null) {
-      throw new IOException("the tail is closed");
+      throw new IOException("the reader that tails the write-ahead log is closed");
     }
     if (buffer.capacity() < bytes || (buffer.capacity() > BUFFER_BYTES && bytes <= BUFFER_BYTES)) {
       buffer = ByteBuffer.allocate(bytes);
@@ -205,7 +205,7 @@ public final class WalTailReader implements Closeable {
       read(WalFormat.SEGMENT_HEADER_BYTES);
       WalFormat.SegmentHeader header = WalFormat.decodeHeader(name, buffer, opened.size());
       if (header.number() != segment) {
-        throw new CorruptionException(name, 16, "the segment says that it is " + header.number());
+        throw new CorruptionException(name, 16, "the file name does not match the header, which has log segment number " + header.number());
       }
       salt = header.salt();
       offset = WalFormat.SEGMENT_HEADER_BYTES;

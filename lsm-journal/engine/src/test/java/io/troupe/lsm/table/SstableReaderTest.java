@@ -164,7 +164,7 @@ class SstableReaderTest {
 
     assertThatThrownBy(() -> new TableCache(disk, new BlockCache(0), 2).verify(NUMBER))
         .isInstanceOf(CorruptionException.class)
-        .hasMessageContaining("format version 19, known is 3");
+        .hasMessageContaining("format version 19, but this release reads only version 3");
   }
 
   @Test

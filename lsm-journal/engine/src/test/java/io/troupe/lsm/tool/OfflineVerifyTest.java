@@ -189,7 +189,7 @@ class OfflineVerifyTest {
         false,
         segment.getFileName().toString(),
         offset,
-        "the log ends with a frame that does not verify");
+        "the log ends with an incomplete or corrupt frame");
   }
 
   private static List<Integer> frames(Path segment) throws IOException {

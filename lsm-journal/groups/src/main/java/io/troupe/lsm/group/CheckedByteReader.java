@@ -40,7 +40,7 @@ final class CheckedByteReader {
     need(4);
     int length = bytes.getInt();
     if (length < 0 || length > bytes.remaining()) {
-      throw malformed("length " + Integer.toUnsignedLong(length));
+      throw malformed("invalid length " + Integer.toUnsignedLong(length));
     }
     return length;
   }
@@ -50,7 +50,7 @@ final class CheckedByteReader {
     need(8);
     long number = bytes.getLong();
     if (number < 0) {
-      throw malformed("number " + number);
+      throw malformed("negative number " + number);
     }
     return number;
   }
@@ -88,7 +88,7 @@ final class CheckedByteReader {
 
   void expectEnd() {
     if (bytes.hasRemaining()) {
-      throw malformed(bytes.remaining() + " bytes too many");
+      throw malformed(bytes.remaining() + " unexpected trailing bytes");
     }
   }
 

@@ -201,7 +201,7 @@ final class GroupLogStore {
   private void checkNotBeingRemoved(Reader reader) {
     if (isBeingRemoved(reader)) {
       throw new IllegalStateException(
-          group + " does not exist here any more: its removal is not finished");
+          group + " no longer exists in this store: its removal is not finished");
     }
   }
 
@@ -249,7 +249,7 @@ final class GroupLogStore {
       LogPositionWithMembership base =
           now.get(state, stateKey(BASE))
               .map(GroupMetadataFormat::position)
-              .orElseThrow(() -> new IllegalStateException(group + " was not created here"));
+              .orElseThrow(() -> new IllegalStateException(group + " was not created in this store"));
       long promised =
           now.get(state, stateKey(PROMISE)).map(GroupMetadataFormat::promise).orElse(0L);
       Optional<LogPositionWithMembership> applied =
@@ -260,9 +260,9 @@ final class GroupLogStore {
       LogPositionWithMembership at = applied.orElse(base);
       if (at.index() < base.index() || at.index() > logSummary.lastIndex()) {
         throw corrupt(
-            "applied is "
+            "the last applied entry is "
                 + at.position()
-                + ", the log "
+                + ", but the log covers only "
                 + base.position()
                 + " to "
                 + logSummary.last());
@@ -285,7 +285,7 @@ final class GroupLogStore {
         sizes.add(index, cursor.valueSegment().byteSize());
       }
     } catch (IllegalArgumentException e) {
-      throw new StoreException(StoreException.Kind.CORRUPT, group + ": the log is not in order", e);
+      throw new StoreException(StoreException.Kind.CORRUPT, group + ": the replicated log is inconsistent", e);
     }
     return logSummary;
   }

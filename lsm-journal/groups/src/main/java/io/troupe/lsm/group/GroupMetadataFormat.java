@@ -71,11 +71,11 @@ final class GroupMetadataFormat {
   static VoterConfiguration membership(CheckedByteReader checkedByteReader) {
     int view = checkedByteReader.i32();
     if (view < 0) {
-      throw checkedByteReader.malformed("view " + view);
+      throw checkedByteReader.malformed("invalid membership version " + view);
     }
     int count = checkedByteReader.u16();
     if (count < 1 || count > MAX_VOTERS) {
-      throw checkedByteReader.malformed(count + " voters");
+      throw checkedByteReader.malformed(count + " voters is an invalid group size");
     }
     Set<GroupMemberId> voters = new TreeSet<>();
     for (int i = 0; i < count; i++) {
@@ -95,7 +95,7 @@ final class GroupMetadataFormat {
     var checkedByteReader = new CheckedByteReader(what, bytes);
     int version = checkedByteReader.u8();
     if (version != VERSION) {
-      throw checkedByteReader.malformed("version " + version);
+      throw checkedByteReader.malformed("unsupported format version " + version);
     }
     return checkedByteReader;
   }

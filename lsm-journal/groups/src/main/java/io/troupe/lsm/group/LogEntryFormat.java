@@ -73,7 +73,7 @@ final class LogEntryFormat {
             yield new Barrier();
           }
           case MEMBERS -> new Members(GroupMetadataFormat.membership(checkedByteReader));
-          default -> throw checkedByteReader.malformed("entry of kind " + kind);
+          default -> throw checkedByteReader.malformed("log entry of unknown kind " + kind);
         };
     return new ReplicatedLogEntry(epoch, index, content);
   }

@@ -70,7 +70,7 @@ final class PortableBatchCodec {
     var checkedByteReader = new CheckedByteReader("batch", bytes);
     int version = checkedByteReader.u8() & ~RECLAIMS;
     if (version != VERSION) {
-      throw checkedByteReader.malformed("version " + version);
+      throw checkedByteReader.malformed("unsupported format version " + version);
     }
     List<String> names = names(checkedByteReader, ranges);
     List<Index> indices = new ArrayList<>(names.size());
@@ -78,7 +78,7 @@ final class PortableBatchCodec {
     for (int left = checkedByteReader.length(); left > 0; left--) {
       int number = checkedByteReader.u16();
       if (number >= names.size()) {
-        throw checkedByteReader.malformed("index number " + number + " of " + names.size());
+        throw checkedByteReader.malformed("out-of-range index number " + number + " of " + names.size());
       }
       operation(checkedByteReader, names.get(number), indices.get(number), ranges, visitor);
     }
@@ -104,7 +104,7 @@ final class PortableBatchCodec {
   private static List<String> names(CheckedByteReader checkedByteReader, GroupRanges ranges) {
     int count = checkedByteReader.u16();
     if (count > checkedByteReader.remaining()) {
-      throw checkedByteReader.malformed(count + " names");
+      throw checkedByteReader.malformed(count + " index names do not fit in the batch");
     }
     List<String> names = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
@@ -129,15 +129,15 @@ final class PortableBatchCodec {
     int keyLength = checkedByteReader.u16();
     int valueLength = checkedByteReader.length();
     if (keyLength < 1 || keyLength > WriteBatch.MAX_KEY_BYTES) {
-      throw checkedByteReader.malformed("key of " + keyLength + " bytes");
+      throw checkedByteReader.malformed("invalid key length of " + keyLength + " bytes");
     }
     if (valueLength > WriteBatch.MAX_VALUE_BYTES) {
-      throw checkedByteReader.malformed("value of " + valueLength + " bytes");
+      throw checkedByteReader.malformed("invalid value length of " + valueLength + " bytes");
     }
     byte[] key = checkedByteReader.bytes(keyLength);
     if (kind == DELETE_RANGE) {
       if (valueLength < 1 || valueLength > WriteBatch.MAX_KEY_BYTES) {
-        throw checkedByteReader.malformed("end of a range of " + valueLength + " bytes");
+        throw checkedByteReader.malformed("a range's end key has an invalid length of " + valueLength + " bytes");
       }
       byte[] to = checkedByteReader.bytes(valueLength);
       if (Arrays.compareUnsigned(key, to) >= 0 || !ranges.owns(name, key, to)) {
@@ -153,17 +153,17 @@ final class PortableBatchCodec {
       case PUT -> visitor.put(index, key, checkedByteReader.bytes(valueLength));
       case DELETE -> {
         if (valueLength != 0) {
-          throw checkedByteReader.malformed("delete with a value");
+          throw checkedByteReader.malformed("a delete must not have a value");
         }
         visitor.delete(index, key);
       }
       case ADD -> {
         if (valueLength != Long.BYTES) {
-          throw checkedByteReader.malformed("number of " + valueLength + " bytes");
+          throw checkedByteReader.malformed("a counter increment has an invalid length of " + valueLength + " bytes");
         }
         visitor.add(index, key, checkedByteReader.i64());
       }
-      default -> throw checkedByteReader.malformed("operation of kind " + kind);
+      default -> throw checkedByteReader.malformed("operation of unknown kind " + kind);
     }
   }
 
@@ -185,7 +185,7 @@ final class PortableBatchCodec {
       for (Index index : indices) {
         byte[] name = index.name().getBytes(StandardCharsets.UTF_8);
         if (name.length > MAX_NAME_BYTES) {
-          throw new IllegalArgumentException("index name of " + name.length + " bytes");
+          throw new IllegalArgumentException("invalid index name length of " + name.length + " bytes");
         }
         out.writeByte(name.length);
         out.write(name);

@@ -253,7 +253,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
           ProposalException.Kind.TOO_LARGE,
           "a proposal of "
               + bytes.length
-              + " bytes, at most "
+              + " bytes exceeds the log entry limit of "
               + ReplicationGroupSettings.MAX_CONTENT_BYTES
               + ": split it");
     }
@@ -453,7 +453,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
 
   private CompletionStage<Long> propose(ReplicatedLogEntry.Content content, long bytes) {
     if (thread.isStopped()) {
-      return refused(ProposalException.Kind.ENDED, "the member has stopped");
+      return refused(ProposalException.Kind.ENDED, "this member of the replication group has stopped");
     }
     if (!isServing()) {
       return refused(ProposalException.Kind.NOT_MASTER, settings.self() + " is not the master");
@@ -579,7 +579,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
     thread.stop();
     sender.close();
     pendingProposalTable.failAll(
-        new ProposalException(ProposalException.Kind.UNKNOWN, "the member has stopped: " + why));
+        new ProposalException(ProposalException.Kind.UNKNOWN, "this member of the replication group has stopped: " + why));
     masterServingState.end();
   }
 }

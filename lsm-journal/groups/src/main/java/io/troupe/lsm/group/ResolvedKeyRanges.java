@@ -39,7 +39,7 @@ final class ResolvedKeyRanges {
         return index;
       }
     }
-    throw new IllegalArgumentException("no index " + name);
+    throw new IllegalArgumentException("the replication group owns no index " + name);
   }
 
   /** Removes all keys of all ranges. */

@@ -53,7 +53,7 @@ final class SnapshotChunkFormat {
     while (checkedByteReader.remaining() > 0) {
       int range = checkedByteReader.u16();
       if (range >= ranges.ranges().size()) {
-        throw checkedByteReader.malformed("range " + range + " of " + ranges.ranges().size());
+        throw checkedByteReader.malformed("invalid key range number " + range + " of " + ranges.ranges().size());
       }
       int keyLength = checkedByteReader.u16();
       int valueLength = checkedByteReader.length();
@@ -61,7 +61,7 @@ final class SnapshotChunkFormat {
           || keyLength > WriteBatch.MAX_KEY_BYTES
           || valueLength > WriteBatch.MAX_VALUE_BYTES) {
         throw checkedByteReader.malformed(
-            "key of " + keyLength + ", value of " + valueLength + " bytes");
+            "invalid lengths: key of " + keyLength + ", value of " + valueLength + " bytes");
       }
       byte[] key = checkedByteReader.bytes(keyLength);
       if (!ranges.ranges().get(range).range().contains(key)) {

@@ -48,7 +48,7 @@ final class SnapshotChunkReader implements AutoCloseable {
           long size = SnapshotChunkFormat.bytes(all);
           if (size > ReplicationGroupSettings.MAX_MESSAGE_BYTES) {
             LOG.error(
-                "no snapshot can be sent: an entry of index {} has {} bytes",
+                "cannot send a snapshot to a replica: an entry of index {} is too large ({} bytes)",
                 ranges.index(i).name(),
                 size);
             return Optional.empty();

@@ -122,7 +122,7 @@ final class SnapshotInstaller {
       inputs.accept(new ReplicatedLogInput.Compacted(at.index()));
     } else {
       throw new IllegalStateException(
-          at.position() + " is installed and committed, but the log did not have it");
+          "the installed snapshot ends at committed entry " + at.position() + ", which the log lacks");
     }
     complete(then);
   }

@@ -5,7 +5,7 @@ public record GroupMemberId(String value) implements Comparable<GroupMemberId> {
 
   public GroupMemberId {
     if (value.isEmpty()) {
-      throw new IllegalArgumentException("a member needs a name");
+      throw new IllegalArgumentException("a member of a replication group needs a name");
     }
   }
 

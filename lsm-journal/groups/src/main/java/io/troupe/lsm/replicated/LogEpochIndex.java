@@ -69,14 +69,14 @@ public final class LogEpochIndex {
     }
     if (index < base.index() || index > last) {
       throw new IllegalArgumentException(
-          "no entry " + index + " in " + base.index() + " to " + last);
+          "entry " + index + " is outside the log, which covers " + base.index() + " to " + last);
     }
     for (int i = runs.size() - 1; i >= 0; i--) {
       if (runs.get(i).from() <= index) {
         return runs.get(i).epoch();
       }
     }
-    throw new IllegalStateException("entry " + index + " is in no run");
+    throw new IllegalStateException("no epoch is recorded for log entry " + index);
   }
 
   /** Whether the position is that of an entry or of the base. */
@@ -100,11 +100,11 @@ public final class LogEpochIndex {
   /** Adds the next entry. */
   public void append(ReplicatedLogEntry entry) {
     if (entry.index() != last + 1) {
-      throw new IllegalArgumentException("entry " + entry.index() + " after " + last);
+      throw new IllegalArgumentException("log entry " + entry.index() + " does not directly follow entry " + last);
     }
     long epoch = last == base.index() ? base.epoch() : runs.getLast().epoch();
     if (entry.epoch() < epoch) {
-      throw new IllegalArgumentException("epoch " + entry.epoch() + " after " + epoch);
+      throw new IllegalArgumentException("a log entry of epoch " + entry.epoch() + " cannot follow one of epoch " + epoch);
     }
     if (runs.isEmpty() || runs.getLast().epoch() != entry.epoch()) {
       runs.add(new EpochRun(entry.index(), entry.epoch()));
@@ -119,7 +119,7 @@ public final class LogEpochIndex {
   void truncate(long from) {
     if (from <= base.index()) {
       throw new IllegalArgumentException(
-          "cannot truncate at " + from + ", base is " + base.index());
+          "cannot truncate the log at " + from + ": it is trimmed up to " + base.index());
     }
     last = Math.min(last, from - 1);
     runs.removeIf(run -> run.from() >= from);

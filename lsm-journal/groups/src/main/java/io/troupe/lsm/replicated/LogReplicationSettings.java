@@ -12,7 +12,7 @@ public record LogReplicationSettings(long retryNanos, int window) {
 
   public LogReplicationSettings {
     if (retryNanos < 1 || window < 1) {
-      throw new IllegalArgumentException("retry and window must be positive");
+      throw new IllegalArgumentException("the retry interval and send window of log replication must be positive");
     }
   }
 

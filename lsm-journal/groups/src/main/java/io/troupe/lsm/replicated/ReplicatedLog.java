@@ -219,7 +219,7 @@ public final class ReplicatedLog {
       case ReplicatedLogInput.SpaceStatus(boolean has) -> state.setHasSpace(has);
       case ReplicatedLogInput.Propose(ReplicatedLogEntry.Content content) -> {
         if (master == null) {
-          state.effect(new ReplicatedLogAction.Rejected(content, "not the master"));
+          state.effect(new ReplicatedLogAction.Rejected(content, "this member is not the master"));
         } else {
           master.onPropose(content, nowNanos);
         }

@@ -340,10 +340,10 @@ final class ReplicatedLogMaster {
 
   private Optional<String> refusal(ReplicatedLogEntry.Content content) {
     if (!serving) {
-      return Optional.of("not serving yet");
+      return Optional.of("the new master is not serving yet");
     }
     if (successor != null) {
-      return Optional.of("the lease is being handed over");
+      return Optional.of("leadership is being handed over to another member");
     }
     if (!(content instanceof ReplicatedLogEntry.Members(VoterConfiguration membership))) {
       return Optional.empty();
@@ -359,7 +359,7 @@ final class ReplicatedLogMaster {
       if (!known
           && matchIndex(voter).orElse(0L) + state.settings.window()
               < state.logSummary.lastIndex()) {
-        return Optional.of(voter + " lags behind: it has to be a learner first");
+        return Optional.of(voter + " lags behind: it must catch up as a learner before it can vote");
       }
     }
     return Optional.empty();

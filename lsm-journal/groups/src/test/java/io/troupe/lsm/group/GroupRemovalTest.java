@@ -129,7 +129,7 @@ class GroupRemovalTest {
           half++;
           assertThatThrownBy(() -> GroupMemberStorage.load(store, SETTINGS))
               .isInstanceOf(IllegalStateException.class)
-              .hasMessageContaining("does not exist here any more");
+              .hasMessageContaining("no longer exists in this store");
           assertThatThrownBy(() -> GroupMemberStorage.create(store, GROUP, FIRST))
               .isInstanceOf(IllegalStateException.class)
               .hasMessageContaining("not finished");

@@ -131,7 +131,7 @@ class PortableBatchCodecTest {
       assertThat(e).hasMessageStartingWith("batch: ");
     } catch (IllegalArgumentException e) {
       // A flipped bit can make an addition hit a non-counter value put by the same batch.
-      assertThat(e).hasMessageContaining("no counter");
+      assertThat(e).hasMessageContaining("a counter has 8 bytes");
     }
   }
 

@@ -70,10 +70,10 @@ final class LogEpochIndexTest {
   void gapsAndOlderEpochsAreRefused() {
     append(5);
 
-    assertThatThrownBy(() -> append(4)).hasMessageContaining("epoch 4 after 5");
+    assertThatThrownBy(() -> append(4)).hasMessageContaining("epoch 4 cannot follow one of epoch 5");
     assertThatThrownBy(
             () -> logSummary.append(new ReplicatedLogEntry(5, 3, new ReplicatedLogEntry.Barrier())))
-        .hasMessageContaining("entry 3 after 1");
+        .hasMessageContaining("entry 3 does not directly follow entry 1");
     assertThatThrownBy(() -> logSummary.truncate(0)).isInstanceOf(IllegalArgumentException.class);
   }
 }

@@ -26,7 +26,7 @@ public interface CommitRoute {
    */
   default CompletionStage<Long> commit(WriteBatch batch, long epoch) {
     return CompletableFuture.failedFuture(
-        new UnsupportedOperationException("this route does not support epochs"));
+        new UnsupportedOperationException("this CommitRoute does not support writes that are fenced by an epoch"));
   }
 
   /**

@@ -75,7 +75,7 @@ final class DurableStateFormat {
   private static Header head(String id, ByteBuffer in) {
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("the state of " + id + " has format " + format);
+      throw new IllegalStateException("the state of " + id + " has unsupported format " + format);
     }
     long revision = in.getLong();
     long ordinal = in.getLong();

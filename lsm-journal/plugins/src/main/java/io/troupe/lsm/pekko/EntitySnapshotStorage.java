@@ -116,7 +116,7 @@ final class EntitySnapshotStorage {
     byte format = in.get();
     if (format != FORMAT) {
       throw new IllegalStateException(
-          "a snapshot of " + PersistenceKeyCodec.name(key) + " has format " + format);
+          "a snapshot of " + PersistenceKeyCodec.name(key) + " has unsupported format " + format);
     }
     SnapshotMetadata metadata =
         new SnapshotMetadata(

@@ -54,11 +54,11 @@ final class RecordChangeSet {
       reclaims |= recorded.reclaims();
       for (RecordChange c : recorded.changes()) {
         if (c.key().length == 0 || c.key().length > WriteBatch.MAX_KEY_BYTES) {
-          throw new IllegalArgumentException("key of " + c.key().length + " bytes in " + c.index());
+          throw new IllegalArgumentException("invalid key length of " + c.key().length + " bytes in index " + c.index());
         }
         if (c.value().isPresent() && c.value().get().length > WriteBatch.MAX_VALUE_BYTES) {
           throw new IllegalArgumentException(
-              "value of " + c.value().get().length + " bytes in " + c.index());
+              "oversized value of " + c.value().get().length + " bytes in index " + c.index());
         }
         addSize(c.key().length + (long) c.value().map(v -> v.length).orElse(0));
         changes.add(new Change(store.index(c.index()), c.key(), c.value()));

@@ -314,7 +314,7 @@ final class CommitRouteTest {
     assertFails(
         write(a(), "both-unfenced", 1, new Fenced(1, "one")),
         UnsupportedOperationException.class,
-        "does not support epochs");
+        "does not support writes that are fenced by an epoch");
     await(write(a(), "alone-fenced", 1, new Fenced(1, "one")));
     assertThat(replay(a(), "alone-fenced")).containsExactly("one");
   }

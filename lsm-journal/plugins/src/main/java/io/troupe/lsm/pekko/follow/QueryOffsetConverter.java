@@ -16,6 +16,6 @@ public final class QueryOffsetConverter {
       return sequence.value();
     }
     throw new IllegalArgumentException(
-        "offset " + offset + ": the offsets of this store are Sequence and NoOffset");
+        "unsupported query offset " + offset + ": use Sequence or NoOffset");
   }
 }
