@@ -47,8 +47,8 @@ final class ActivePartitionLimit {
           warn(partition);
           return Behaviors.receiveMessage(
               command -> {
-                if (command instanceof VolumeCommand.Asked asked) {
-                  asked.refuse(Errno.EAGAIN, "this MRC serves too many partitions; raise troupe.mrc.max-active-volumes");
+                if (command instanceof VolumeCommand.Asked request) {
+                  request.refuse(Errno.EAGAIN, "this MRC serves too many partitions; raise troupe.mrc.max-active-volumes");
                 }
                 return Behaviors.stopped();
               });
@@ -77,13 +77,13 @@ final class ActivePartitionLimit {
     @Override
     public Behavior<VolumeCommand> aroundStart(
         TypedActorContext<VolumeCommand> context, PreStartTarget<VolumeCommand> volume) {
-      boolean begun = false;
+      boolean hasStarted = false;
       try {
         Behavior<VolumeCommand> started = volume.start(context);
-        begun = true;
+        hasStarted = true;
         return started;
       } finally {
-        if (!begun) {
+        if (!hasStarted) {
           active.decrementAndGet();
         }
       }

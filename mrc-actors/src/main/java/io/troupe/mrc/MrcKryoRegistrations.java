@@ -7,7 +7,7 @@ import io.troupe.mrc.journal.EmptyCommitterState;
 import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
 import io.troupe.mrc.journal.UnsyncedMetadataBatchEvent;
 
-/** Kryo numbers 300–349. */
+/** Registers the MRC's persisted classes with Kryo, under the ids 300–349. */
 public final class MrcKryoRegistrations implements KryoRegistrations {
   @Override
   public void register(Registrar registrar) {

@@ -18,8 +18,8 @@ final class UnknownVolumeBehaviors {
   static Behavior<VolumeCommand> volume(PartitionId partition) {
     return Behaviors.receiveMessage(
         command -> {
-          if (command instanceof VolumeCommand.Asked asked) {
-            asked.refuse(Errno.EAGAIN, "this MRC does not know the volume of " + partition);
+          if (command instanceof VolumeCommand.Asked request) {
+            request.refuse(Errno.EAGAIN, "this MRC does not know the volume of " + partition);
           }
           return Behaviors.stopped();
         });
@@ -28,8 +28,8 @@ final class UnknownVolumeBehaviors {
   static Behavior<FileCommand> file(FileId file) {
     return Behaviors.receiveMessage(
         command -> {
-          if (command instanceof FileCommand.Asked asked) {
-            asked.refuse(Errno.EAGAIN, "this MRC does not know the volume of " + file);
+          if (command instanceof FileCommand.Asked request) {
+            request.refuse(Errno.EAGAIN, "this MRC does not know the volume of " + file);
           }
           return Behaviors.stopped();
         });

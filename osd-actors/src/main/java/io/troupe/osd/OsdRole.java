@@ -89,7 +89,7 @@ public final class OsdRole implements AutoCloseable {
   private final Scrubber scrubber;
   private final MigrationClient migrationClient;
   private final DamagedFileReporter damaged = new DamagedFileReporter();
-  private final ReadLoadBalancer sharing;
+  private final ReadLoadBalancer readBalancer;
   private final ServedObjectStore ownStore;
   private final LongAdder clientRequests = new LongAdder();
   private final Optional<ClientIoMeter> meter;
@@ -122,7 +122,7 @@ public final class OsdRole implements AutoCloseable {
     this.disk = disk;
     this.scrubber = new Scrubber(settings.scrubInterval(), Clock.systemUTC(), damaged::onDamaged);
     this.migrationClient = new MigrationClient(settings.healBytesPerSecond());
-    this.sharing = new ReadLoadBalancer(settings.sharesReads());
+    this.readBalancer = new ReadLoadBalancer(settings.sharesReads());
     scrubber.add(store);
   }
 
@@ -258,7 +258,7 @@ public final class OsdRole implements AutoCloseable {
             settings,
             system.dispatchers().lookup(DispatcherSelector.blocking()),
             scrubber,
-            sharing,
+            readBalancer,
             healingPace());
     if (!store.hasIndexLoss() && LsmStores.get(system).store().losses("").isEmpty()) {
       all.deleteOrphanedReplicas();
@@ -321,7 +321,7 @@ public final class OsdRole implements AutoCloseable {
               }
               if (request.kind() == ObjectRequest.Kind.READ
                   && request.lengthBytes() >= ReadRedirectState.LEAST_BYTES) {
-                sharing.recordRead(request.lengthBytes(), System.nanoTime());
+                readBalancer.recordRead(request.lengthBytes(), System.nanoTime());
               }
               if (!ReplicaSetHost.isSegment(request.file()) || request.referral().isPresent()) {
                 clientRequests.increment();
@@ -344,9 +344,9 @@ public final class OsdRole implements AutoCloseable {
     } else if (file.inode() != FileId.ROOT_INODE || ReplicaSetHost.isSegment(file)) {
       task.responder().failed(Errno.EINVAL, "a batch of small reads and writes must be addressed to the root inode of a volume");
     } else {
-      Optional<CertificateSubject> guest = task.responder().untrustedClient();
+      Optional<CertificateSubject> clientSubject = task.responder().untrustedClient();
       entities.tellHere(
-          owner, file, new ObjectBatchTask(task, m -> capabilityVerifier.permits(guest, m)));
+          owner, file, new ObjectBatchTask(task, m -> capabilityVerifier.permits(clientSubject, m)));
     }
   }
 
@@ -407,7 +407,7 @@ public final class OsdRole implements AutoCloseable {
 
   /** Returns the number of reads that masters have redirected to this OSD. */
   public long redirectedReadsServed() {
-    return sharing.redirectedReads();
+    return readBalancer.redirectedReads();
   }
 
   /** Returns the scrub results for all data on this OSD. */

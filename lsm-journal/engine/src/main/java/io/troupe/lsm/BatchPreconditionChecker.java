@@ -78,7 +78,7 @@ final class BatchPreconditionChecker {
     if (!conditional) {
       return group;
     }
-    List<PendingCommit> met = new ArrayList<>(group.size());
+    List<PendingCommit> satisfied = new ArrayList<>(group.size());
     var groupOverlay = new GroupOverlay();
     StoreReadView view = core.views().acquire();
     try {
@@ -92,7 +92,7 @@ final class BatchPreconditionChecker {
           refused.add(new Rejection(commit, StoreReadPath.readFailure(e)));
           continue;
         }
-        long sequence = first + met.size();
+        long sequence = first + satisfied.size();
         WriteBatchCodec operations = commit.batch().operations();
         while (operations.next()) {
           if (operations.kind() == WriteBatchCodec.DELETE_RANGE) {
@@ -102,12 +102,12 @@ final class BatchPreconditionChecker {
                 Key.of(operations), operations.kind() == LsmEntryType.DELETE ? 0 : sequence);
           }
         }
-        met.add(commit);
+        satisfied.add(commit);
       }
     } finally {
       core.views().release(view);
     }
-    return met;
+    return satisfied;
   }
 
   /** A rejected commit and the reason. */
@@ -172,9 +172,9 @@ final class BatchPreconditionChecker {
     if (list == null || !list.find(key, Long.MAX_VALUE, found)) {
       return deleted > 0 ? 0 : NOT_FOUND;
     }
-    boolean gone = found.sequence() < deleted;
+    boolean isRangeDeleted = found.sequence() < deleted;
     long sequence = sequence(found);
-    return gone ? 0 : sequence;
+    return isRangeDeleted ? 0 : sequence;
   }
 
   /** The effects of the batches accepted earlier in the same group. */

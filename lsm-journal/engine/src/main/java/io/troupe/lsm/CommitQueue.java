@@ -164,9 +164,9 @@ final class CommitQueue {
   }
 
   private boolean tryLockLog(Durability durability) {
-    boolean brief = durability != Durability.SYNC;
-    int lockMode = brief ? HELD_BRIEFLY : HELD;
-    return logLock.compareAndSet(FREE, lockMode) || (brief && spin(lockMode));
+    boolean isUnsynced = durability != Durability.SYNC;
+    int lockMode = isUnsynced ? HELD_BRIEFLY : HELD;
+    return logLock.compareAndSet(FREE, lockMode) || (isUnsynced && spin(lockMode));
   }
 
   /** Spins for the log lock while it is held for an unsynced write. */
@@ -175,8 +175,8 @@ final class CommitQueue {
       if (spinning.incrementAndGet() > MAX_SPINNING) {
         return false;
       }
-      long begun = System.nanoTime();
-      while (logLock.get() != HELD && queue.isEmpty() && System.nanoTime() - begun < SPIN_NANOS) {
+      long startNanos = System.nanoTime();
+      while (logLock.get() != HELD && queue.isEmpty() && System.nanoTime() - startNanos < SPIN_NANOS) {
         if (logLock.compareAndSet(FREE, lockMode)) {
           return true;
         }
@@ -387,7 +387,7 @@ final class CommitQueue {
         && !engine.mustStall()) {
       return;
     }
-    long began = System.nanoTime();
+    long startedAt = System.nanoTime();
     boolean interrupted = false;
     while (engine.mustStall()) {
       synchronized (progress) {
@@ -403,7 +403,7 @@ final class CommitQueue {
     }
     throttleDebtBytes += bytes;
     pause();
-    engine.stalled(System.nanoTime() - began);
+    engine.stalled(System.nanoTime() - startedAt);
   }
 
   private void pause() {
@@ -417,9 +417,9 @@ final class CommitQueue {
       if (nanos < MIN_PAUSE_NANOS) {
         return;
       }
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       LockSupport.parkNanos(this, Math.min(nanos, MAX_PAUSE_NANOS));
-      throttleDebtBytes -= (long) ((System.nanoTime() - begun) * 1e-9 * rate);
+      throttleDebtBytes -= (long) ((System.nanoTime() - startNanos) * 1e-9 * rate);
     }
     throttleDebtBytes = Math.max(throttleDebtBytes, 0);
   }

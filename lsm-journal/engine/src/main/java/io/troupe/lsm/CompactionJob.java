@@ -189,7 +189,7 @@ final class CompactionJob {
       }
     }
     try (EntryCursor merged = MergeCursor.opened(sources, false)) {
-      var kept =
+      var retained =
           new ObsoleteVersionFilter(
               subcompaction.to() == null
                   ? merged
@@ -200,7 +200,7 @@ final class CompactionJob {
       subcompaction
           .output()
           .write(
-              kept,
+              retained,
               ObsoleteVersionFilter.ranges(
                   ranges.within(subcompaction.from(), subcompaction.to()),
                   snapshots,

@@ -45,13 +45,13 @@ final class Compactor {
         return LsmEngine.StepResult.MORE;
       }
     }
-    Optional<CompactionJob> begun = begin();
-    if (begun.isEmpty()) {
+    Optional<CompactionJob> startedJob = begin();
+    if (startedJob.isEmpty()) {
       return LsmEngine.StepResult.IDLE;
     }
     core.background().compact(); // other threads may find work that does not conflict
     try {
-      finish(begun.get());
+      finish(startedJob.get());
     } catch (NoSpaceException e) {
       core.blockedBySpace(true);
       return LsmEngine.StepResult.NO_SPACE;

@@ -50,14 +50,14 @@ final class OutputTableWriter {
    * Writes the entries of an index and closes the cursor. All versions of a key go into one table.
    * Range tombstones are split at table boundaries.
    *
-   * @param cuts chooses the table boundaries
+   * @param splitter chooses the table boundaries
    * @throws StoreException CLOSED if the store is closing
    */
   void write(
       EntryCursor entries,
       FragmentedRangeTombstones ranges,
       int index,
-      CompactionOutputSplitter cuts)
+      CompactionOutputSplitter splitter)
       throws IOException {
     byte[] start = new byte[0]; // lower bound of the current table
     try (entries) {
@@ -69,7 +69,7 @@ final class OutputTableWriter {
         int length = entries.keyLength();
         TableWriter writer = current;
         if ((writer == null || !writer.endsWith(key, length))
-            && cuts.before(key, length, writer == null ? 0 : writer.bytes())) {
+            && splitter.before(key, length, writer == null ? 0 : writer.bytes())) {
           byte[] end = entries.copyKey();
           finish(ranges.within(start, end), index);
           start = end;

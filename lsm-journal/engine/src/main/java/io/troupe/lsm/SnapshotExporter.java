@@ -152,7 +152,7 @@ final class SnapshotExporter implements Materialisation {
   private void write(Index index, KeyRange range, int targetIndex) throws IOException {
     KeyRange left = range;
     while (true) {
-      long began = System.nanoTime();
+      long startNanos = System.nanoTime();
       long goal = bytes.get() + CHUNK_BYTES;
       byte[] last = new byte[0];
       try (Cursor cursor = source.cursor(index, left)) {
@@ -168,7 +168,7 @@ final class SnapshotExporter implements Materialisation {
         }
       }
       left = new KeyRange(InternalKeyOrder.successor(last, last.length), range.to());
-      LockSupport.parkNanos(this, Math.min(System.nanoTime() - began, MAX_PAUSE_NANOS));
+      LockSupport.parkNanos(this, Math.min(System.nanoTime() - startNanos, MAX_PAUSE_NANOS));
     }
   }
 

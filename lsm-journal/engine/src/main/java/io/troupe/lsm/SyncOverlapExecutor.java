@@ -70,8 +70,8 @@ final class SyncOverlapExecutor {
       runTask();
       return;
     }
-    long begun = System.nanoTime();
-    while (state.get() != DONE && System.nanoTime() - begun < SPIN_NANOS) {
+    long startNanos = System.nanoTime();
+    while (state.get() != DONE && System.nanoTime() - startNanos < SPIN_NANOS) {
       Thread.onSpinWait();
     }
     boolean interrupted = false;

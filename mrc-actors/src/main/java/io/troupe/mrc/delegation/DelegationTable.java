@@ -317,8 +317,8 @@ public final class DelegationTable {
     int limit =
         Math.max(MIN_PER_HOLDER, Math.min(holder.maxDelegations, MAX_DELEGATIONS / holders.size()));
     while (holder.cacheKeys.size() > limit) {
-      int some = Math.min(MAX_RECALLED, limit / 4);
-      revoke(holder, Recall.Cause.ROOM, holder.cacheKeys.keySet().stream().limit(some).toList());
+      int recallCount = Math.min(MAX_RECALLED, limit / 4);
+      revoke(holder, Recall.Cause.ROOM, holder.cacheKeys.keySet().stream().limit(recallCount).toList());
     }
   }
 
@@ -481,21 +481,21 @@ public final class DelegationTable {
     if (parks(cacheKeys, retry)) {
       return;
     }
-    Set<Long> unsure = new LinkedHashSet<>();
+    Set<Long> uncertainKeys = new LinkedHashSet<>();
     for (Long cacheKey : cacheKeys) {
       if (otherWriter(reader, cacheKey).isPresent()) {
-        unsure.add(cacheKey);
+        uncertainKeys.add(cacheKey);
       }
     }
     for (PendingRecall r : index.recalls(cacheKeys)) {
       if (!r.isAcknowledged) {
-        unsure.addAll(r.recall.alone());
+        uncertainKeys.addAll(r.recall.alone());
       }
     }
-    grant(reader, cacheKeys.stream().filter(s -> !unsure.contains(s)).toList());
+    grant(reader, cacheKeys.stream().filter(s -> !uncertainKeys.contains(s)).toList());
     DelegationHolder holder = holders.get(reader);
-    if (holder != null && !unsure.isEmpty()) {
-      recall(holder, Recall.Cause.CHANGED, List.copyOf(unsure), List.of());
+    if (holder != null && !uncertainKeys.isEmpty()) {
+      recall(holder, Recall.Cause.CHANGED, List.copyOf(uncertainKeys), List.of());
     }
     untilAcknowledged(cacheKeys, answer).countDown();
   }
@@ -508,16 +508,16 @@ public final class DelegationTable {
     if (!rules.contains(DelegationSafetyRule.ASK_THE_WRITER)) {
       return;
     }
-    Map<DelegationHolder, List<Long>> asked = new LinkedHashMap<>();
+    Map<DelegationHolder, List<Long>> keysByHolder = new LinkedHashMap<>();
     for (Long cacheKey : cacheKeys) {
       otherWriter(reader, cacheKey)
           .ifPresent(
               writer -> {
                 writer.cacheKeys.put(cacheKey, false);
-                asked.computeIfAbsent(writer, h -> new ArrayList<>()).add(cacheKey);
+                keysByHolder.computeIfAbsent(writer, h -> new ArrayList<>()).add(cacheKey);
               });
     }
-    asked.forEach((writer, files) -> recall(writer, Recall.Cause.WANTED, List.of(), files));
+    keysByHolder.forEach((writer, files) -> recall(writer, Recall.Cause.WANTED, List.of(), files));
   }
 
   private RecallBarrier untilAcknowledged(List<Long> cacheKeys, Runnable action) {
@@ -621,7 +621,7 @@ public final class DelegationTable {
         }
       }
     }
-    others.forEach((h, some) -> revoke(h, Recall.Cause.CHANGED, some.stream().distinct().toList()));
+    others.forEach((h, changedKeys) -> revoke(h, Recall.Cause.CHANGED, changedKeys.stream().distinct().toList()));
     List<PendingRecall> all = new ArrayList<>();
     for (PendingRecall r : index.recalls(cacheKeys)) {
       r.isOutdated = true;

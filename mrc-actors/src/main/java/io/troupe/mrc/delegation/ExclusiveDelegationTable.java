@@ -135,8 +135,8 @@ public final class ExclusiveDelegationTable {
   }
 
   private Optional<Claimant> absentOwner(long inode) {
-    List<Claimant> some = absentByChunk.get(inode >>> CHUNK_SHIFT);
-    return some == null ? Optional.empty() : some.stream().filter(c -> c.has(inode)).findFirst();
+    List<Claimant> subset = absentByChunk.get(inode >>> CHUNK_SHIFT);
+    return subset == null ? Optional.empty() : subset.stream().filter(c -> c.has(inode)).findFirst();
   }
 
   // ---- claiming and releasing
@@ -380,11 +380,11 @@ public final class ExclusiveDelegationTable {
 
   /** Adds changed records to a batch; the result is to be run when that batch is committed. */
   public Runnable save(Consumer<Map<ExclusiveDelegationRecords.Key, Long>> batch) {
-    Map<ExclusiveDelegationRecords.Key, Long> some = new LinkedHashMap<>();
+    Map<ExclusiveDelegationRecords.Key, Long> subset = new LinkedHashMap<>();
     unsaved.entrySet().stream()
         .limit(MAX_RECORDS_PER_BATCH)
-        .forEach(e -> some.put(e.getKey(), e.getValue()));
-    batch.accept(some);
-    return () -> some.forEach(unsaved::remove);
+        .forEach(e -> subset.put(e.getKey(), e.getValue()));
+    batch.accept(subset);
+    return () -> subset.forEach(unsaved::remove);
   }
 }

@@ -238,8 +238,8 @@ public final class FileEntity {
     }
 
     private Effect<PersistedFileOpenState> refuse(FileCommand command) {
-      if (command instanceof FileCommand.Asked asked) {
-        asked.refuse(Errno.EAGAIN, "this node is not the master of file " + file);
+      if (command instanceof FileCommand.Asked request) {
+        request.refuse(Errno.EAGAIN, "this node is not the master of file " + file);
       }
       return Effect().stop();
     }
@@ -322,7 +322,7 @@ public final class FileEntity {
      */
     private Effect<PersistedFileOpenState> relocated(Relocated r) {
       r.replyTo()
-          .tell(r.result().map(noted -> new LocationUpdateAck(noted.isOpen() || !table.isEmpty())));
+          .tell(r.result().map(ack -> new LocationUpdateAck(ack.isOpen() || !table.isEmpty())));
       return Effect().none();
     }
 

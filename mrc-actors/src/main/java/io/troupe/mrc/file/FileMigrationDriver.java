@@ -154,7 +154,7 @@ record FileMigrationDriver(
                   case Result.Failed<FileMigrationProgress> f -> done(f.as());
                   case Result.Ok<FileMigrationProgress>(FileMigrationProgress m) when m.moved() ->
                       recordLocation(xlocs.version(), from, m.to().orElseThrow())
-                          .thenCompose(noted -> next(goal, noted))
+                          .thenCompose(recorded -> next(goal, recorded))
                           .thenApply(next -> next.map(s -> s.withCopied(m.copiedBytes())));
                   case Result.Ok<FileMigrationProgress>(FileMigrationProgress m) ->
                       done(Result.ok(new ReplicasStatus(osds.size(), placed, m.copiedBytes())));
@@ -168,8 +168,8 @@ record FileMigrationDriver(
   }
 
   private CompletionStage<Result<ReplicasStatus>> next(
-      PlacementGoal goal, Result<LocationUpdateAck> noted) {
-    return noted instanceof Result.Failed<LocationUpdateAck> f ? done(f.as()) : migrateTo(goal);
+      PlacementGoal goal, Result<LocationUpdateAck> recorded) {
+    return recorded instanceof Result.Failed<LocationUpdateAck> f ? done(f.as()) : migrateTo(goal);
   }
 
   /** Returns an upper bound of the space needed, or the exact amount if no OSD has that much. */
@@ -231,8 +231,8 @@ record FileMigrationDriver(
                       "clients still have the file open on every OSD that it could migrate"
                           + " to"));
     }
-    StripingPolicy one = new StripingPolicy(now.striping().objectSizeBytes(), 1);
-    return switch (policy.place(one, others, file.file().inode())) {
+    StripingPolicy unstriped = new StripingPolicy(now.striping().objectSizeBytes(), 1);
+    return switch (policy.place(unstriped, others, file.file().inode())) {
       case Result.Failed<ReplicaLocationList> f -> done(f.as());
       case Result.Ok<ReplicaLocationList>(ReplicaLocationList x) -> {
         OsdId to = x.first().osds().getFirst();

@@ -44,8 +44,8 @@ public final class FileOpenCounts {
     return opens.isEmpty() || (opens.size() == 1 && opens.containsKey(session));
   }
 
-  public boolean isHeldByAny(Predicate<ActorRef<SessionEvent>> which) {
-    return opens.keySet().stream().anyMatch(which);
+  public boolean isHeldByAny(Predicate<ActorRef<SessionEvent>> sessionFilter) {
+    return opens.keySet().stream().anyMatch(sessionFilter);
   }
 
   public boolean holds(ActorRef<SessionEvent> session) {

@@ -111,12 +111,12 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
    * size. Only a truncate that an OSD refuses is known to be unfinished, and stays pending.
    */
   private CompletionStage<Optional<Result.Failed<Done>>> completePending(
-      AttributesAndLayout d, PendingTruncate cut) {
-    return truncateOsds(d, cut)
+      AttributesAndLayout d, PendingTruncate truncation) {
+    return truncateOsds(d, truncation)
         .thenCompose(
             failure -> {
               if (failure.isEmpty()) {
-                return end(cut)
+                return end(truncation)
                     .thenApply(
                         ended ->
                             ended instanceof Result.Failed<Attributes> f
@@ -129,8 +129,8 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
             });
   }
 
-  private CompletionStage<Result<Attributes>> end(PendingTruncate cut) {
-    return askVolume(r -> new VolumeCommand.EndTruncate(file.inode(), cut.truncateEpoch(), r));
+  private CompletionStage<Result<Attributes>> end(PendingTruncate truncation) {
+    return askVolume(r -> new VolumeCommand.EndTruncate(file.inode(), truncation.truncateEpoch(), r));
   }
 
   private CompletionStage<Result<AttributesAndLayout>> commitTruncate(
@@ -160,22 +160,22 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
   private CompletionStage<Result<AttributesAndLayout>> tryFinish(
       Result<AttributesAndLayout> described) {
     return finishIfPending(described)
-        .thenApply(cut -> cut instanceof Result.Ok<AttributesAndLayout> ? cut : described);
+        .thenApply(truncation -> truncation instanceof Result.Ok<AttributesAndLayout> ? truncation : described);
   }
 
   private CompletionStage<Result<AttributesAndLayout>> finishIfPending(
       Result<AttributesAndLayout> described) {
     if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.pendingCut().isPresent()) {
-      PendingTruncate cut = d.pendingCut().get();
-      return truncateOsds(d, cut).thenApply(outcome -> finish(d, cut, outcome));
+      PendingTruncate truncation = d.pendingCut().get();
+      return truncateOsds(d, truncation).thenApply(outcome -> finish(d, truncation, outcome));
     }
     return CompletableFuture.completedFuture(described);
   }
 
   /** Sends the truncate to all OSDs, and returns the first failure. */
   private CompletionStage<Optional<Result.Failed<Done>>> truncateOsds(
-      AttributesAndLayout d, PendingTruncate cut) {
+      AttributesAndLayout d, PendingTruncate truncation) {
     List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
     for (ReplicaLocation replica : d.xlocs().map(ReplicaLocationList::replicas).orElse(List.of())) {
       for (OsdId osd : replica.osds()) {
@@ -184,7 +184,7 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
                 osd,
                 file,
                 (ActorRef<Result<Done>> r) ->
-                    new ReplicaCommand.Truncate(cut.truncateEpoch(), cut.sizeBytes(), replica, r),
+                    new ReplicaCommand.Truncate(truncation.truncateEpoch(), truncation.sizeBytes(), replica, r),
                 timeout.dividedBy(STEPS));
         answers.add(
             answer
@@ -217,11 +217,11 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
 
   /** Clears the pending marker without waiting, since repeating the truncate is harmless. */
   private Result<AttributesAndLayout> finish(
-      AttributesAndLayout d, PendingTruncate cut, Optional<Result.Failed<Done>> failure) {
+      AttributesAndLayout d, PendingTruncate truncation, Optional<Result.Failed<Done>> failure) {
     if (failure.isPresent()) {
       return failure.get().as();
     }
-    var unused = end(cut);
+    var unused = end(truncation);
     return Result.ok(new AttributesAndLayout(d.attributes(), d.xlocs(), Optional.empty()));
   }
 

@@ -58,7 +58,7 @@ record CreateOperations(
     if (!(directory instanceof Result.Ok<InodeRecord>)) {
       return NamespaceReader.failure(directory);
     }
-    Optional<Dentry> there =
+    Optional<Dentry> existingEntry =
         name.length() <= Name.MAX_BYTES ? tree.dentry(parent, name) : Optional.empty();
     if (name.isDots() && !exclusive) {
       return Result.failed(Errno.EISDIR);
@@ -66,8 +66,8 @@ record CreateOperations(
     if (tree.hasTransactionLock(parent, name)) {
       return NamespaceReader.lockedByTransaction(name + " in directory " + parent);
     }
-    if (there.isPresent() && !exclusive) {
-      Result<InodeRecord> found = NamespaceReader.existing(tree, there.get().inode());
+    if (existingEntry.isPresent() && !exclusive) {
+      Result<InodeRecord> found = NamespaceReader.existing(tree, existingEntry.get().inode());
       if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
         return NamespaceReader.failure(found);
       }
@@ -175,7 +175,7 @@ record CreateOperations(
             caller,
             target.map(t -> t.length).orElse(0),
             now);
-    InodeRecord made =
+    InodeRecord newInode =
         new InodeRecord(
             isNamed ? attributes : attributes.withLinks(0),
             isDirectory || tree.recordsParents() ? parent : 0,
@@ -190,13 +190,13 @@ record CreateOperations(
     } else {
       return Result.failed(Errno.ENOSPC, "too many name hash collisions in directory " + parent);
     }
-    tree.put(made);
+    tree.put(newInode);
     acl.flatMap(Acl.AclAndMode::acl).ifPresent(a -> tree.putXattr(inode, Acl.ACCESS, a.encode()));
     if (isDirectory) {
       inherited.ifPresent(a -> tree.putXattr(inode, Acl.DEFAULT, a));
     }
     tree.put((reserved.isPresent() ? head : head.serialTaken()).plusUsage(1, 0));
-    return Result.ok(made);
+    return Result.ok(newInode);
   }
 
   /** Reserves numbers and OSDs for inodes that a holder creates locally. */

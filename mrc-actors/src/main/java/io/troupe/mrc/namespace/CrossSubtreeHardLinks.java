@@ -58,7 +58,7 @@ record CrossSubtreeHardLinks(PartitionTableWriter tree, UncommittedRecordOverlay
     if (a.trees().isEmpty()) {
       return file;
     }
-    List<Long> kept = new ArrayList<>();
+    List<Long> retained = new ArrayList<>();
     for (long top : a.trees()) {
       Optional<Long> inside =
           records()
@@ -66,10 +66,10 @@ record CrossSubtreeHardLinks(PartitionTableWriter tree, UncommittedRecordOverlay
               .map(names -> ofDirectory.contains(top) ? names + change : names);
       inside.ifPresent(names -> store(a, top, names));
       if (inside.isEmpty() || inside.get() > 0) {
-        kept.add(top);
+        retained.add(top);
       }
     }
-    return file.with(a.withTrees(kept));
+    return file.with(a.withTrees(retained));
   }
 
   private void store(Attributes file, long top, long inside) {

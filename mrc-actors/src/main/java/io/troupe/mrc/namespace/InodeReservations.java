@@ -85,8 +85,8 @@ final class InodeReservations {
     return found;
   }
 
-  void add(ReservedInodeRange given, long previous) {
-    long second = given.at().seconds();
+  void add(ReservedInodeRange granted, long previous) {
+    long second = granted.at().seconds();
     if (previous == 0) {
       following(partition, overlay, 0, MAX_SWEPT).stream()
           .filter(range -> second - range.second() > BufferedMetadataChange.KEPT.toSeconds())
@@ -94,7 +94,7 @@ final class InodeReservations {
     }
     store(
         new ReservedRange(
-            given.first() + given.places().size() - 1, second, previous, grant, given.places()));
+            granted.first() + granted.places().size() - 1, second, previous, grant, granted.places()));
   }
 
   /** Returns a number's data location; empty if the number is used or belongs to another key. */

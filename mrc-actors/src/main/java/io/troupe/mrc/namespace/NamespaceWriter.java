@@ -141,8 +141,8 @@ public final class NamespaceWriter {
   /** Reserves numbers for a restricted key, and remembers them. */
   public Result<ReservedInodeRange> reserve(int count, String grant, long previous) {
     Result<ReservedInodeRange> result = createOperations.reserve(count);
-    if (result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange given)) {
-      new InodeReservations(tables.partition, overlay, grant).add(given, previous);
+    if (result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange granted)) {
+      new InodeReservations(tables.partition, overlay, grant).add(granted, previous);
     }
     return result;
   }

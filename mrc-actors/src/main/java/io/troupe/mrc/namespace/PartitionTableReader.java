@@ -350,14 +350,14 @@ public class PartitionTableReader {
       NamespaceTable table,
       Optional<byte[]> from,
       int max,
-      BiConsumer<TransactionId, byte[]> each) {
+      BiConsumer<TransactionId, byte[]> consumer) {
     int[] seen = {0};
     records.scan(
         table,
         from.orElse(keys.firstOf(partition)),
         keys.endOf(partition),
         (key, value) -> {
-          each.accept(NamespaceKeys.transactionIn(key), value);
+          consumer.accept(NamespaceKeys.transactionIn(key), value);
           return ++seen[0] < max;
         });
   }

@@ -113,10 +113,10 @@ public final class QuotaAccounting {
     if (before.isPresent() && after.isPresent() && haveSameCharge(before.get(), after.get())) {
       return;
     }
-    List<QuotaRecords.VoucherRecord> had =
+    List<QuotaRecords.VoucherRecord> previousVouchers =
         before.filter(Attributes::isRegular).map(a -> records.vouchers(inode)).orElse(List.of());
     List<QuotaRecords.VoucherRecord> left =
-        had.stream()
+        previousVouchers.stream()
             .filter(
                 v ->
                     after
@@ -136,7 +136,7 @@ public final class QuotaAccounting {
     if (wasPreallocated && !staysPreallocated) {
       overlay.delete(NamespaceTable.QUOTA, records.preallocatedKey(inode));
     }
-    before.ifPresent(a -> use(a, new Amount(-charged, -1), -reservedBeyond(charged, had)));
+    before.ifPresent(a -> use(a, new Amount(-charged, -1), -reservedBeyond(charged, previousVouchers)));
     if (after.isPresent()) {
       long bytes = staysPreallocated ? charged : amountOf(after.get()).bytes();
       use(after.get(), new Amount(bytes, 1), reservedBeyond(bytes, left));
@@ -147,7 +147,7 @@ public final class QuotaAccounting {
           .filter(records::isOverdrawn)
           .forEach(overdrawn::add);
     }
-    if (left.size() < had.size()) {
+    if (left.size() < previousVouchers.size()) {
       put(inode, left);
     }
   }
@@ -204,12 +204,12 @@ public final class QuotaAccounting {
 
   /** Replaces a counted file's vouchers, dropping those that do not extend beyond its size. */
   void setVouchers(Attributes file, List<QuotaRecords.VoucherRecord> vouchers) {
-    List<QuotaRecords.VoucherRecord> had = records.vouchers(file.inode());
+    List<QuotaRecords.VoucherRecord> previousVouchers = records.vouchers(file.inode());
     List<QuotaRecords.VoucherRecord> now =
         vouchers.stream().filter(v -> v.maxSizeBytes() > file.sizeBytes()).toList();
-    if (!now.equals(had)) {
+    if (!now.equals(previousVouchers)) {
       long charged = records.chargedBytes(file);
-      use(file, Amount.NONE, reservedBeyond(charged, now) - reservedBeyond(charged, had));
+      use(file, Amount.NONE, reservedBeyond(charged, now) - reservedBeyond(charged, previousVouchers));
       put(file.inode(), now);
     }
   }

@@ -53,10 +53,10 @@ public final class QuotaAllowanceIssuer {
     if (held.stream().anyMatch(a -> a.number() == c.number())) {
       return Result.ok(wanted);
     }
-    Amount plenty = new Amount(SHARE_DIVISOR * wanted.bytes(), SHARE_DIVISOR * wanted.files());
+    Amount headroom = new Amount(SHARE_DIVISOR * wanted.bytes(), SHARE_DIVISOR * wanted.files());
     if (!quotaAccounting.isEnabled()
         || held.size() >= MAX_PER_HOLDER
-        || quotaAccounting.checkQuota(c.scope().accounts(), plenty).isPresent()) {
+        || quotaAccounting.checkQuota(c.scope().accounts(), headroom).isPresent()) {
       return Result.ok(Amount.NONE);
     }
     store(new Allowance(c.holder(), c.number(), now.seconds(), c.scope(), wanted), wanted);

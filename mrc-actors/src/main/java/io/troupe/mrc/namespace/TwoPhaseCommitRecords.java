@@ -31,9 +31,9 @@ record TwoPhaseCommitRecords(
    */
   Result<PrepareVote> prepare(
       TransactionId id, List<ParticipantOperation> operations, long ticket) {
-    Optional<PrepareRecord> there = tables.prepareRecord(id);
-    if (there.isPresent()) {
-      return Result.ok(new PrepareVote.Ready(there.get().ticket(), there.get().createdInode()));
+    Optional<PrepareRecord> existing = tables.prepareRecord(id);
+    if (existing.isPresent()) {
+      return Result.ok(new PrepareVote.Ready(existing.get().ticket(), existing.get().createdInode()));
     }
     if (!tables.isLive()) {
       return Result.failed(Errno.ENOENT, "no partition " + tables.partition);
@@ -42,15 +42,15 @@ record TwoPhaseCommitRecords(
     if (!(vote instanceof Result.Ok<PrepareVote>(PrepareVote.Ready ready))) {
       return vote;
     }
-    long made = 0;
+    long newInode = 0;
     for (ParticipantOperation share : operations) {
       if (share instanceof ParticipantOperation.Make m) {
-        made = createDirectory(m);
+        newInode = createDirectory(m);
       }
       tables.lock(share, id);
     }
-    tables.put(id, new PrepareRecord(ticket, made, operations));
-    return Result.ok(new PrepareVote.Ready(ticket, made));
+    tables.put(id, new PrepareRecord(ticket, newInode, operations));
+    return Result.ok(new PrepareVote.Ready(ticket, newInode));
   }
 
   /** Commits or aborts a prepared transaction. */
@@ -107,9 +107,9 @@ record TwoPhaseCommitRecords(
       }
     }
     for (ParticipantOperation share : operations) {
-      Optional<Errno> flaw = check(share);
-      if (flaw.isPresent()) {
-        return Result.failed(flaw.get(), share + " of " + id);
+      Optional<Errno> error = check(share);
+      if (error.isPresent()) {
+        return Result.failed(error.get(), share + " of " + id);
       }
     }
     return Result.ok(new PrepareVote.Ready(0, 0));
@@ -239,16 +239,16 @@ record TwoPhaseCommitRecords(
   }
 
   private void apply(ParticipantOperation.Entry e) {
-    Optional<Dentry> there = tables.dentry(e.directory(), e.name());
-    if (there.isEmpty()) {
+    Optional<Dentry> existing = tables.dentry(e.directory(), e.name());
+    if (existing.isEmpty()) {
       boolean entered = tables.addEntry(e.directory(), e.name(), e.to());
       if (!entered) {
         throw new IllegalStateException("too many name hash collisions to commit the prepared directory entry " + e);
       }
     } else if (e.to() == 0) {
-      tables.remove(e.directory(), there.get());
+      tables.remove(e.directory(), existing.get());
     } else {
-      tables.retargetEntry(e.directory(), there.get(), e.to());
+      tables.retargetEntry(e.directory(), existing.get(), e.to());
     }
     tables.inode(e.directory()).ifPresent(d -> tables.put(d.touched(e.subdirectories(), now)));
   }

@@ -85,7 +85,7 @@ public final class UncommittedRecordOverlay implements MetadataRecords {
     private final byte[] to;
     private final Visitor visitor;
     private byte[] next;
-    private boolean going = true;
+    private boolean shouldContinue = true;
 
     MergingScan(
         NavigableMap<byte[], Optional<byte[]>> changed, byte[] from, byte[] to, Visitor visitor) {
@@ -102,16 +102,16 @@ public final class UncommittedRecordOverlay implements MetadataRecords {
           to,
           (key, value) -> {
             changedUpTo(key);
-            if (going && !changed.containsKey(key)) {
-              going = visitor.visit(key, value);
-            } else if (going) {
+            if (shouldContinue && !changed.containsKey(key)) {
+              shouldContinue = visitor.visit(key, value);
+            } else if (shouldContinue) {
               Optional<byte[]> newer = changed.get(key);
-              going = newer == null || newer.isEmpty() || visitor.visit(key, newer.get());
+              shouldContinue = newer == null || newer.isEmpty() || visitor.visit(key, newer.get());
             }
             next = NamespaceKeys.after(key);
-            return going;
+            return shouldContinue;
           });
-      if (going) {
+      if (shouldContinue) {
         changedUpTo(to);
       }
     }
@@ -121,8 +121,8 @@ public final class UncommittedRecordOverlay implements MetadataRecords {
         return;
       }
       for (Map.Entry<byte[], Optional<byte[]>> e : changed.subMap(next, end).entrySet()) {
-        if (going && e.getValue().isPresent()) {
-          going = visitor.visit(e.getKey(), e.getValue().get());
+        if (shouldContinue && e.getValue().isPresent()) {
+          shouldContinue = visitor.visit(e.getKey(), e.getValue().get());
         }
       }
     }

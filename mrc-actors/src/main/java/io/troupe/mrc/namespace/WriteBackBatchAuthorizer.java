@@ -64,9 +64,9 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   }
 
   @Override
-  public CompletionStage<Result<InodePermissions>> find(UserIdentity who, long inode, Name name) {
+  public CompletionStage<Result<InodePermissions>> find(UserIdentity identity, long inode, Name name) {
     return seesAll || reachable.contains(inode)
-        ? protection(Optional.of(who), inode, name)
+        ? protection(Optional.of(identity), inode, name)
         : AsyncResults.denied("the client's key does not grant access to inode " + inode);
   }
 
@@ -77,12 +77,12 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
 
   /** No rule looks at the ACL for an owner, which saves a read for most changes. */
   private CompletionStage<Result<InodePermissions>> protection(
-      Optional<UserIdentity> who, long inode, Name name) {
+      Optional<UserIdentity> identity, long inode, Name name) {
     return CompletableFuture.completedFuture(
         NamespaceReader.existing(partitionTableReader, inode)
             .map(
                 r ->
-                    who.filter(w -> w.owns(r.attributes())).isPresent() && name.equals(Name.NONE)
+                    identity.filter(w -> w.owns(r.attributes())).isPresent() && name.equals(Name.NONE)
                         ? new InodePermissions(
                             r.attributes(), NO_ACL, r.onlyDirectory(), 0, r.xlocs())
                         : NamespaceReader.protection(partitionTableReader, r, name)));

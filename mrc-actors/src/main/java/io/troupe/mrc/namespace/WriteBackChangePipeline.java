@@ -188,11 +188,11 @@ final class WriteBackChangePipeline {
     OptionalInt uid =
         authorizer.map(a -> a.grant().userInCluster(deferred.uid())).orElseGet(deferred::uid);
     AuditEntry.of(new Requester(auditedClient.get(), uid), step.change())
-        .map(entry -> dated(entry.endedWith(step.result()), deferred.at()))
+        .map(entry -> withTimestamp(entry.endedWith(step.result()), deferred.at()))
         .ifPresent(entry -> AuditLog.add(tree.partition, overlay, entry));
   }
 
-  private AuditEntry dated(AuditEntry entry, FileTime called) {
+  private AuditEntry withTimestamp(AuditEntry entry, FileTime called) {
     if (called.seconds() >= now.seconds() - AUDIT_DELAY.toSeconds()) {
       return entry.at(called.compareTo(now) < 0 ? called : now);
     }

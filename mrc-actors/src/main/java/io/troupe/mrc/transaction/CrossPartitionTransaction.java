@@ -63,7 +63,7 @@ final class CrossPartitionTransaction {
       TransactionPlanner planner,
       CrossPartitionChange crossPartitionChange,
       Optional<RequestAttemptContext> attempt,
-      long asked) {
+      long requestedAt) {
     this.coordinator = coordinator;
     this.local = local;
     this.peers = peers;
@@ -71,7 +71,7 @@ final class CrossPartitionTransaction {
     this.crossPartitionChange = crossPartitionChange;
     this.attempt = attempt;
     this.startMillis = local.millis();
-    this.lastRequestMillis = asked;
+    this.lastRequestMillis = requestedAt;
   }
 
   void onResult(Consumer<Result<ReplyCacheEntry.Value>> answer) {

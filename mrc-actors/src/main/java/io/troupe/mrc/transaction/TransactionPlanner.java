@@ -214,8 +214,8 @@ record TransactionPlanner(
     boolean replacesDirectory =
         removal.filter(g -> g instanceof ParticipantOperation.RemoveDirectory).isPresent();
     List<ParticipantOperation> shares = new ArrayList<>();
-    int less = moved.isDirectory() && (crosses || replacesDirectory) ? -1 : 0;
-    shares.add(new ParticipantOperation.Entry(t.parent(), t.name(), moved.inode(), 0, less));
+    int linkDelta = moved.isDirectory() && (crosses || replacesDirectory) ? -1 : 0;
+    shares.add(new ParticipantOperation.Entry(t.parent(), t.name(), moved.inode(), 0, linkDelta));
     shares.add(
         new ParticipantOperation.Entry(
             t.newParent(), t.newName(), old, moved.inode(), crosses ? more : 0));

@@ -31,7 +31,7 @@ final class CommitterSupervisor implements MetadataChangeBatcher.CommitSink {
 
   private final ActorContext<VolumeCommand> context;
   private final PartitionId partition;
-  private final Supplier<DiskSpaceStatus> room;
+  private final Supplier<DiskSpaceStatus> spaceStatus;
   private final LsmMetadataRecords records;
   private final ActorRef<DeletedFileReaper.Command> reaper;
   private final ActorRef<MetadataBatchCommitter.CommitNotification> adapter;
@@ -47,12 +47,12 @@ final class CommitterSupervisor implements MetadataChangeBatcher.CommitSink {
   CommitterSupervisor(
       ActorContext<VolumeCommand> context,
       PartitionId partition,
-      Supplier<DiskSpaceStatus> room,
+      Supplier<DiskSpaceStatus> spaceStatus,
       LsmMetadataRecords records,
       ActorRef<DeletedFileReaper.Command> reaper) {
     this.context = context;
     this.partition = partition;
-    this.room = room;
+    this.spaceStatus = spaceStatus;
     this.records = records;
     this.reaper = reaper;
     this.adapter =
@@ -94,7 +94,7 @@ final class CommitterSupervisor implements MetadataChangeBatcher.CommitSink {
 
   @Override
   public DiskSpaceStatus diskSpace() {
-    return room.get();
+    return spaceStatus.get();
   }
 
   @Override

@@ -10,8 +10,8 @@ final class DuplicateDetectionWindow {
   /** Records a message and returns whether it is new. One older than the window is a duplicate. */
   boolean accept(long number) {
     if (number > highest) {
-      long by = number - highest;
-      window = (by >= Long.SIZE ? 0 : window << by) | 1;
+      long distance = number - highest;
+      window = (distance >= Long.SIZE ? 0 : window << distance) | 1;
       highest = number;
       return true;
     }

@@ -95,12 +95,12 @@ final class FileLockCoordinator {
   }
 
   private boolean removeClaim(long inode, ActorRef<SessionEvent> session) {
-    boolean had = hasClaim(inode, session);
-    if (had) {
+    boolean wasClaimed = hasClaim(inode, session);
+    if (wasClaimed) {
       claimsOf(inode).remove(session);
       claims.remove(inode, Map.of());
     }
-    return had;
+    return wasClaimed;
   }
 
   private List<ActorRef<SessionEvent>> otherClaimants(long inode, ActorRef<SessionEvent> session) {

@@ -191,10 +191,10 @@ final class ParentPointerBackfill {
     }
     commit(
         n -> {
-          List<MissingParentScanner.LinkTally> some =
+          List<MissingParentScanner.LinkTally> batch =
               tallies.values().stream().limit(MissingParentScanner.STEP).toList();
-          some.forEach(n::setParent);
-          return some;
+          batch.forEach(n::setParent);
+          return batch;
         },
         stored -> {
           stored.forEach(t -> tallies.remove(t.inode()));

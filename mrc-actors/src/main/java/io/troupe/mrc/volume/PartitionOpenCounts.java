@@ -86,9 +86,9 @@ final class PartitionOpenCounts {
     return table == null || (session.isPresent() && table.isOpenOnlyBy(session.get()));
   }
 
-  boolean isHeldByAny(long inode, Predicate<ActorRef<SessionEvent>> which) {
+  boolean isHeldByAny(long inode, Predicate<ActorRef<SessionEvent>> sessionFilter) {
     FileOpenCounts table = files.get(inode);
-    return table != null && table.isHeldByAny(which);
+    return table != null && table.isHeldByAny(sessionFilter);
   }
 
   List<Long> filesOf(ActorRef<SessionEvent> session) {

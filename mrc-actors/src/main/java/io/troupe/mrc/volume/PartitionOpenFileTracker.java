@@ -338,8 +338,8 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
       Result<CreateFileReply> result,
       Executor recalled) {
     Optional<OperationId> id = attempt.map(RequestAttemptContext::operation);
-    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply made) && made.created()) {
-      grace.fileCreated(made.file().attributes().inode());
+    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply newlyCreated) && newlyCreated.created()) {
+      grace.fileCreated(newlyCreated.file().attributes().inode());
     }
     if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply created)
         && created.file().xlocs().isPresent()
@@ -399,11 +399,11 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
    * Counts the opens of a committed backlog, even beyond the limit. Write-back then pauses until
    * there is capacity.
    */
-  void backlogCommitted(VolumeCommand.HandOver c, Optional<OperationId> id, Set<Long> made) {
-    made.forEach(grace::fileCreated);
+  void backlogCommitted(VolumeCommand.HandOver c, Optional<OperationId> id, Set<Long> newlyCreated) {
+    newlyCreated.forEach(grace::fileCreated);
     boolean isFirst = !c.opens().isEmpty() && retryDeduplicator.tryCountOpen(id);
     for (long inode : c.opens()) {
-      if ((isFirst || made.contains(inode))
+      if ((isFirst || newlyCreated.contains(inode))
           && openCounts.opens(inode, c.session())
               == 0 // the client sends no other open before this reply
           && namespace.attributes(inode) instanceof Result.Ok<Attributes>(Attributes a)) {
@@ -582,15 +582,15 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
 
   /** Deletes, in batches, the files unlinked during the grace period. Open ones stay as orphans. */
   private void releaseDeferredOrphans() {
-    List<Long> some = grace.firstDeferred(RELEASE_STEP);
-    if (some.isEmpty()) {
+    List<Long> orphanBatch = grace.firstDeferred(RELEASE_STEP);
+    if (orphanBatch.isEmpty()) {
       return;
     }
     List<Long> open = new ArrayList<>();
     changes.accept(
         QueuedMetadataChange.<Done>reclaiming(
             n -> {
-              for (long inode : some) {
+              for (long inode : orphanBatch) {
                 if (isOpenOrReserved(inode)) {
                   open.add(inode);
                 } else if (grace.isDeferred(inode)) {
@@ -601,7 +601,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
             },
             result -> {
               if (result instanceof Result.Ok<Done>) {
-                some.forEach(grace::forget);
+                orphanBatch.forEach(grace::forget);
                 open.forEach(this::unlinked);
                 context.schedule(Duration.ZERO, this::releaseDeferredOrphans);
               } else {

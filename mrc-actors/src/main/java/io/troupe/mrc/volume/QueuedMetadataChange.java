@@ -113,8 +113,8 @@ final class QueuedMetadataChange<T> {
     return by(ChangeAuthor.of(attempt));
   }
 
-  QueuedMetadataChange<T> by(ChangeAuthor who) {
-    author = who;
+  QueuedMetadataChange<T> by(ChangeAuthor newAuthor) {
+    author = newAuthor;
     waitsForHolders = true;
     return this;
   }
@@ -234,7 +234,7 @@ final class QueuedMetadataChange<T> {
     QueuedMetadataChange<T> same = (QueuedMetadataChange<T>) attempt;
     callbacks.addAll(same.callbacks);
     syncs |= same.syncs;
-    request = request.flatMap(mine -> same.request.map(mine::joinedBy));
+    request = request.flatMap(ownRequest -> same.request.map(ownRequest::joinedBy));
   }
 
   /**

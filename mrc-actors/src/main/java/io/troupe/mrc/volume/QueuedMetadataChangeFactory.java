@@ -54,7 +54,7 @@ final class QueuedMetadataChangeFactory {
                           partitionOpenFileTracker.created(c, attempt, result, recalled);
                         }
                       })
-                  .writing(made -> made.file().attributes().inode()),
+                  .writing(createReply -> createReply.file().attributes().inode()),
               attempt,
               ReplyCacheCodec.CREATED);
       case VolumeCommand.MakeNode c ->

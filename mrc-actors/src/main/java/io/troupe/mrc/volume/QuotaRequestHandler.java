@@ -215,7 +215,7 @@ final class QuotaRequestHandler {
 
   /** Sweeps this many files, a page per batch. */
   private void sweep(int files) {
-    List<Long> some =
+    List<Long> inodeBatch =
         Stream.generate(filesWithVouchers::removeFirst)
             .limit(Math.min(Math.min(files, STEP), filesWithVouchers.size()))
             .toList();
@@ -223,12 +223,12 @@ final class QuotaRequestHandler {
         QueuedMetadataChange.<List<Long>>reclaiming(
             n ->
                 Result.ok(
-                    some.stream()
+                    inodeBatch.stream()
                         .filter(inode -> n.vouchers().sweep(inode, mayBeOpen.test(inode)))
                         .toList()),
             result -> {
               filesWithVouchers.addAll(
-                  result instanceof Result.Ok<List<Long>>(List<Long> left) ? left : some);
+                  result instanceof Result.Ok<List<Long>>(List<Long> left) ? left : inodeBatch);
               if (files > STEP) {
                 context.schedule(Duration.ZERO, () -> sweep(files - STEP));
               } else {

@@ -21,33 +21,33 @@ final class ReopenGracePeriod {
   private final Set<Long> deferredOrphans = new LinkedHashSet<>();
 
   /** Files created since the start, for which no client has state to report. */
-  private final Set<Long> made = new HashSet<>();
+  private final Set<Long> createdInodes = new HashSet<>();
 
-  private boolean over;
+  private boolean ended;
 
   boolean isOver() {
-    return over;
+    return ended;
   }
 
   void end() {
-    over = true;
-    made.clear();
+    ended = true;
+    createdInodes.clear();
   }
 
   void fileCreated(long inode) {
-    if (!over && made.size() < MAX_TRACKED) {
-      made.add(inode);
+    if (!ended && createdInodes.size() < MAX_TRACKED) {
+      createdInodes.add(inode);
     }
   }
 
   /** Whether no more reports are expected for this file. */
   boolean isOverFor(long inode) {
-    return over || made.contains(inode);
+    return ended || createdInodes.contains(inode);
   }
 
   /** Tracks an unlinked file whose entity has no state. */
   void deferOrphan(long inode) {
-    if (!over && deferredOrphans.size() < MAX_TRACKED) {
+    if (!ended && deferredOrphans.size() < MAX_TRACKED) {
       deferredOrphans.add(inode);
     }
   }
@@ -63,10 +63,10 @@ final class ReopenGracePeriod {
 
   /** Returns the oldest tracked orphans. */
   List<Long> firstDeferred(int max) {
-    List<Long> some = new ArrayList<>(Math.min(max, deferredOrphans.size()));
-    for (Iterator<Long> i = deferredOrphans.iterator(); i.hasNext() && some.size() < max; ) {
-      some.add(i.next());
+    List<Long> batch = new ArrayList<>(Math.min(max, deferredOrphans.size()));
+    for (Iterator<Long> i = deferredOrphans.iterator(); i.hasNext() && batch.size() < max; ) {
+      batch.add(i.next());
     }
-    return some;
+    return batch;
   }
 }

@@ -70,8 +70,8 @@ final class StartupRequestStash {
   }
 
   private static void refuse(VolumeCommand command) {
-    if (command instanceof VolumeCommand.Asked asked) {
-      asked.refuse(Errno.EAGAIN, "the metadata partition is still starting; try again");
+    if (command instanceof VolumeCommand.Asked refusable) {
+      refusable.refuse(Errno.EAGAIN, "the metadata partition is still starting; try again");
     }
   }
 }

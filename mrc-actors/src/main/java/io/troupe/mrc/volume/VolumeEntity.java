@@ -308,8 +308,8 @@ public final class VolumeEntity {
   }
 
   private static void refuse(PartitionId partition, VolumeCommand command) {
-    if (command instanceof VolumeCommand.Asked asked) {
-      asked.refuse(Errno.EAGAIN, "this node is not the master of partition " + partition);
+    if (command instanceof VolumeCommand.Asked refusable) {
+      refusable.refuse(Errno.EAGAIN, "this node is not the master of partition " + partition);
     }
   }
 
@@ -346,7 +346,7 @@ public final class VolumeEntity {
           changeBatcher.whenRecovered(
               () -> partitionPurger.begin(c.replyTo()),
               Optional.of(why -> c.refuse(Errno.EAGAIN, why)));
-      case VolumeCommand.Asked asked -> server.handle(asked);
+      case VolumeCommand.Asked refusable -> server.handle(refusable);
       case VolumeCommand.Local local ->
           changeBatcher.whenRecovered(() -> handleLocal(local), Optional.empty());
     }

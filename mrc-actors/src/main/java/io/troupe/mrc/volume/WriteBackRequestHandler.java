@@ -75,11 +75,11 @@ final class WriteBackRequestHandler {
             .limit(allowsWriteBack() ? VolumeCommand.MAX_CLAIMED : 0)
             .filter(inode -> namespace.supportsWriteBack(inode, directories))
             .toList();
-    List<Attributes> given =
+    List<Attributes> grantedInodes =
         delegations.claim(c.holder(), c.number(), possible).stream()
             .map(inode -> namespace.attributes(inode).orThrow())
             .toList();
-    c.replyTo().tell(Result.ok(new ExclusiveDelegationGrant(given, FileTime.of(clock.instant()))));
+    c.replyTo().tell(Result.ok(new ExclusiveDelegationGrant(grantedInodes, FileTime.of(clock.instant()))));
     delegationHandler.saveClaims(); // the holder does not wait for this commit
   }
 

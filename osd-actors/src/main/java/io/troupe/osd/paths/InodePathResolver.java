@@ -65,14 +65,14 @@ public final class InodePathResolver {
       PartitionId partition = first;
       ReverseLookupResult at = START;
       while (!at.isLast()) {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         Result<ReverseLookupResult> answer =
             nameLookup.findName(partition, inode, at.directory(), at.cookie());
         if (!(answer instanceof Result.Ok<ReverseLookupResult>(ReverseLookupResult found))
             || found.name().isPresent()) {
           return answer;
         }
-        TimeUnit.NANOSECONDS.sleep(PAUSE_FACTOR * (System.nanoTime() - begun));
+        TimeUnit.NANOSECONDS.sleep(PAUSE_FACTOR * (System.nanoTime() - startNanos));
         at = found;
         partition = PartitionId.ofInode(volume.id(), at.directory());
       }

@@ -274,8 +274,8 @@ public final class MigrationClient {
     if (w == null) {
       return CompletableFuture.completedFuture(unconnected());
     }
-    CompletionStage<Result<T>> asked = w.entities().ask(osd, file, command, REQUEST_TIMEOUT);
-    return asked
+    CompletionStage<Result<T>> remoteCall = w.entities().ask(osd, file, command, REQUEST_TIMEOUT);
+    return remoteCall
         .thenApply(result -> result.map(answer))
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "OSD " + osd + " does not answer"));
   }
@@ -287,7 +287,7 @@ public final class MigrationClient {
   /** Sends a migration request. A decommissioned target counts as having no data. */
   CompletionStage<Result<Long>> ask(
       ReplicaEntity.MigrationContext migrationContext, MigrationRequest migrationRequest) {
-    OsdId here = migrationContext.osd();
+    OsdId localOsd = migrationContext.osd();
     FileId file = migrationContext.file();
     return switch (migrationRequest) {
       case MigrationRequest.PrepareTarget q when isInReplayGrace(migrationContext) ->
@@ -302,7 +302,7 @@ public final class MigrationClient {
                   file,
                   r ->
                       new ReplicaCommand.Receive(
-                          q.number(), q.truncateEpoch(), r, Optional.of(here)),
+                          q.number(), q.truncateEpoch(), r, Optional.of(localOsd)),
                   MigrationClient::done);
       case MigrationRequest.Truncate q ->
           ask(
@@ -318,7 +318,7 @@ public final class MigrationClient {
               file,
               r ->
                   new ReplicaCommand.Keep(
-                      q.number(), q.truncateEpoch(), q.places(), q.formerOsdsIncluding(here), r),
+                      q.number(), q.truncateEpoch(), q.places(), q.formerOsdsIncluding(localOsd), r),
               MigrationClient::done);
       case MigrationRequest.Discard q ->
           isDecommissioned(q.to())
@@ -326,13 +326,13 @@ public final class MigrationClient {
               : ask(
                   q.to(),
                   file,
-                  r -> new ReplicaCommand.Discard(q.number(), r, Optional.of(here)),
+                  r -> new ReplicaCommand.Discard(q.number(), r, Optional.of(localOsd)),
                   MigrationClient::done);
       case MigrationRequest.Delete q ->
           isDecommissioned(q.to())
               ? CompletableFuture.completedFuture(Result.ok(0L))
               : ask(q.to(), file, ReplicaCommand.Delete::new, MigrationClient::done);
-      case MigrationRequest.NotifyMrc q -> notifyMrc(here, file);
+      case MigrationRequest.NotifyMrc q -> notifyMrc(localOsd, file);
     };
   }
 
@@ -349,7 +349,7 @@ public final class MigrationClient {
     return w != null && !osd.isSet() && w.dirViewCache().isDecommissioned(osd.node());
   }
 
-  private CompletionStage<Result<Long>> notifyMrc(OsdId here, FileId file) {
+  private CompletionStage<Result<Long>> notifyMrc(OsdId localOsd, FileId file) {
     Transports w = transports;
     if (w == null) {
       return CompletableFuture.completedFuture(unconnected());
@@ -357,10 +357,10 @@ public final class MigrationClient {
     if (w.dirViewCache().view().volume(file.volume()).isEmpty()) {
       return checkVolumeRemoved(w.dirViewCache(), file);
     }
-    CompletionStage<Result<LocationUpdateAck>> asked =
-        w.entities().ask(file, r -> new FileCommand.Moved(here, r), REQUEST_TIMEOUT);
-    return asked
-        .thenApply(result -> result.map(noted -> noted.isOpen() ? MigrationStateMachine.OPEN : 0L))
+    CompletionStage<Result<LocationUpdateAck>> remoteCall =
+        w.entities().ask(file, r -> new FileCommand.Moved(localOsd, r), REQUEST_TIMEOUT);
+    return remoteCall
+        .thenApply(result -> result.map(ack -> ack.isOpen() ? MigrationStateMachine.OPEN : 0L))
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "the MRC does not answer"));
   }
 
@@ -381,11 +381,11 @@ public final class MigrationClient {
   }
 
   /** Forwards an integrity check to the OSD that now has the data. */
-  void check(OsdId to, FileId file, ReplicaCommand.FindExtents asked) {
+  void check(OsdId to, FileId file, ReplicaCommand.FindExtents remoteCall) {
     var unused =
         this.<ReplicaExtents, ReplicaExtents>ask(
-                to, file, r -> new ReplicaCommand.FindExtents(asked.fromObject(), r, true), e -> e)
-            .thenAccept(asked.replyTo()::tell);
+                to, file, r -> new ReplicaCommand.FindExtents(remoteCall.fromObject(), r, true), e -> e)
+            .thenAccept(remoteCall.replyTo()::tell);
   }
 
   /** Forwards a request to the OSD that now has the data. */

@@ -408,19 +408,19 @@ final class ReplicaCommitScheduler {
    * persists.
    */
   private void retryLater(Commit done, StoreException refusal) {
-    boolean tooOften = ++busyTries > BUSY_TRIES || lacksQuorum(refusal);
-    if (tooOften) {
+    boolean retriesExhausted = ++busyTries > BUSY_TRIES || lacksQuorum(refusal);
+    if (retriesExhausted) {
       busyTries = 0;
     }
     String detail =
         lacksQuorum(refusal) ? "too few replicas answer" : "the OSD's write-ahead log is overloaded";
     switch (done) {
-      case Commit.Sync s when tooOften -> refuse(s, Errno.EBUSY, detail);
+      case Commit.Sync s when retriesExhausted -> refuse(s, Errno.EBUSY, detail);
       case Commit.Sync s -> {
         nextSync.addAll(0, s.asked());
         nextDurability = nextDurability.strictest(s.durability());
       }
-      case Commit.Exclusive c when tooOften -> refuse(c, Errno.EBUSY, detail);
+      case Commit.Exclusive c when retriesExhausted -> refuse(c, Errno.EBUSY, detail);
       case Commit.Exclusive c -> replicaRequestQueue.addFirst(c.withResult());
       case Commit.Purge c -> {}
       case Commit.RenewTombstone r -> {}

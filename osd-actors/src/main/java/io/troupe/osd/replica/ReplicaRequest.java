@@ -31,8 +31,8 @@ sealed interface ReplicaRequest {
   }
 
   /** Sends the same reply to all given requests. */
-  static <T> void answer(List<? extends WithResult<T>> asked, Result<T> result) {
-    asked.forEach(a -> a.answer().accept(result));
+  static <T> void answer(List<? extends WithResult<T>> requests, Result<T> result) {
+    requests.forEach(a -> a.answer().accept(result));
   }
 
   /** A read or a write. */

@@ -34,17 +34,17 @@ final class CoalescedWrite {
     if (first.byteSize() > MAX_WRITE_BYTES) {
       return Optional.empty();
     }
-    Optional<CoalescedWrite> begun =
+    Optional<CoalescedWrite> newWrite =
         replicationBufferPool
             .tryAcquireSpare()
             .map(buffer -> new CoalescedWrite(replicationBufferPool, offset, buffer));
     try {
-      begun.ifPresent(b -> b.append(first));
+      newWrite.ifPresent(b -> b.append(first));
     } catch (RuntimeException | Error e) {
-      begun.ifPresent(CoalescedWrite::drop);
+      newWrite.ifPresent(CoalescedWrite::drop);
       throw e;
     }
-    return begun;
+    return newWrite;
   }
 
   private void append(MemorySegment bytes) {

@@ -89,7 +89,7 @@ public final class LocalReplicaDisk implements SegmentDisk {
 
   /**
    * Distinguishes a bad sector from an outage of the whole disk, by a synced write. An idle disk
-   * shows no other error, and peers would give up every block that they cannot read from it.
+   * shows no other error, and peers would declare lost every block that they cannot read from it.
    *
    * @throws IOException until the disk works again
    */

@@ -103,7 +103,7 @@ final class LocalReplicaRegistry {
   private final ClusterViewCache dirViewCache;
   private final OsdSettings settings;
   private final Scrubber scrubber;
-  private final ReadLoadBalancer sharing;
+  private final ReadLoadBalancer readBalancer;
   private final RecoveryThrottle pace;
   private final Map<Integer, LocalReplicaDisk> copies = new ConcurrentHashMap<>();
   private final Map<Integer, SetMembership> joined = new ConcurrentHashMap<>();
@@ -119,14 +119,14 @@ final class LocalReplicaRegistry {
       ClusterViewCache dirViewCache,
       OsdSettings settings,
       Scrubber scrubber,
-      ReadLoadBalancer sharing,
+      ReadLoadBalancer readBalancer,
       RecoveryThrottle pace) {
     this.directory = directory;
     this.store = store;
     this.dirViewCache = dirViewCache;
     this.settings = settings;
     this.scrubber = scrubber;
-    this.sharing = sharing;
+    this.readBalancer = readBalancer;
     this.pace = pace;
   }
 
@@ -276,7 +276,7 @@ final class LocalReplicaRegistry {
 
     @Override
     public boolean acceptsRedirect(long load, int bytes) {
-      return sharing.acceptsRedirect(load, bytes, System.nanoTime());
+      return readBalancer.acceptsRedirect(load, bytes, System.nanoTime());
     }
   }
 

@@ -24,7 +24,7 @@ final class RecoverySourceSelector {
   /** The latest report of each peer. It only affects the order of the peers and the throttling. */
   private final Map<NodeId, ReplicaStatusReport> reports = new ConcurrentHashMap<>();
 
-  private final Set<NodeId> asking = ConcurrentHashMap.newKeySet();
+  private final Set<NodeId> queriesInFlight = ConcurrentHashMap.newKeySet();
 
   private record RemotePeer(
       ReplicaSetClient replicaSetClient, NodeId node, boolean isLost, boolean isOnline)
@@ -129,13 +129,13 @@ final class RecoverySourceSelector {
         replicaSetClient.peers().stream().map(ReplicaSetClient.Member::node).toList();
     reports.keySet().retainAll(nodes);
     for (NodeId node : nodes) {
-      if (asking.add(node)) {
+      if (queriesInFlight.add(node)) {
         var unused =
             ReplicatedSegmentFile.startOrFail(() -> replicaSetClient.report(node))
                 .whenComplete(
                     (report, failure) -> {
                       reports.compute(node, (n, old) -> report);
-                      asking.remove(node);
+                      queriesInFlight.remove(node);
                     });
       }
     }

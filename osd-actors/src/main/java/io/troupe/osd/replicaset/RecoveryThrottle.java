@@ -79,11 +79,11 @@ public final class RecoveryThrottle {
   /**
    * Returns the pause after a burst.
    *
-   * @param begun when the burst started
+   * @param startedAt when the burst started
    */
-  synchronized Duration pauseAfter(long bytes, long begun, long now) {
-    freeAt = (freeAt - begun > 0 ? freeAt : begun) + (long) (1e9 * bytes / bytesPerSecond);
-    long worked = Math.min(now - begun, MAX_CHARGED_NANOS);
+  synchronized Duration pauseAfter(long bytes, long startedAt, long now) {
+    freeAt = (freeAt - startedAt > 0 ? freeAt : startedAt) + (long) (1e9 * bytes / bytesPerSecond);
+    long worked = Math.min(now - startedAt, MAX_CHARGED_NANOS);
     long forClients = yieldsToClients(now) ? worked * (100 - sharePercent) / sharePercent : 0;
     return Duration.ofNanos(Math.max(forClients, freeAt - now));
   }

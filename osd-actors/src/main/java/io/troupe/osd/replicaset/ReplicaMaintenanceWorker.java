@@ -134,9 +134,9 @@ final class ReplicaMaintenanceWorker {
 
   /** Leaves half of the time to clients. */
   private Duration reclaim() throws IOException {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     return storesBlocks.getAsBoolean() && member().reclaim()
-        ? Duration.ofNanos(System.nanoTime() - begun)
+        ? Duration.ofNanos(System.nanoTime() - startNanos)
         : Duration.ofSeconds(1);
   }
 

@@ -134,8 +134,8 @@ public final class ReplicaSetMember {
   }
 
   Optional<Duration> paced(ReplicaHealer work) throws IOException {
-    long begun = now();
-    ReplicaHealer.Burst burst = work.step(pace.burstBytes(begun), begun);
+    long startedAt = now();
+    ReplicaHealer.Burst burst = work.step(pace.burstBytes(startedAt), startedAt);
     if (!burst.hasMore() || burst.bytes() == 0) {
       return burst.hasMore() ? Optional.of(Duration.ZERO) : Optional.empty();
     }
@@ -143,7 +143,7 @@ public final class ReplicaSetMember {
     if (recoverySourceSelector.isAnyBusy()) {
       pace.sourceIsBusy(now());
     }
-    return Optional.of(pace.pauseAfter(burst.bytes(), begun, now()));
+    return Optional.of(pace.pauseAfter(burst.bytes(), startedAt, now()));
   }
 
   /** See {@link UnreferencedBlockReclaimer#step}. */

@@ -324,9 +324,9 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
    */
   private void awaitMajority(UnsyncedWriteTracker taken, SyncQuorumTracker syncQuorumTracker)
       throws IOException {
-    long begun = disk.member().now();
+    long startedAt = disk.member().now();
     int attempts = 0;
-    long copies = begun + PAUSES_BEFORE_RESEND * disk.pause().toNanos();
+    long copies = startedAt + PAUSES_BEFORE_RESEND * disk.pause().toNanos();
     boolean waited = false;
     while (!syncQuorumTracker.awaitMajority(disk.pause())
         || (syncQuorumTracker.isMembershipChanging() && !waited)) {
@@ -346,7 +346,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
       }
       if (!syncQuorumTracker
           .mayBeMajority()) { // every answer that is still awaited has a timeout of its own
-        failIfOverdue(syncQuorumTracker, ++attempts, Duration.ofNanos(disk.member().now() - begun));
+        failIfOverdue(syncQuorumTracker, ++attempts, Duration.ofNanos(disk.member().now() - startedAt));
       }
     }
   }

@@ -303,8 +303,8 @@ final class StreamReplicaSetClient implements ReplicaSetClient {
   public void free(NodeId member, int segment, List<ByteRange> ranges) {
     int rangesPerMessage =
         dirViewCache.view().protocol() < ProtocolVersions.BULK ? 1 : MAX_RANGES_PER_FREE;
-    for (ReplicaCommand.Free some : ReplicaCommand.Free.of(ranges, rangesPerMessage)) {
-      entities.tell(OsdId.of(member), new ReplicaSetSegmentId(set, segment).file(), some);
+    for (ReplicaCommand.Free freeCommand : ReplicaCommand.Free.of(ranges, rangesPerMessage)) {
+      entities.tell(OsdId.of(member), new ReplicaSetSegmentId(set, segment).file(), freeCommand);
     }
   }
 

@@ -78,7 +78,7 @@ final class UnreferencedBlockReclaimer {
   private @Nullable Round round;
   private Optional<ReplicaSetCheckpoint> last = Optional.empty();
   private boolean hasLeftovers;
-  private long begunAt;
+  private long startedAt;
   private long endedAt;
 
   /**
@@ -102,7 +102,7 @@ final class UnreferencedBlockReclaimer {
       Optional<ReplicaSetCheckpoint> due = index.checkpoint().filter(c -> isDue(c, now));
       if (due.isPresent()) {
         begin(due.get());
-        begunAt = now;
+        startedAt = now;
       }
       return due.isPresent();
     }
@@ -122,13 +122,13 @@ final class UnreferencedBlockReclaimer {
     if (last.isEmpty()) {
       return true;
     }
-    long took = endedAt - begunAt;
+    long elapsed = endedAt - startedAt;
     Long token = checkpoint.rejoinTokens().get(self);
     if (hasLeftovers || (token != null && !token.equals(last.get().rejoinTokens().get(self)))) {
-      return now - endedAt >= MIN_PAUSE * took;
+      return now - endedAt >= MIN_PAUSE * elapsed;
     }
     return !checkpoint.equals(last.get())
-        && now - endedAt >= Math.max(INTERVAL.toNanos(), PERIODIC_PAUSE * took);
+        && now - endedAt >= Math.max(INTERVAL.toNanos(), PERIODIC_PAUSE * elapsed);
   }
 
   private void begin(ReplicaSetCheckpoint checkpoint) throws IOException {

@@ -67,9 +67,9 @@ final class BlockExtentList {
     return size;
   }
 
-  void forEach(Visitor each) {
+  void forEach(Visitor visitor) {
     for (int i = 0; i < size; i++) {
-      each.run(locations[i], lengths[i]);
+      visitor.run(locations[i], lengths[i]);
     }
   }
 

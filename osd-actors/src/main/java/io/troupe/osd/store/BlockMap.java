@@ -560,7 +560,7 @@ final class BlockMap {
   }
 
   /** Visits the runs of a record, and returns the object's creation epoch or 0. */
-  private static int visit(ByteBuffer in, RecordVisitor each) {
+  private static int visit(ByteBuffer in, RecordVisitor visitor) {
     byte format = in.get();
     if (format < FORMAT || format > FORMAT_STAGED) {
       throw new IllegalStateException("object record has unsupported format " + format);
@@ -572,20 +572,20 @@ final class BlockMap {
       int segment = in.getInt();
       int block = in.getInt();
       int next = in.position() + n * Integer.BYTES;
-      each.run(first, n, segment, block, in);
+      visitor.run(first, n, segment, block, in);
       in.position(next);
     }
     return epoch;
   }
 
   /** Visits a record's blocks in segments without decoding the whole map. */
-  static void visitStored(ByteBuffer record, BlockExtentList.Visitor each) {
+  static void visitStored(ByteBuffer record, BlockExtentList.Visitor visitor) {
     int ignored =
         visit(
             record,
             (first, n, segment, block, checksums) -> {
               if (segment != INLINE_SEGMENT && segment != LOST_SEGMENT) {
-                each.run(location(segment, block), n);
+                visitor.run(location(segment, block), n);
               }
             });
   }

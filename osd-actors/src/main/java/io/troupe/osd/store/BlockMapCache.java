@@ -81,11 +81,11 @@ final class BlockMapCache {
   }
 
   /** Visits a file's maps without changing the eviction order. */
-  synchronized void forEach(FileId file, BiConsumer<Long, BlockMap> each) {
+  synchronized void forEach(FileId file, BiConsumer<Long, BlockMap> visitor) {
     entries.forEach(
         (key, entry) -> {
           if (key.file().equals(file)) {
-            each.accept(key.object(), entry.map());
+            visitor.accept(key.object(), entry.map());
           }
         });
   }

@@ -39,7 +39,7 @@ public final class BlockRepair implements AutoCloseable {
   /** Larger writes bypass the page cache, which holds what clients read. */
   private static final int WRITE_THROUGH_BYTES = 512 << 10;
 
-  /** Tells which ranges of locations need no verification. */
+  /** Identifies the ranges of locations that need no verification. */
   @FunctionalInterface
   public interface VerifiedRanges {
     boolean covers(long from, long below);

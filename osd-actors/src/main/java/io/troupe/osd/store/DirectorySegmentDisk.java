@@ -71,7 +71,7 @@ public final class DirectorySegmentDisk implements SegmentDisk {
     return exists(file(id));
   }
 
-  /** True if the disk cannot tell, so that the next access reports its error. */
+  /** True if the check fails, so that the next access reports its error. */
   private boolean exists(String name) {
     return !Files.notExists(directory.resolve(name));
   }

@@ -106,13 +106,13 @@ public final class FileDataHandle {
     this.incarnation = store.incarnations().of(file);
   }
 
-  private BlockMap load(FileIndexRecord by, long object) throws ObjectStoreException {
-    Optional<BlockMap> found = store.index().load(file, by, object);
+  private BlockMap load(FileIndexRecord fileRecord, long object) throws ObjectStoreException {
+    Optional<BlockMap> found = store.index().load(file, fileRecord, object);
     if (found.isEmpty()) {
-      return BlockMap.create(by.truncateEpoch());
+      return BlockMap.create(fileRecord.truncateEpoch());
     }
-    return by.pendingTruncates().isTruncated(object, found.get().creationEpoch())
-        ? BlockMap.createReplacing(found.get(), by.truncateEpoch())
+    return fileRecord.pendingTruncates().isTruncated(object, found.get().creationEpoch())
+        ? BlockMap.createReplacing(found.get(), fileRecord.truncateEpoch())
         : found.get();
   }
 
@@ -584,10 +584,10 @@ public final class FileDataHandle {
   /** Starts a commit that renews the tombstone. */
   public CompletionStage<Void> renewTombstone() {
     requireNoCommit();
-    FileIndexRecord again = record.withDeletionTime(store.now());
+    FileIndexRecord renewed = record.withDeletionTime(store.now());
     inFlight =
-        new Commit.Truncate(new PurgeProgress(new BlockExtentList(), purgeCursor, false), again);
-    FileIndexUpdate change = FileIndexUpdate.of(file, Optional.of(again));
+        new Commit.Truncate(new PurgeProgress(new BlockExtentList(), purgeCursor, false), renewed);
+    FileIndexUpdate change = FileIndexUpdate.of(file, Optional.of(renewed));
     return store.groupCommitter().submit(Set.of(), change, true, Durability.INTERVAL);
   }
 

@@ -25,14 +25,14 @@ final class RepairLossAnalyzer {
       }
     }
     for (Loss files : discarded) {
-      for (Loss cuts : discarded) {
-        if (files.indexName().equals("osd.file") && cuts.indexName().equals("osd.cut")) {
-          Optional<byte[]> from = laterStart(files.from(), cuts.from());
-          Optional<byte[]> through = earlierEnd(files.through(), cuts.through());
+      for (Loss truncateLoss : discarded) {
+        if (files.indexName().equals("osd.file") && truncateLoss.indexName().equals("osd.cut")) {
+          Optional<byte[]> from = laterStart(files.from(), truncateLoss.from());
+          Optional<byte[]> through = earlierEnd(files.through(), truncateLoss.through());
           if (from.isEmpty()
               || through.isEmpty()
               || Arrays.compareUnsigned(from.get(), through.get()) <= 0) {
-            String both = files.file() + " and " + cuts.file();
+            String both = files.file() + " and " + truncateLoss.file();
             lost.add(lost(from, through.map(ObjectIndexKeys::lastOf), Kind.CUTS, both));
           }
         }

@@ -90,9 +90,9 @@ final class ReplicaScrubTask {
           return time;
         }
         case ScrubScheduler.ScrubAction.Recheck(byte[] object) -> {
-          boolean still = reader.isDamaged(object);
+          boolean isStillDamaged = reader.isDamaged(object);
           if (!ended) {
-            core.rechecked(still);
+            core.rechecked(isStillDamaged);
           }
         }
         case ScrubScheduler.ScrubAction.Read(byte[] from) -> {

@@ -25,7 +25,7 @@ public interface SegmentDisk {
     return true;
   }
 
-  /** The view by which this node heals its copy, if the disk belongs to a replica set. */
+  /** The context for repairing this node's replica, if the disk belongs to a replica set. */
   default Optional<ReplicaRepairContext> memberCopy() {
     return Optional.empty();
   }

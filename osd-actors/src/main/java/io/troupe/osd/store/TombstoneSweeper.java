@@ -44,7 +44,7 @@ final class TombstoneSweeper {
   private final ObjectStore store;
   private final Executor background;
   private final Set<FileId> pendingFiles = new LinkedHashSet<>();
-  private long begun = Long.MIN_VALUE;
+  private long startedAt = Long.MIN_VALUE;
   private boolean isRunning;
 
   /** Deletions since the last sweep began. */
@@ -73,7 +73,7 @@ final class TombstoneSweeper {
   synchronized List<FileId> take() {
     if (!isRunning && isDue()) {
       isRunning = true;
-      begun = store.now();
+      startedAt = store.now();
       deletions = 0;
       seenNow = 0;
       later(() -> scanFileRecords(new byte[0]));
@@ -90,7 +90,7 @@ final class TombstoneSweeper {
   }
 
   private synchronized boolean isDue() {
-    return store.now() - PERIOD_SECONDS >= begun
+    return store.now() - PERIOD_SECONDS >= startedAt
         || deletions >= Math.max(MAX_UNCOMPACTED, seenLast / UNCOMPACTED_DIVISOR);
   }
 

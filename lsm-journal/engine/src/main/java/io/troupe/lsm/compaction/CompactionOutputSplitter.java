@@ -47,14 +47,14 @@ public final class CompactionOutputSplitter {
       at++;
       crossed = true;
     }
-    boolean cut =
+    boolean shouldSplit =
         bytes > 0
             && (bytes >= tableBytes
                 || (crossed && bytes >= tableBytes / 2)
                 || overlap / MAX_OVERLAP_TABLES > tableBytes);
-    if (cut || bytes == 0) {
+    if (shouldSplit || bytes == 0) {
       overlap = 0;
     }
-    return cut;
+    return shouldSplit;
   }
 }

@@ -153,7 +153,7 @@ public final class CompactionPicker {
     }
     FragmentedRangeTombstones ranges = circumstances.ranges().of(index);
     for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
-      List<SstableMetadata> gone = new ArrayList<>();
+      List<SstableMetadata> coveredTables = new ArrayList<>();
       for (SstableMetadata table : version.level(index, level)) {
         if (!busy.has(table)
             && ranges.cover(
@@ -162,11 +162,11 @@ public final class CompactionPicker {
                 !table.openEnd(),
                 table.highestSequence(),
                 firstSnapshotFrom(circumstances.snapshots(), table.lowestSequence()))) {
-          gone.add(table);
+          coveredTables.add(table);
         }
       }
-      if (!gone.isEmpty()) {
-        return Optional.of(new CompactionPlan(Kind.DROP, index, level, level, gone, List.of()));
+      if (!coveredTables.isEmpty()) {
+        return Optional.of(new CompactionPlan(Kind.DROP, index, level, level, coveredTables, List.of()));
       }
     }
     return Optional.empty();

@@ -62,17 +62,17 @@ public final class ObsoleteVersionFilter implements EntryCursor {
       FragmentedRangeTombstones read, long[] snapshots, LowerLevelKeyProbe deeper) {
     return read.keeping(
         (from, to, descending) -> {
-          long[] kept = new long[descending.length];
+          long[] retained = new long[descending.length];
           int count = 0;
           int last = -1;
           for (long sequence : descending) {
             int at = stripe(snapshots, sequence);
             if (at != last && !(at == 0 && !deeper.overlaps(from, to))) {
-              kept[count++] = sequence;
+              retained[count++] = sequence;
             }
             last = at;
           }
-          return Arrays.copyOf(kept, count);
+          return Arrays.copyOf(retained, count);
         });
   }
 

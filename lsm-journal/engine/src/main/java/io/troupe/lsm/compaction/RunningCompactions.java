@@ -36,8 +36,8 @@ public final class RunningCompactions {
   }
 
   /** Whether any of the tables is being compacted. */
-  public boolean hasAny(List<SstableMetadata> some) {
-    for (SstableMetadata table : some) {
+  public boolean hasAny(List<SstableMetadata> candidates) {
+    for (SstableMetadata table : candidates) {
       if (has(table)) {
         return true;
       }

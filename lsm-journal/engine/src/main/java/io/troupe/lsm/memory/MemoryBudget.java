@@ -24,10 +24,10 @@ public final class MemoryBudget {
   /**
    * Sets the callback that frees pooled memory when the budget is overdrawn.
    *
-   * @param givesBack may be called on any thread
+   * @param releaseSpare may be called on any thread
    */
-  public void keepsSpare(Runnable givesBack) {
-    reclaimer = givesBack;
+  public void keepsSpare(Runnable releaseSpare) {
+    reclaimer = releaseSpare;
   }
 
   /** Charges a mandatory allocation, even beyond the budget. */

@@ -88,12 +88,12 @@ public final class NativeMemory {
   }
 
   private static <T> T allocateWithRetry(Supplier<T> allocation) {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     while (true) {
       try {
         return allocation.get();
       } catch (OutOfMemoryError e) {
-        if (!isNative(e) || System.nanoTime() - begun > TIMEOUT_NANOS) {
+        if (!isNative(e) || System.nanoTime() - startNanos > TIMEOUT_NANOS) {
           throw e;
         }
         LockSupport.parkNanos(RETRY_PAUSE_NANOS);

@@ -77,12 +77,12 @@ public final class FragmentedRangeTombstones {
 
   /** Returns the union of several sets. */
   public static FragmentedRangeTombstones union(List<FragmentedRangeTombstones> lists) {
-    List<FragmentedRangeTombstones> some = lists.stream().filter(list -> !list.isEmpty()).toList();
-    if (some.size() < 2) {
-      return some.isEmpty() ? NONE : some.getFirst();
+    List<FragmentedRangeTombstones> nonEmpty = lists.stream().filter(list -> !list.isEmpty()).toList();
+    if (nonEmpty.size() < 2) {
+      return nonEmpty.isEmpty() ? NONE : nonEmpty.getFirst();
     }
     List<RangeTombstone> all = new ArrayList<>();
-    some.forEach(list -> all.addAll(list.all()));
+    nonEmpty.forEach(list -> all.addAll(list.all()));
     return of(all);
   }
 
@@ -233,9 +233,9 @@ public final class FragmentedRangeTombstones {
   public FragmentedRangeTombstones keeping(Choice choice) {
     var result = new Builder();
     for (int i = 0; i < from.length; i++) {
-      long[] kept = choice.keep(from[i], to[i], sequences[i]);
-      if (kept.length > 0) {
-        result.add(from[i], to[i], kept);
+      long[] retained = choice.keep(from[i], to[i], sequences[i]);
+      if (retained.length > 0) {
+        result.add(from[i], to[i], retained);
       }
     }
     return result.build();

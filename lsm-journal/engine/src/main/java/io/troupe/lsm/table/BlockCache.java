@@ -263,20 +263,20 @@ public final class BlockCache implements AutoCloseable {
       used -= units(block);
     }
 
-    private void unlink(SstableBlock gone) {
-      gone.clearSlot();
-      owners[gone.firstUnit] = null;
-      used -= units(gone);
-      int bucket = bucket(hash(gone.table, gone.offset));
+    private void unlink(SstableBlock evicted) {
+      evicted.clearSlot();
+      owners[evicted.firstUnit] = null;
+      used -= units(evicted);
+      int bucket = bucket(hash(evicted.table, evicted.offset));
       SstableBlock before = buckets.getPlain(bucket);
-      if (before == gone) {
-        buckets.setRelease(bucket, gone.next);
+      if (before == evicted) {
+        buckets.setRelease(bucket, evicted.next);
         return;
       }
       while (before != null) {
         SstableBlock next = before.next;
-        if (next == gone) {
-          before.next = gone.next; // the evicted block keeps its link for concurrent readers
+        if (next == evicted) {
+          before.next = evicted.next; // the evicted block keeps its link for concurrent readers
           return;
         }
         before = next;

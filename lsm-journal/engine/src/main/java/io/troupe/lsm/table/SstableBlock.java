@@ -209,14 +209,14 @@ final class SstableBlock implements PointLookupResult.Pin {
     int entries = trailer & TableFormat.BLOCK_COUNT;
     boolean tagged = (trailer & TableFormat.BLOCK_TAGGED) != 0;
     boolean wideOffsets = (trailer & TableFormat.BLOCK_WIDE) != 0;
-    int each = (wideOffsets ? 4 : 2) + (tagged ? 1 : 0);
-    if (entries == 0 || entries > (length - 4) / each) {
+    int bytesPerSlot = (wideOffsets ? 4 : 2) + (tagged ? 1 : 0);
+    if (entries == 0 || entries > (length - 4) / bytesPerSlot) {
       throw new CorruptionException(
           file, offset, "invalid block trailer: " + entries + " entries in " + length + " bytes");
     }
     count = entries;
     wide = wideOffsets;
-    entriesLength = length - 4 - each * entries;
+    entriesLength = length - 4 - bytesPerSlot * entries;
     tags = tagged ? length - 4 - entries : -1;
   }
 

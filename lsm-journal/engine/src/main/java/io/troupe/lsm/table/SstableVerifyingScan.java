@@ -60,7 +60,7 @@ public final class SstableVerifyingScan {
   private final SstableBlockIterator index = new SstableBlockIterator();
   private final SstableBlockIterator data = new SstableBlockIterator();
   private long sectionsEnd;
-  private long at; // where the next section has to start
+  private long at; // expected offset of the next section
 
   // statistics of the entries read
   private long entries;

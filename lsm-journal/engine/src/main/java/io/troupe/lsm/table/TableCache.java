@@ -338,8 +338,8 @@ public final class TableCache {
   }
 
   /** Clears a closed table's slot, so that its file is reopened once rather than for each read. */
-  private void forgetRecent(long number, SstableReader gone) {
-    recent.compareAndSet((int) number & (RECENT_TABLES - 1), gone, null);
+  private void forgetRecent(long number, SstableReader evicted) {
+    recent.compareAndSet((int) number & (RECENT_TABLES - 1), evicted, null);
   }
 
   /** Opens a table outside the lock, because it may wait for the disk or for memory. */
@@ -348,13 +348,13 @@ public final class TableCache {
       requireOpen();
     }
     SstableReader opened = SstableReader.open(disk, number, this);
-    boolean kept = false;
+    boolean retained = false;
     try {
       SstableReader used = register(number, opened);
-      kept = used == opened;
+      retained = used == opened;
       return used;
     } finally {
-      if (!kept) {
+      if (!retained) {
         opened.release();
       }
     }

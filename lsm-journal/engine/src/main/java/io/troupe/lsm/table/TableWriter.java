@@ -315,8 +315,8 @@ public final class TableWriter implements Closeable {
   }
 
   /** Writes a body as a section and returns the section's length. */
-  private int write(byte[] body, int length, Compression how) throws IOException {
-    ByteBuffer section = codec.encode(body, length, how, number, position());
+  private int write(byte[] body, int length, Compression algorithm) throws IOException {
+    ByteBuffer section = codec.encode(body, length, algorithm, number, position());
     int bytes = section.remaining();
     write(section);
     return bytes;

@@ -109,17 +109,17 @@ final class ManifestRebuildPlanner {
               .withSequenceRange(table.lowestSequence(), table.highestSequence()));
     }
     losses.addAll(StoreRepairPlanner.losses(log));
-    List<VersionEdit.Added> kept = new ArrayList<>();
+    List<VersionEdit.Added> retained = new ArrayList<>();
     List<StoreRepairPlan.Rewrite> rewrites = new ArrayList<>();
     List<StoreRepairPlan.Merge> merges = new ArrayList<>();
-    found.forEach((index, tables) -> planMerges(index, tables, kept, rewrites, merges));
+    found.forEach((index, tables) -> planMerges(index, tables, retained, rewrites, merges));
     for (long segment : WalReplay.segments(disk)) {
       replaced.add(WalReplay.fileName(segment));
     }
     steps.add("write " + log.plan().used().size() + " frames of the log as tables");
     List<Long> segments = WalReplay.segments(disk);
     return new StoreRepairPlan(
-        named.apply(edit(List.of(), kept)),
+        named.apply(edit(List.of(), retained)),
         rewrites,
         merges,
         Optional.of(new StoreRepairPlan.LogConversion(log.plan(), byIndex, 0)),
@@ -218,7 +218,7 @@ final class ManifestRebuildPlanner {
   private void planMerges(
       int index,
       List<SstableMetadata> tables,
-      List<VersionEdit.Added> kept,
+      List<VersionEdit.Added> retained,
       List<StoreRepairPlan.Rewrite> rewrites,
       List<StoreRepairPlan.Merge> merges) {
     tables.sort(Comparator.comparing(SstableMetadata::smallest, Arrays::compareUnsigned));
@@ -230,22 +230,22 @@ final class ManifestRebuildPlanner {
         span = span.with(tables.get(to).span());
         to++;
       }
-      List<SstableMetadata> together = tables.subList(from, to);
-      boolean alone = together.size() == 1;
-      for (SstableMetadata table : together) {
+      List<SstableMetadata> overlapping = tables.subList(from, to);
+      boolean isDisjoint = overlapping.size() == 1;
+      for (SstableMetadata table : overlapping) {
         if (broken.contains(table.number())) {
-          rewrites.add(new StoreRepairPlan.Rewrite(table.number(), index, alone ? LAST_LEVEL : -1));
-        } else if (alone) {
-          kept.add(new VersionEdit.Added(LAST_LEVEL, table));
+          rewrites.add(new StoreRepairPlan.Rewrite(table.number(), index, isDisjoint ? LAST_LEVEL : -1));
+        } else if (isDisjoint) {
+          retained.add(new VersionEdit.Added(LAST_LEVEL, table));
         } else {
           replaced.add(TableFormat.fileName(table.number()));
         }
       }
-      if (!alone) {
+      if (!isDisjoint) {
         merges.add(
             new StoreRepairPlan.Merge(
-                index, together.stream().map(SstableMetadata::number).toList()));
-        steps.add("merge " + together.size() + " tables of index " + index);
+                index, overlapping.stream().map(SstableMetadata::number).toList()));
+        steps.add("merge " + overlapping.size() + " tables of index " + index);
       }
       from = to;
     }

@@ -72,17 +72,17 @@ final class RepairTableMerger implements AutoCloseable {
       throws IOException {
     List<SstableMetadata> written = new ArrayList<>();
     TableWriter writer = null;
-    try (var kept =
+    try (var retained =
         new ObsoleteVersionFilter(
             new DeduplicatingCursor(merged(numbers, numbers)),
             NO_SNAPSHOTS,
             ranges(numbers),
             new LowerLevelKeyProbe(
                 LsmTreeVersion.empty(), index, -1, (table, key, length) -> false))) {
-      while (kept.next()) {
+      while (retained.next()) {
         if (writer != null
             && writer.bytes() >= TableDefaults.TABLE_BYTES
-            && !writer.endsWith(kept.keyBuffer(), kept.keyLength())) {
+            && !writer.endsWith(retained.keyBuffer(), retained.keyLength())) {
           written.add(writer.finish());
           writer.close();
           writer = null;
@@ -90,7 +90,7 @@ final class RepairTableMerger implements AutoCloseable {
         if (writer == null) {
           writer = tables.createWriter(index);
         }
-        writer.add(kept);
+        writer.add(retained);
       }
       if (writer != null) {
         written.add(writer.finish());

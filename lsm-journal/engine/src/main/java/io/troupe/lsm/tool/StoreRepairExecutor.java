@@ -73,7 +73,7 @@ final class StoreRepairExecutor {
   }
 
   private List<Loss> run(QuarantineDirectoryFactory quarantineDirectoryFactory) throws IOException {
-    Disk kept = quarantineDirectoryFactory.create();
+    Disk quarantineDisk = quarantineDirectoryFactory.create();
     String marker = MARKER_PREFIX + String.format("%016x", plan.firstFile()) + MARKER_SUFFIX;
     if (!disk.list().contains(marker)) {
       // it exists if an earlier repair crashed before its first table
@@ -102,7 +102,7 @@ final class StoreRepairExecutor {
     keep.add(CURRENT);
     keep.add(Losses.FILE);
     keep.retainAll(existing);
-    new RepairQuarantine(disk, kept).preserve(keep);
+    new RepairQuarantine(disk, quarantineDisk).preserve(keep);
     recordLosses(version);
     ManifestLog.create(disk, version, manifest).close();
     for (String name : existing) {

@@ -23,7 +23,7 @@ final class StoreRepairPlanner {
   private final Disk disk;
   private final LsmTreeVersion version;
   private final Set<String> existingFiles;
-  private final List<VersionEdit.Added> kept = new ArrayList<>();
+  private final List<VersionEdit.Added> retained = new ArrayList<>();
   private final List<StoreRepairPlan.Rewrite> rewrites = new ArrayList<>();
   private final List<Loss> losses = new ArrayList<>();
   private final List<String> steps = new ArrayList<>();
@@ -57,7 +57,7 @@ final class StoreRepairPlanner {
           } else if (broken.contains(name)) {
             rewrite(name, table, level);
           } else {
-            kept.add(new VersionEdit.Added(level, table));
+            retained.add(new VersionEdit.Added(level, table));
           }
         }
       }
@@ -72,7 +72,7 @@ final class StoreRepairPlanner {
             .apply(
                 new VersionEdit(
                     indices,
-                    kept,
+                    retained,
                     List.of(),
                     version.flushedSequence(),
                     version.walFrom(),

@@ -46,16 +46,16 @@ final class SupersededTableFinder {
       long sequence = -1;
       long table = 0;
       while (cursor.next()) {
-        long here = source.table(cursor);
+        long currentTable = source.table(cursor);
         if (sequence == cursor.sequence()
             && InternalKeyOrder.same(key, key.length, cursor.keyBuffer(), cursor.keyLength())) {
-          inputs.add(Math.min(here, table));
-          outputs.add(Math.max(here, table));
+          inputs.add(Math.min(currentTable, table));
+          outputs.add(Math.max(currentTable, table));
         } else {
           key = cursor.copyKey();
           sequence = cursor.sequence();
         }
-        table = here;
+        table = currentTable;
       }
     }
     if (inputs.isEmpty()) {
@@ -69,7 +69,7 @@ final class SupersededTableFinder {
 
   private static boolean isCompleteWithout(Set<Long> excluded, Source source) throws IOException {
     FragmentedRangeTombstones ranges = source.ranges(Set.of());
-    FragmentedRangeTombstones kept = source.ranges(excluded);
+    FragmentedRangeTombstones retained = source.ranges(excluded);
     try (EntryCursor cursor = source.open()) {
       byte[] key = new byte[0];
       long newest = 0;
@@ -92,7 +92,7 @@ final class SupersededTableFinder {
         if (!excluded.contains(source.table(cursor))) {
           if (!older
               && ranges.newest(key, key.length, Long.MAX_VALUE) > cursor.sequence()
-              && kept.newest(key, key.length, Long.MAX_VALUE) < cursor.sequence()) {
+              && retained.newest(key, key.length, Long.MAX_VALUE) < cursor.sequence()) {
             return false; // only an excluded table deletes this version
           }
           older = true;

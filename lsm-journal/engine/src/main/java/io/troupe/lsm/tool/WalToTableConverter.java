@@ -92,7 +92,7 @@ final class WalToTableConverter {
   private void flush(int index, EntryCursor entries, FragmentedRangeTombstones ranges)
       throws IOException {
     // Filters are not consulted, so every tombstone that might hide data is kept.
-    FragmentedRangeTombstones kept =
+    FragmentedRangeTombstones retained =
         ObsoleteVersionFilter.ranges(ranges, NO_SNAPSHOTS, lowerLevels(index));
     TableWriter writer = null;
     try (var filtered =
@@ -103,11 +103,11 @@ final class WalToTableConverter {
         }
         writer.add(filtered);
       }
-      if (!kept.isEmpty()) {
+      if (!retained.isEmpty()) {
         if (writer == null) {
           writer = tables.createWriter(index);
         }
-        for (RangeTombstone range : kept.all()) {
+        for (RangeTombstone range : retained.all()) {
           writer.addRange(range.from(), range.to(), range.sequence());
         }
       }

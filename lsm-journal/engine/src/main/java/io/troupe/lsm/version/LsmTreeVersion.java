@@ -198,10 +198,10 @@ public final class LsmTreeVersion {
       List<List<SstableMetadata>> levels, int index, VersionEdit edit) {
     List<List<SstableMetadata>> result = new ArrayList<>(LEVELS);
     for (int level = 0; level < LEVELS; level++) {
-      int here = level;
+      int currentLevel = level;
       Set<Long> removed =
           edit.removed().stream()
-              .filter(r -> r.index() == index && r.level() == here)
+              .filter(r -> r.index() == index && r.level() == currentLevel)
               .map(VersionEdit.Removed::number)
               .collect(Collectors.toSet());
       List<SstableMetadata> tables = new ArrayList<>(levels.get(level));
@@ -212,7 +212,7 @@ public final class LsmTreeVersion {
             "a manifest edit removes a table that level " + level + " does not have");
       }
       edit.added().stream()
-          .filter(a -> a.table().index() == index && a.level() == here)
+          .filter(a -> a.table().index() == index && a.level() == currentLevel)
           .map(VersionEdit.Added::table)
           .forEach(tables::add);
       tables.sort(level == 0 ? NEWEST_FIRST : BY_KEY);

@@ -79,8 +79,8 @@ public final class WalSegmentPool implements AutoCloseable {
    *
    * @return whether the mode changed, in which case {@link #prepare} should run
    */
-  boolean setFrequentSyncs(boolean often) {
-    SyncFrequency now = often ? SyncFrequency.OFTEN : SyncFrequency.SELDOM;
+  boolean setFrequentSyncs(boolean isFrequent) {
+    SyncFrequency now = isFrequent ? SyncFrequency.OFTEN : SyncFrequency.SELDOM;
     boolean changed = syncFrequency != now;
     syncFrequency = now;
     return changed;

@@ -25,7 +25,7 @@ final class WalSegmentReader {
   private int size;
   private long salt;
   private ByteBuffer window = ByteBuffer.allocate(WalFormat.SEGMENT_HEADER_BYTES);
-  private int windowAt; // where in the file the window starts
+  private int windowAt; // file offset of the window
 
   /** Switches to a segment file and returns its header. */
   WalFormat.SegmentHeader open(String fileName, DiskFile opened) throws IOException {

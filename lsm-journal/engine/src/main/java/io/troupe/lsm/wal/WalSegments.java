@@ -37,16 +37,16 @@ public final class WalSegments {
    * Recycles the segments that are neither needed nor retained, oldest first.
    *
    * @param needed the first segment that recovery needs
-   * @param room whether the disk has space for retained segments
+   * @param hasSpace whether the disk has space for retained segments
    * @return whether any segment was released
    */
-  public boolean release(long needed, boolean room) throws IOException {
-    long kept = room ? retainBytes / segmentBytes : 0;
+  public boolean release(long needed, boolean hasSpace) throws IOException {
+    long maxRetained = hasSpace ? retainBytes / segmentBytes : 0;
     boolean released = false;
     while (true) {
       long number;
       synchronized (this) {
-        if (starts.isEmpty() || starts.firstKey() >= needed - kept) {
+        if (starts.isEmpty() || starts.firstKey() >= needed - maxRetained) {
           break;
         }
         // New readers no longer find the segment, and current ones detect its reuse.
@@ -55,7 +55,7 @@ public final class WalSegments {
       pool.recycle(WalFormat.fileName(number));
       released = true;
     }
-    if (released && !room && retainBytes > 0) {
+    if (released && !hasSpace && retainBytes > 0) {
       pool.shrink(); // spare files use as much space as retained segments
     }
     return released;

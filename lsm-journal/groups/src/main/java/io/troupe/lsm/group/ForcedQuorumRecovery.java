@@ -45,7 +45,7 @@ public final class ForcedQuorumRecovery {
     applyRest(member);
     LogPosition last = member.loaded().logSummary().last();
     long epoch = Math.max(member.loaded().promised(), last.epoch()) + EPOCH_GAP;
-    var alone =
+    var soleVoter =
         new VoterConfiguration(
             Math.addExact(membership(member).view(), VIEW_GAP), Set.of(successor));
     var batch = new WriteBatch().reclaiming();
@@ -53,7 +53,7 @@ public final class ForcedQuorumRecovery {
         .log()
         .installed(
             batch,
-            new LogPositionWithMembership(new LogPosition(epoch, last.index() + INDEX_GAP), alone),
+            new LogPositionWithMembership(new LogPosition(epoch, last.index() + INDEX_GAP), soleVoter),
             false);
     member.log().promise(batch, epoch);
     member.log().member(batch, successor);

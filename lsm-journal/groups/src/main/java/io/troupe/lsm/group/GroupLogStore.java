@@ -256,7 +256,7 @@ final class GroupLogStore {
           now.get(state, stateKey(APPLIED)).map(GroupMetadataFormat::position);
       Optional<LogPositionWithMembership> installing =
           now.get(state, stateKey(INSTALLING)).map(GroupMetadataFormat::position);
-      LogEpochIndex logSummary = outline(now, base, sizes);
+      LogEpochIndex logSummary = loadEpochIndex(now, base, sizes);
       LogPositionWithMembership at = applied.orElse(base);
       if (at.index() < base.index() || at.index() > logSummary.lastIndex()) {
         throw corrupt(
@@ -273,7 +273,7 @@ final class GroupLogStore {
     }
   }
 
-  private LogEpochIndex outline(Reader now, LogPositionWithMembership base, LogSizeTracker sizes) {
+  private LogEpochIndex loadEpochIndex(Reader now, LogPositionWithMembership base, LogSizeTracker sizes) {
     var logSummary = new LogEpochIndex(base.position(), base.membership());
     try (Cursor cursor = now.cursor(log, KeyRange.between(logKey(base.index() + 1), endOfLog()))) {
       while (cursor.next()) {

@@ -43,9 +43,9 @@ final class LogEntryCache {
   }
 
   private void evict(long index) {
-    ReplicatedLogEntry gone = entries.remove(index);
-    if (gone != null) {
-      bytes -= LogEntryFormat.bytes(gone);
+    ReplicatedLogEntry removed = entries.remove(index);
+    if (removed != null) {
+      bytes -= LogEntryFormat.bytes(removed);
     }
   }
 
@@ -58,7 +58,7 @@ final class LogEntryCache {
    * Returns the entries in [from, to] that fit in the byte limit, but at least one. Returns none if
    * the first is not cached.
    */
-  List<ReplicatedLogEntry> read(long from, long to, long most) {
+  List<ReplicatedLogEntry> read(long from, long to, long limitBytes) {
     List<ReplicatedLogEntry> found = new ArrayList<>();
     long size = 0;
     for (long index = from; index <= to; index++) {
@@ -67,7 +67,7 @@ final class LogEntryCache {
         break;
       }
       size += LogEntryFormat.bytes(entry);
-      if (size > most && !found.isEmpty()) {
+      if (size > limitBytes && !found.isEmpty()) {
         break;
       }
       found.add(entry);

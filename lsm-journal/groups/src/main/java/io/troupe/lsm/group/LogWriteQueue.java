@@ -93,17 +93,17 @@ final class LogWriteQueue {
 
   /** Discards the queued entries after a snapshot has replaced the log. */
   void discardEntries() {
-    List<Item> kept = new ArrayList<>(queue.size());
+    List<Item> retained = new ArrayList<>(queue.size());
     for (Item item : queue) {
       if (item instanceof Entries entries) {
         bytes -= entries.bytes();
-        kept.add(new Discarded(entries.ticket()));
+        retained.add(new Discarded(entries.ticket()));
       } else {
-        kept.add(item);
+        retained.add(item);
       }
     }
     queue.clear();
-    queue.addAll(kept);
+    queue.addAll(retained);
   }
 
   /** The lowest index with a pending write. The store matches the log before it. */

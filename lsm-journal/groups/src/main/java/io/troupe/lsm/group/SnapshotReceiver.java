@@ -191,11 +191,11 @@ final class SnapshotReceiver {
     }
   }
 
-  private void pull(IncomingTransfer incoming, boolean again, long now) {
+  private void pull(IncomingTransfer incoming, boolean isRetry, long now) {
     incoming.requestedAt = now;
     groupMemberEffects.send(
         incoming.from,
-        new ReplicationGroupMessage.Pull(incoming.offer.transfer(), incoming.next, again));
+        new ReplicationGroupMessage.Pull(incoming.offer.transfer(), incoming.next, isRetry));
   }
 
   private void close(IncomingTransfer incoming) {

@@ -26,7 +26,7 @@ final class MasterCandidate {
   private final long epoch;
   private final long ownTicket;
   private final boolean leased;
-  private final long beganAt;
+  private final long startedAt;
   private boolean catchUpAnyway;
   private final Map<GroupMemberId, LogReplicationMessage.Promised> promises = new TreeMap<>();
 
@@ -54,7 +54,7 @@ final class MasterCandidate {
     this.state = state;
     this.leased = leased;
     this.catchUpAnyway = catchUpAnyway;
-    this.beganAt = now;
+    this.startedAt = now;
     this.epoch = epoch;
     this.ownTicket = state.promise(epoch);
     this.requestedAt = now;
@@ -103,7 +103,7 @@ final class MasterCandidate {
   }
 
   void onTick(long now) {
-    catchUpAnyway &= now - beganAt < state.settings.timeoutNanos();
+    catchUpAnyway &= now - startedAt < state.settings.timeoutNanos();
     if (now - requestedAt >= state.settings.retryNanos()) {
       requestedAt = now;
       GroupMemberId silent = source;

@@ -89,10 +89,10 @@ final class ReplicatedLogFollower {
     long now = state.now();
     boolean silent = known == null || known.equals(from);
     if (known != null && !silent) {
-      long asked = probedAt.filter(at -> now - at < state.settings.timeoutNanos()).orElse(now);
-      probedAt = Optional.of(asked);
+      long probeTime = probedAt.filter(at -> now - at < state.settings.timeoutNanos()).orElse(now);
+      probedAt = Optional.of(probeTime);
       state.send(known, new LogReplicationMessage.AskMaster(epoch));
-      silent = now - asked >= MASTER_PROBE_RETRIES * state.settings.retryNanos();
+      silent = now - probeTime >= MASTER_PROBE_RETRIES * state.settings.retryNanos();
     }
     if (silent) {
       state.send(from, new LogReplicationMessage.NoMaster(epoch, state.promised()));

@@ -164,8 +164,8 @@ final class ReplicatedLogMaster {
     if (progress == null) {
       return;
     }
-    boolean further = appended.match() > progress.match;
-    if (further || appended.match() == state.logSummary.lastIndex()) {
+    boolean hasAdvanced = appended.match() > progress.match;
+    if (hasAdvanced || appended.match() == state.logSummary.lastIndex()) {
       progress.awaitingSince = now; // a member that lags far also replies, but without progress
     }
     progress.matched(appended.match());
@@ -174,7 +174,7 @@ final class ReplicatedLogMaster {
     progress.lastReplyAt = now;
     progress.hasSpace = appended.hasSpace();
     advanceCommitIndex();
-    if (further || progress.hasSpace) {
+    if (hasAdvanced || progress.hasSpace) {
       // otherwise retry on ticks, since a full member may refuse every time
       ship(from, progress, now);
     }

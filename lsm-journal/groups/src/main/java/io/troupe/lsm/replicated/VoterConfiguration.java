@@ -40,9 +40,9 @@ public record VoterConfiguration(int view, Set<GroupMemberId> voters) {
 
   /** Returns the next membership, with a voter removed. At least one must remain. */
   public VoterConfiguration without(GroupMemberId voter) {
-    var fewer = new TreeSet<GroupMemberId>(voters);
-    fewer.remove(voter);
-    return new VoterConfiguration(view + 1, fewer);
+    var remaining = new TreeSet<GroupMemberId>(voters);
+    remaining.remove(voter);
+    return new VoterConfiguration(view + 1, remaining);
   }
 
   /**

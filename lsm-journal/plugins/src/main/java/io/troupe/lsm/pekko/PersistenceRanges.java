@@ -15,8 +15,8 @@ public final class PersistenceRanges {
   /** Returns the ranges of one persistence id. */
   public static List<GroupRanges.Owned> ofId(String id) {
     byte[] plain = PersistenceKeyCodec.plain(id);
-    KeyRange alone = KeyRange.between(plain, PersistenceKeyCodec.next(id));
-    return of(KeyRange.prefix(PersistenceKeyCodec.next(id)), alone);
+    KeyRange singleKey = KeyRange.between(plain, PersistenceKeyCodec.next(id));
+    return of(KeyRange.prefix(PersistenceKeyCodec.next(id)), singleKey);
   }
 
   /** Returns the ranges of all persistence ids with a prefix. */

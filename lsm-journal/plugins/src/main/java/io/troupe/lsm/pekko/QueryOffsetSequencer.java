@@ -80,9 +80,9 @@ final class QueryOffsetSequencer {
       int ordinals, LongFunction<WriteBatch> batch, Durability durability, Runnable whenVisible) {
     CompletionStage<Long> commit = store.commit(batch.apply(next), durability);
     next += ordinals;
-    Pending mine = new Pending(next - 1, whenVisible);
-    pending.add(mine);
-    return commit.whenComplete((sequence, failure) -> onCommitCompleted(mine, failure == null));
+    Pending pendingCommit = new Pending(next - 1, whenVisible);
+    pending.add(pendingCommit);
+    return commit.whenComplete((sequence, failure) -> onCommitCompleted(pendingCommit, failure == null));
   }
 
   /** Commits a batch that deletes ordinals. Accepted even when the disk is nearly full. */
