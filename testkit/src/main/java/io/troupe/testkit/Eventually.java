@@ -40,7 +40,7 @@ public final class Eventually {
         last = e;
       }
       if (System.nanoTime() - begun > limit.toNanos()) {
-        throw new AssertionError("not within " + limit.toMillis() + " ms: " + what, last);
+        throw new AssertionError("condition not met within " + limit.toMillis() + " ms: " + what, last);
       }
       LockSupport.parkNanos(pause);
     }

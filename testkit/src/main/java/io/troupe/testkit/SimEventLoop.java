@@ -105,7 +105,7 @@ public class SimEventLoop extends Clock {
   /** Runs one event, and fails if none is left. */
   public void runNext() {
     if (!step()) {
-      throw new AssertionError("no event is left");
+      throw new AssertionError("the simulation is stuck: no event is left");
     }
   }
 
@@ -119,7 +119,7 @@ public class SimEventLoop extends Clock {
     while (!isOver.getAsBoolean()) {
       runNext();
       if (nanos > limit.toNanos()) {
-        throw new AssertionError("not over after " + limit);
+        throw new AssertionError("the simulation has not finished after " + limit);
       }
     }
   }

@@ -26,7 +26,7 @@ public record VolumeRecord(
   public VolumeRecord {
     partitions = List.copyOf(partitions);
     if (partitions.isEmpty()) {
-      throw new IllegalArgumentException("volume " + name + " without a partition");
+      throw new IllegalArgumentException("volume " + name + " needs at least one metadata partition");
     }
   }
 

@@ -12,7 +12,7 @@ public record ReplicaLocationList(int version, List<ReplicaLocation> replicas) {
   public ReplicaLocationList {
     replicas = List.copyOf(replicas);
     if (replicas.isEmpty()) {
-      throw new IllegalArgumentException("an xloc set needs at least one replica");
+      throw new IllegalArgumentException("a file's location list needs at least one replica");
     }
   }
 

@@ -24,7 +24,7 @@ public record StripingPolicy(int objectSizeBytes, int width) {
               + " bytes");
     }
     if (width < 1 || width > MAX_WIDTH) {
-      throw new IllegalArgumentException("width must be 1.." + MAX_WIDTH + ", not " + width);
+      throw new IllegalArgumentException("stripe width must be 1.." + MAX_WIDTH + ", not " + width);
     }
   }
 

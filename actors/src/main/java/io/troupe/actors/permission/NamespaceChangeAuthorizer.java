@@ -282,7 +282,7 @@ public record NamespaceChangeAuthorizer(
   private CompletionStage<Result<AuthorizedChange>> rename(
       UserIdentity identity, VolumeCommand.Rename c) {
     if (c.mode().leavesWhiteout() && !identity.isRoot()) {
-      return AsyncResults.failed(Errno.EPERM, "only root can create whiteouts");
+      return AsyncResults.failed(Errno.EPERM, "only root can create whiteouts (RENAME_WHITEOUT)");
     }
     boolean moves = c.parent() != c.newParent();
     return AsyncResults.then(

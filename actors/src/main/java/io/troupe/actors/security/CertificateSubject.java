@@ -35,7 +35,7 @@ public record CertificateSubject(
   public CertificateSubject {
     if (!name.matches(NAME)) {
       throw new IllegalArgumentException(
-          "a name has up to 64 letters, digits, dots, dashes and underscores, and begins with a letter or digit");
+          "the name of a key has up to 64 letters, digits, dots, dashes and underscores, and begins with a letter or digit");
     }
     if (grant.isPresent() && !roles.isEmpty()) {
       throw new IllegalArgumentException("a node's key cannot have restrictions");

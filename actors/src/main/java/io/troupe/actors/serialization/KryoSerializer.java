@@ -210,7 +210,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   @Override
   public Object fromBinaryJava(byte[] bytes, @Nullable Class<?> manifest) {
     if (bytes.length == 0) {
-      throw new SerializationException("empty message");
+      throw new SerializationException("cannot deserialize an empty message");
     }
     return switch (SerializationFormat.of(bytes[0])) {
       case WITH_LENGTHS -> {
@@ -248,7 +248,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     try {
       return fromBinary(request, replyTo, Optional.of(proxyActorResolver));
     } catch (StackOverflowError e) {
-      throw new SerializationException("values are nested too deeply");
+      throw new SerializationException("the message's values are nested too deeply");
     }
   }
 

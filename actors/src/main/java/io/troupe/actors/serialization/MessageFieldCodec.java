@@ -67,7 +67,7 @@ final class MessageFieldCodec {
 
   private ActorRefResolver resolver() {
     return resolver.orElseThrow(
-        () -> new SerializationException("an actor reference needs an ActorSystem"));
+        () -> new SerializationException("serializing or deserializing an actor reference needs an ActorSystem"));
   }
 
   void writeAny(Kryo kryo, Output out, Object value) {
@@ -129,7 +129,7 @@ final class MessageFieldCodec {
       case REGISTERED -> {
         Object value = kryo.readClassAndObject(in);
         if (value == null) {
-          throw new SerializationException("null where a value is needed");
+          throw new SerializationException("a required message field is null");
         }
         yield value;
       }
@@ -275,7 +275,7 @@ final class MessageFieldCodec {
     int n = in.readVarInt(true);
     int left = in.limit() - in.position();
     if (n < 0 || n > left) {
-      throw new SerializationException("length " + n + " where " + left + " bytes are left");
+      throw new SerializationException("a message field declares length " + n + ", but only " + left + " bytes are left");
     }
     return n;
   }

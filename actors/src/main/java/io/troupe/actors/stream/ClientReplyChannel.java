@@ -30,7 +30,7 @@ final class ClientReplyChannel {
   static void check(String channel, String source) {
     if (source.equals(IPC) || channel.equals(IPC)) {
       if (!channel.equals(source)) {
-        throw new IllegalArgumentException("channel " + channel + " of a client at " + source);
+        throw new IllegalArgumentException("reply channel " + channel + " does not lead to the client at " + source);
       }
       return;
     }
@@ -38,10 +38,10 @@ final class ClientReplyChannel {
       return;
     }
     if (!channel.startsWith(UDP)) {
-      throw new IllegalArgumentException("channel " + channel);
+      throw new IllegalArgumentException("unsupported reply channel " + channel);
     }
     if (!host(channel.substring(UDP.length())).equals(host(source))) {
-      throw new IllegalArgumentException("channel " + channel + " of a client at " + source);
+      throw new IllegalArgumentException("reply channel " + channel + " does not lead to the client at " + source);
     }
   }
 

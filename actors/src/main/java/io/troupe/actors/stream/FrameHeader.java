@@ -457,7 +457,7 @@ record FrameHeader(
    */
   static FrameHeader decode(DirectBuffer in, int at, int available) {
     if (available < BYTES) {
-      throw new IllegalArgumentException("a frame of " + available + " bytes");
+      throw new IllegalArgumentException("a frame of " + available + " bytes, which is shorter than a header");
     }
     if (in.getByte(at) != VERSION) {
       throw new IllegalArgumentException(
@@ -472,11 +472,11 @@ record FrameHeader(
     }
     int kind = in.getByte(at + 1);
     if (kind < 0 || kind >= KINDS.length) {
-      throw new IllegalArgumentException("frame kind " + kind);
+      throw new IllegalArgumentException("an unknown frame kind " + kind);
     }
     int payload = in.getInt(at + 72, LE);
     if (payload < 0 || payload > MAX_PAYLOAD) {
-      throw new IllegalArgumentException("payload of " + payload + " bytes");
+      throw new IllegalArgumentException("an invalid payload length of " + payload + " bytes");
     }
     Optional<ObjectRequest.Append> append = append(in, at);
     FrameHeader f =
@@ -510,7 +510,7 @@ record FrameHeader(
         checkRange(object, offset, length);
         if (truncateEpoch < 0 || viewVersion < 0) {
           throw new IllegalArgumentException(
-              "truncate epoch " + truncateEpoch + ", view version " + viewVersion);
+              "a header with a negative field: truncate epoch " + truncateEpoch + ", view version " + viewVersion);
         }
         expectPayload(kind == Kind.READ ? 0 : length);
         append.ifPresent(this::checkAppend);
@@ -521,20 +521,20 @@ record FrameHeader(
             ? payloadLength > MAX_TEXT
             : payloadLength != 0 && payloadLength != length) {
           throw new IllegalArgumentException(
-              "reply to " + length + " bytes with a payload of " + payloadLength);
+              "a reply to a request for " + length + " bytes with an invalid payload length of " + payloadLength);
         }
       }
       case BATCH, BATCH_REPLY -> {
         checkRange(object, offset, length);
         if (payloadLength > length) {
           throw new IllegalArgumentException(
-              kind + " of " + length + " bytes with a payload of " + payloadLength);
+              kind + " of " + length + " bytes with an invalid payload length of " + payloadLength);
         }
       }
       case HELLO -> {
         if (length < FIRST_REPLY_STREAM || payloadLength < 1 || payloadLength > MAX_GREETING) {
           throw new IllegalArgumentException(
-              "hello with stream " + length + " and a greeting of " + payloadLength + " bytes");
+              "an invalid HELLO with reply stream " + length + " and a payload of " + payloadLength + " bytes");
         }
       }
       case WELCOME, PONG -> {
@@ -543,7 +543,7 @@ record FrameHeader(
             || offset < 1
             || offset > MAX_WINDOW_REQUESTS) {
           throw new IllegalArgumentException(
-              "window of " + length + " bytes in " + offset + " requests");
+              "an invalid flow control window of " + length + " bytes in " + offset + " requests");
         }
         expectPayload(0);
       }
@@ -559,7 +559,7 @@ record FrameHeader(
           case HELLO, WELCOME, PING, PONG, BYE, BATCH_REPLY -> 0;
         };
     if (errnoOrSet < 0 || errnoOrSet > highest) {
-      throw new IllegalArgumentException(kind + " with errno or set " + errnoOrSet);
+      throw new IllegalArgumentException(kind + " with an invalid errno or replica set number " + errnoOrSet);
     }
   }
 
@@ -570,14 +570,14 @@ record FrameHeader(
         || a.objectSizeBytes() > MAX_PAYLOAD
         || offset > a.objectSizeBytes() - length) {
       throw new IllegalArgumentException(
-          kind + " of " + length + " bytes at " + offset + " that begins " + a);
+          kind + " of " + length + " bytes at " + offset + " with the invalid append parameters " + a);
     }
   }
 
   private void expectPayload(int bytes) {
     if (payloadLength != bytes) {
       throw new IllegalArgumentException(
-          kind + " of " + length + " bytes with a payload of " + payloadLength);
+          kind + " of " + length + " bytes with an invalid payload length of " + payloadLength);
     }
   }
 
@@ -589,7 +589,7 @@ record FrameHeader(
         || offset > MAX_PAYLOAD - length
         || object < 0) {
       throw new IllegalArgumentException(
-          "range of " + length + " bytes at " + offset + " of object " + object);
+          "an invalid range of " + length + " bytes at " + offset + " of object " + object);
     }
   }
 }

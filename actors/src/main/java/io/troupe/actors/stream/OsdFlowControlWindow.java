@@ -194,7 +194,7 @@ final class OsdFlowControlWindow {
       }
       complete(
           p,
-          Result.failed(Errno.EIO, "the memory of the request cannot be read: " + e.getMessage()));
+          Result.failed(Errno.EIO, "the request's buffer cannot be read: " + e.getMessage()));
       return true;
     }
     switch (sendResult) {

@@ -139,7 +139,7 @@ public final class SmallIoBatchCodec {
     ByteBuffer in = view(payload);
     require(in.remaining() >= HEAD_BYTES && in.getInt() == payload.byteSize(), "wrong size");
     for (int left = in.getInt(); left > 0; left--) {
-      require(in.remaining() >= ENTRY_BYTES, "truncated member");
+      require(in.remaining() >= ENTRY_BYTES, "truncated request");
       boolean isWrite = in.get() != 0;
       ObjectRequest r =
           new ObjectRequest(
@@ -151,12 +151,12 @@ public final class SmallIoBatchCodec {
                   in.getInt(),
                   in.getInt())
               .of(carrier.set());
-      require(accepts(r), "invalid member");
+      require(accepts(r), "a request that cannot be batched");
       MemorySegment bytes = take(in, payload, isWrite ? r.lengthBytes() : 0);
       require(batch.add(new Member(r, bytes)), "too large");
     }
     require(!in.hasRemaining(), "trailing bytes");
-    require(batch.replyBytes <= carrier.lengthBytes(), "no room for the reply");
+    require(batch.replyBytes <= carrier.lengthBytes(), "the reply would exceed the client's buffer");
     return batch;
   }
 

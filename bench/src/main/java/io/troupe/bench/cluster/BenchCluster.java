@@ -259,7 +259,7 @@ public final class BenchCluster implements AutoCloseable {
     try {
       return run("status");
     } catch (IllegalStateException e) {
-      System.out.println("    status has failed, and is asked for again");
+      System.out.println("    troupe status failed; retrying");
       return run("status");
     }
   }
@@ -282,7 +282,7 @@ public final class BenchCluster implements AutoCloseable {
       boolean hasSeenAll = !last.contains(NOT_COMPARED);
       awaitFullReplication();
       last = run("check", volume).strip();
-      System.out.println("copies, once more: " + last);
+      System.out.println("scrubbing the replicas again: " + last);
       if (hasSeenAll && last.contains(REPAIRED)) {
         throw new VerificationException("replicas differ after their repair: " + last);
       }

@@ -71,7 +71,7 @@ final class ShellProcessLauncher implements AutoCloseable {
       }
       output.append(line);
     }
-    throw new IOException("the shell has ended");
+    throw new IOException("the shell that starts the benchmark's processes has exited");
   }
 
   private static String quoted(List<String> words) {

@@ -34,10 +34,10 @@ public final class VirtualNetwork {
    */
   static VirtualNetwork create(ShellProcessLauncher shell, String prefix) throws IOException {
     if (!"root".equals(System.getProperty("user.name"))) {
-      throw new IllegalStateException("needs root, to give each node a network of its own");
+      throw new IllegalStateException("this benchmark needs root to create a network namespace for each node");
     }
     if (!Files.isWritable(Path.of("/dev/fuse"))) {
-      throw new IllegalStateException("needs /dev/fuse, to mount");
+      throw new IllegalStateException("this benchmark needs /dev/fuse to mount volumes");
     }
     VirtualNetwork n = new VirtualNetwork(shell, prefix);
     try {

@@ -95,7 +95,7 @@ final class SequentialWriteWorkload {
     try (var in = Files.newInputStream(path)) {
       for (int i = 0; i < pieces; i++) {
         if (!ByteBuffer.wrap(in.readNBytes(pieceBytes)).equals(expected.clear().putInt(0, i))) {
-          throw new VerificationException(path + ": piece " + i + " is not what was written");
+          throw new VerificationException(path + ": block " + i + " is not what was written");
         }
       }
     }

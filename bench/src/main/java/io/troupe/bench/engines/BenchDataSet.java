@@ -45,7 +45,7 @@ final class BenchDataSet {
             SMALL,
             (int) ((records - middle.endRecord()) / SMALL));
     if (small.count() < 1) {
-      throw new IllegalArgumentException("--records must be 5000 at least");
+      throw new IllegalArgumentException("--records must be at least 5000");
     }
     long coprime = STRIDE;
     while (greatestDivisor(coprime, records) != 1) {

@@ -47,7 +47,7 @@ final class DataSetScalingWorkload implements EngineWorkload {
       byte[] value = engine.get(data.key(number));
       VerificationException.throwUnless(
           value != null && KeyValueGenerator.sum(value) == KeyValueGenerator.sumOf(number),
-          "a record is gone");
+          "a written record is missing from the store");
     }
     return done;
   }

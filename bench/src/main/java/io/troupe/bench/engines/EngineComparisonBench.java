@@ -107,7 +107,7 @@ public final class EngineComparisonBench implements Callable<Integer> {
     }
     BenchRunOptions.clearProgress();
     System.out.printf(
-        "engines: medians of %d rounds, %,d records; a goal is reached from 1 on%n%s",
+        "engines: medians of %d rounds, %,d records; a ratio of 1 or more meets the goal%n%s",
         options.rounds(1), records, engineComparisonReport.table());
     options.write(engineComparisonReport.json(options.rounds(1), records));
     failures.forEach(f -> System.err.println("engines: " + f));
@@ -233,7 +233,7 @@ public final class EngineComparisonBench implements Callable<Integer> {
   private CommandLine.ParameterException usageError(String message) {
     CommandSpec known = spec;
     if (known == null) {
-      throw new IllegalStateException("not started as a command");
+      throw new IllegalStateException("the benchmark was not started from the command line");
     }
     return new CommandLine.ParameterException(known.commandLine(), message);
   }

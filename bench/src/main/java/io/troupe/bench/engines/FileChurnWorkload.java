@@ -58,7 +58,7 @@ final class FileChurnWorkload implements EngineWorkload {
         engine.write(batch);
       }
       if (first < files && first % (100 * FILES_PER_BATCH) == 0) {
-        VerificationException.throwUnless(engine.get(inode(first)) != null, "a file is gone");
+        VerificationException.throwUnless(engine.get(inode(first)) != null, "a file's record is missing from the store");
       }
     }
   }

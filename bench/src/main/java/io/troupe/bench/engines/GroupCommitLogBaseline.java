@@ -94,7 +94,7 @@ final class GroupCommitLogBaseline implements BenchKeyValueStore {
   private void append(BenchWriteBatch.Operation o) {
     byte[] value = o.value();
     if (value == null) {
-      throw new IllegalArgumentException("a log does not delete");
+      throw new IllegalArgumentException("the append-only log baseline does not support deletes");
     }
     collecting.bytes.putInt(o.key().length).putInt(value.length).put(o.key()).put(value);
   }
@@ -146,7 +146,7 @@ final class GroupCommitLogBaseline implements BenchKeyValueStore {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
-    throw new UnsupportedOperationException("a log has no index");
+    throw new UnsupportedOperationException("the append-only log baseline does not support point reads");
   }
 
   /** Visits all records in write order, ignoring the range. */

@@ -76,7 +76,7 @@ final class MixedReadWriteWorkload implements EngineWorkload {
         threadStats.reads.recordValue(System.nanoTime() - before);
         VerificationException.throwUnless(
             value != null && KeyValueGenerator.sum(value) == KeyValueGenerator.sumOf(number),
-            "a record is gone");
+            "a written record is missing from the store");
       } else {
         long number =
             (done & 2) == 0
@@ -108,7 +108,7 @@ final class MixedReadWriteWorkload implements EngineWorkload {
       byte[] value = engine.get(data.key(i));
       VerificationException.throwUnless(
           value != null && KeyValueGenerator.sum(value) == KeyValueGenerator.sumOf(i),
-          "an added record is gone");
+          "a record added during the run is missing from the store");
     }
   }
 }

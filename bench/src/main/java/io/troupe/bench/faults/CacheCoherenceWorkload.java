@@ -49,7 +49,7 @@ final class CacheCoherenceWorkload extends VerifyingWorkload {
 
   @Override
   void reopen() {
-    IOException gone = new IOException("its mount has gone");
+    IOException gone = new IOException("the workload's mount is no longer available");
     Stream.concat(contents.stream(), logs.stream()).forEach(file -> closeAfter(gone, file));
     contents.clear();
     logs.clear();

@@ -125,7 +125,7 @@ final class RandomOverwriteWorkload extends VerifyingWorkload {
       boolean isOfPart = number % STEP == part || number == 0;
       if (!isOfPart || number < synced[part] || number > attempted[part]) {
         throw new VerificationException(
-            "%s: part %d has write %d at byte %d, %d is synced and %d the last one"
+            "%s: part %d has write %d at byte %d, expected one from %d (last synced) to %d (last attempted)"
                 .formatted(path, part, number, 8 * i, synced[part], attempted[part]));
       }
     }

@@ -141,7 +141,7 @@ final class ActorMessagingBaseline implements AutoCloseable {
 
   private void acquire(int n) throws InterruptedException, TimeoutException {
     if (!free.tryAcquire(n, 30, TimeUnit.SECONDS)) {
-      throw new TimeoutException("no answer");
+      throw new TimeoutException("the baseline actors did not answer");
     }
   }
 

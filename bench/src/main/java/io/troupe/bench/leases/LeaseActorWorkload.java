@@ -191,7 +191,7 @@ final class LeaseActorWorkload implements AutoCloseable {
 
   private void acquire(int n) throws InterruptedException, TimeoutException {
     if (!free.tryAcquire(n, 30, TimeUnit.SECONDS)) {
-      throw new TimeoutException("no answer");
+      throw new TimeoutException("the lease actors did not answer");
     }
   }
 

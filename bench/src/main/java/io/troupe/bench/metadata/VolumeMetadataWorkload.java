@@ -137,6 +137,6 @@ final class VolumeMetadataWorkload {
       last = page.last();
     }
     VerificationException.throwUnless(
-        found.equals(expected), found.size() + " files are there, not " + expected.size());
+        found.equals(expected), found.size() + " files exist, expected " + expected.size());
   }
 }

@@ -75,7 +75,7 @@ final class MkdirRenameWorkload {
     }
     int links = await(fs.getAttributes(parent)).nlink();
     VerificationException.throwUnless(
-        links == made + 2, made + " directories were made, " + links + " links");
+        links == made + 2, made + " directories were created, but their parent has " + links + " links");
     return nanos.build().toArray();
   }
 

@@ -53,7 +53,7 @@ final class PageCacheEvictor {
     } catch (IOException | RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {
-      throw new IllegalStateException("a system call cannot throw", e);
+      throw new IllegalStateException("unexpected exception from a native call", e);
     }
     if (outcome != 0) {
       throw new IOException("posix_fadvise of " + file + ": error " + outcome);

@@ -30,7 +30,7 @@ public final class BenchmarkComparison {
   /** Adds a workload with one pass per system, in the systems' order. */
   public void add(String work, Pass... passes) {
     if (passes.length != systems.size()) {
-      throw new IllegalArgumentException(passes.length + " passes for " + systems);
+      throw new IllegalArgumentException("expected one pass per system, but got " + passes.length + " for " + systems);
     }
     workloads.add(new Workload(work, List.of(passes)));
   }

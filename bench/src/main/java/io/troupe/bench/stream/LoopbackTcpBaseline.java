@@ -108,7 +108,7 @@ final class LoopbackTcpBaseline implements BenchTransport, AutoCloseable {
   private static void fill(SocketChannel from, ByteBuffer into) throws IOException {
     while (into.hasRemaining()) {
       if (from.read(into) < 0) {
-        throw new EOFException("the other end has closed");
+        throw new EOFException("the peer closed the connection");
       }
     }
   }

@@ -57,7 +57,7 @@ final class BytecodeTypeConverter {
       case LONG -> CD_Long;
       case FLOAT -> CD_Float;
       case DOUBLE -> CD_Double;
-      case REFERENCE, VOID -> throw new IllegalArgumentException(primitive + " has no wrapper");
+      case REFERENCE, VOID -> throw new IllegalArgumentException(primitive + " has no wrapper class to box it in");
     };
   }
 }

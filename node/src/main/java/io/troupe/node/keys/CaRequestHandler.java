@@ -161,12 +161,12 @@ public final class CaRequestHandler {
   private String invite(CaEndpoint at, Set<Role> roles, Duration valid) {
     if (roles.isEmpty() || !valid.isPositive() || valid.compareTo(MAX_TOKEN_LIFETIME) > 0) {
       throw new IllegalArgumentException(
-          "a token needs at least one role and can be valid for at most one day");
+          "a join token needs at least one role and can be valid for at most one day");
     }
     unusedTokens.values().removeIf(this::isExpired);
     if (unusedTokens.size() >= MAX_UNUSED_TOKENS) {
       throw new IllegalArgumentException(
-          MAX_UNUSED_TOKENS + " tokens are unused: use some of them, or wait until they expire");
+          MAX_UNUSED_TOKENS + " join tokens are unused: use some of them, or wait until they expire");
     }
     JoinToken token =
         JoinToken.generate(at.seed(), at.port(), authority, roles, clock.instant().plus(valid));

@@ -33,7 +33,7 @@ final class PrefixedBase64Codec {
   static DataInputStream decode(String prefix, String text) throws IOException {
     String joined = text.replaceAll("\\s", "");
     if (!joined.startsWith(prefix)) {
-      throw new IOException("wrong prefix");
+      throw new IOException("the token or login string has the wrong prefix");
     }
     return new DataInputStream(
         new ByteArrayInputStream(Base64.getUrlDecoder().decode(joined.substring(prefix.length()))));

@@ -314,7 +314,7 @@ final class NodeKeyEnrolment {
   private TlsCredentials fetch(JoinToken token) throws IOException {
     if (!token.roles().containsAll(options.roles())) {
       throw new IOException(
-          "the token is for %s, not for %s"
+          "the token is for %s, not for %s; create one for these roles with troupe invite --roles"
               .formatted(
                   CertificateSubject.kind(token.roles()),
                   CertificateSubject.kind(options.roles())));

@@ -121,7 +121,7 @@ final class CaRequestHandlerTest {
   @Test
   void nameCannotInjectSubjectAttributes() {
     assertThatThrownBy(() -> request(DIR, CaRequestHandler.CREATE, "x,OU=dir", PUBLIC))
-        .hasMessageContaining("a name has");
+        .hasMessageContaining("the name of a key has");
   }
 
   @Test

@@ -41,7 +41,7 @@ final class CatalogMembershipUpdates {
       return Result.failed(Errno.ENOENT, "no partition " + name);
     }
     if (volume.get().state() != VolumeRecord.State.ACTIVE) {
-      return Result.failed(Errno.EAGAIN, "volume " + volumeName + " is not active");
+      return Result.failed(Errno.EAGAIN, "volume " + volumeName + " is not active: it is being created or removed");
     }
     return changed(state, "partition " + name, Role.MRC, partition.get(), change, online)
         .map(changed -> changed.map(p -> state.with(volume.get().with(number, p))));
@@ -101,7 +101,7 @@ final class CatalogMembershipUpdates {
         ? Result.ok(nodes)
         : Result.failed(
             Errno.EAGAIN,
-            "%s would have only %d of %d members online"
+            "%s would have only %d of %d members online, which is no quorum; start the offline nodes first"
                 .formatted(what, onlineCount, nodes.size()));
   }
 

@@ -371,7 +371,7 @@ final class ClusterCatalogBehavior
   private Result<VolumeRecord> noSpace() {
     return leadership.group().isHandingOverForSpace()
         ? Result.failed(
-            Errno.EAGAIN, "a node with free space is about to take over the DIR; try again")
+            Errno.EAGAIN, "a node with free disk space is about to take over the cluster registry (DIR); try again")
         : Result.failed(
             Errno.ENOSPC,
             "the disk of the node that serves the DIR is nearly full, or the disks of most"
@@ -402,7 +402,7 @@ final class ClusterCatalogBehavior
       return Effect()
           .reply(
               command.replyTo(),
-              Result.failed(Errno.EAGAIN, "too many volume removals are in progress"));
+              Result.failed(Errno.EAGAIN, "too many volume removals are in progress; try again later"));
     }
     if (already) {
       removers.add(removing.id(), command.replyTo());

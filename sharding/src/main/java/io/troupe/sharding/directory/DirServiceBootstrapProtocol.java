@@ -88,7 +88,7 @@ final class DirServiceBootstrapProtocol {
     if (conflicting.formed()) {
       DirServiceMemberList others = DirServiceMemberList.formedWithout(conflicting.nodes(), self);
       return others.nodes().isEmpty()
-          ? new Action.Refuse("this node was the only DIR member and has lost its DIR state")
+          ? new Action.Refuse("this node was the only DIR member and has lost its DIR state (the registry of nodes and volumes)")
           : new Action.Write(others);
     }
     return conflicting.nodes().contains(self)

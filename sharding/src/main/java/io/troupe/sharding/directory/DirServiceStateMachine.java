@@ -135,10 +135,10 @@ final class DirServiceStateMachine {
     boolean registered = state.services().stream().anyMatch(s -> s.node().equals(service.node()));
     if (!registered && state.services().size() >= limits.maxServices()) {
       return Result.failed(
-          Errno.EAGAIN, "the DIR has its maximum of " + limits.maxServices() + " services already");
+          Errno.EAGAIN, "the cluster registry (DIR) has its maximum of " + limits.maxServices() + " nodes already");
     }
     if (!registered && isFull(state.with(service))) {
-      return Result.failed(Errno.EAGAIN, "the DIR is full");
+      return Result.failed(Errno.EAGAIN, "the cluster registry (DIR) is full; remove unused volumes");
     }
     LastHeartbeat last = heartbeats.get(service.node());
     Instant since =
@@ -312,7 +312,7 @@ final class DirServiceStateMachine {
       return Result.failed(Errno.ENOENT, "no node " + node);
     }
     if (status(found.get(), now).online()) {
-      return Result.failed(Errno.EBUSY, "node " + node + " is online");
+      return Result.failed(Errno.EBUSY, "node " + node + " is online; only an offline node can be decommissioned");
     }
     heartbeats.remove(node);
     aheadMillis.remove(node);
@@ -494,7 +494,7 @@ final class DirServiceStateMachine {
     }
     if (isBusy(state)) {
       return Result.failed(
-          Errno.EAGAIN, MAX_PENDING_VOLUMES + " volumes are already being created or removed");
+          Errno.EAGAIN, MAX_PENDING_VOLUMES + " volumes are already being created or removed; try again later");
     }
     // The same check as in file placement: a volume in which no file can be created is useless.
     int width = policy.striping().width();
@@ -503,7 +503,7 @@ final class DirServiceStateMachine {
       long registered = state.services().stream().filter(s -> s.has(Role.OSD)).count();
       return Result.failed(
           registered < width ? Errno.EINVAL : Errno.EAGAIN,
-          "width %d needs as many OSDs, but only %d of %d are online"
+          "stripe width %d needs as many OSDs, but only %d of %d are online"
               .formatted(width, online, registered));
     }
     Result<VolumeRecord> planned =
@@ -512,7 +512,7 @@ final class DirServiceStateMachine {
             .map(parts -> new VolumeRecord(id, name, policy, parts, VolumeRecord.State.CREATING));
     return planned instanceof Result.Ok<VolumeRecord>(VolumeRecord volume)
             && isFull(state.with(volume))
-        ? Result.failed(Errno.ENOSPC, "the DIR is full")
+        ? Result.failed(Errno.ENOSPC, "the cluster registry (DIR) is full; remove unused volumes")
         : planned;
   }
 

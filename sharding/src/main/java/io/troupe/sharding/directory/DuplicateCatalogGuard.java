@@ -43,7 +43,7 @@ public final class DuplicateCatalogGuard {
       int theirs = DirServiceReplicaCount.ofRoles(m.getRoles());
       if (other && m.hasRole(Role.DIR.label()) && theirs != replicas) {
         throw new IllegalStateException(
-            "troupe.directory.replicas is %d here, but %d on node %s"
+            "troupe.directory.replicas is %d here, but %d on node %s; use the same value on all nodes with role dir"
                 .formatted(replicas, theirs, m.address().hostPort()));
       }
     }
@@ -57,11 +57,11 @@ public final class DuplicateCatalogGuard {
         int theirs = DirServiceReplicaCount.ofRoles(m.getRoles());
         if (theirs > 1) {
           throw new IllegalStateException(
-              "troupe.directory.replicas is 1 here, but %d on node %s"
+              "troupe.directory.replicas is 1 here, but %d on node %s; use the same value on all nodes with role dir"
                   .formatted(theirs, m.address().hostPort()));
         }
         throw new IllegalStateException(
-            "node " + m.address().hostPort() + " has role dir already; a cluster has exactly one");
+            "node " + m.address().hostPort() + " has role dir already; a cluster has exactly one such node unless troupe.directory.replicas is 3 or more");
       }
       joined |= other && m.isOlderThan(cluster.selfMember());
     }

@@ -59,7 +59,7 @@ final class VolumeLifecycleRequester {
               timers.startSingleTimer(
                   Result.failed(
                       Errno.ETIMEDOUT,
-                      "the partition did not answer within " + REPLY_TIMEOUT.toSeconds() + " s"),
+                      "the volume's metadata partition did not answer within " + REPLY_TIMEOUT.toSeconds() + " s"),
                   REPLY_TIMEOUT);
               return Behaviors.receiveMessage(
                   result -> {

@@ -64,7 +64,7 @@ final class GroupMessageTransport implements AutoCloseable {
       return SerializationExtension.get(system.classicSystem())
           .serializerFor(ReplicationGroupHostCommand.Envelope.class);
     } catch (NotSerializableException e) {
-      throw new IllegalStateException("messages of groups have no serializer", e);
+      throw new IllegalStateException("no serializer is configured for replication messages", e);
     }
   }
 

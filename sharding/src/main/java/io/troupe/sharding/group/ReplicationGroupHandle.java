@@ -154,7 +154,7 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
         proposal ->
             proposal
                 .done()
-                .completeExceptionally(new IllegalStateException("this node has left " + id)));
+                .completeExceptionally(new IllegalStateException("this node has left the replication group " + id)));
   }
 
   @Override

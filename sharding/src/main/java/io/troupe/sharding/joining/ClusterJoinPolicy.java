@@ -153,7 +153,7 @@ final class ClusterJoinPolicy {
         }
         if (isOtherCluster(n) && localNode.seeds().contains(e.getKey())) {
           return new Action.Refuse(
-              "%s is a node of another cluster (%s) than this one was a member of (%s)"
+              "%s is a node of another cluster (%s), but this node belongs to cluster %s; check --seed and --data"
                   .formatted(
                       e.getKey(), n.cluster().orElseThrow(), localNode.cluster().orElseThrow()));
         }

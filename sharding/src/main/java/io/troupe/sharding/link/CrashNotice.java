@@ -28,7 +28,7 @@ public record CrashNotice(String secret) {
       byte[] bytes = secret.getBytes(StandardCharsets.US_ASCII);
       return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes)).getLong();
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has SHA-256", e);
+      throw new AssertionError("this JDK has no SHA-256", e);
     }
   }
 

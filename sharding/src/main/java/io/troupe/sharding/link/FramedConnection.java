@@ -149,7 +149,7 @@ final class FramedConnection implements AutoCloseable {
       writer.wire().receive(ByteBuffer.wrap(received, 0, n), plain -> reply.write(plain.get()));
     }
     if (reply.size() == 0 || reply.toByteArray()[0] != GREETING_ACK) {
-      throw new IOException("the peer did not acknowledge the greeting");
+      throw new IOException("the peer did not acknowledge the handshake");
     }
     channel.configureBlocking(false);
     return this;

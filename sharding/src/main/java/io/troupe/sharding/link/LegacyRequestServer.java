@@ -56,7 +56,7 @@ public final class LegacyRequestServer implements AutoCloseable {
       FramedConnection connection, byte[] greeting, NodeId self, ClientRequestHandler handler)
       throws IOException {
     if (!Arrays.equals(greeting, greeting(self))) {
-      throw new IOException("the client expects another node");
+      throw new IOException("the client expects another node at this address");
     }
     var link = new ServerRequestConnection(connection);
     Optional<CertificateSubject> untrusted = connection.untrustedClient();
@@ -64,7 +64,7 @@ public final class LegacyRequestServer implements AutoCloseable {
         untrusted.isPresent()
             ? handler.forUntrustedClient(untrusted.get(), link::push)
             : Optional.of(handler);
-    return link.admit(greeting, found.orElseThrow(() -> new IOException("untrusted client")));
+    return link.admit(greeting, found.orElseThrow(() -> new IOException("this node does not accept untrusted clients")));
   }
 
   /** A client's first message. It names the node, since another may have taken the port. */

@@ -82,7 +82,7 @@ class LengthPrefixedFrameCodecTest {
       byte[] bytes = ByteBuffer.allocate(8).putInt(length).array();
       assertThatThrownBy(() -> readAll(bytes, 8))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("a message of " + length + " bytes");
+          .hasMessageContaining("invalid message length of " + length + " bytes");
     }
   }
 }

@@ -302,7 +302,7 @@ public final class MountCommand implements Callable<Integer> {
     Optional<String> obstacle =
         MountTakeoverSettings.obstacle(new MountSelfAccessGuard(mountPoint), command(), config);
     if (takeOver && obstacle.isPresent()) {
-      System.err.println("troupe: this mount will end with its process: " + obstacle.get());
+      System.err.println("troupe: this mount cannot be recovered if its process crashes: " + obstacle.get());
     }
     return FuseMount.mount(
         fs,
