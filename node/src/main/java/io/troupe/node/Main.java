@@ -31,7 +31,7 @@ public final class Main {
     // Initialize logging on this thread, before several threads begin to log.
     Logger log = LoggerFactory.getLogger(Main.class);
     Thread.setDefaultUncaughtExceptionHandler(
-        (thread, why) -> onUncaughtException(log, thread, why));
+        (thread, reason) -> onUncaughtException(log, thread, reason));
     System.exit(TroupeCommand.run(args));
   }
 
@@ -63,12 +63,12 @@ public final class Main {
    * would stay in the cluster but do only part of its work. After an error such as out of memory, a
    * clean shutdown may never finish; acknowledged data is already on disk.
    */
-  private static void onUncaughtException(Logger log, Thread thread, Throwable why) {
-    if (why instanceof Error) {
+  private static void onUncaughtException(Logger log, Thread thread, Throwable reason) {
+    if (reason instanceof Error) {
       System.err.println(
-          "troupe: exiting after a fatal error in thread " + thread.getName() + ": " + why);
+          "troupe: exiting after a fatal error in thread " + thread.getName() + ": " + reason);
       Runtime.getRuntime().halt(1);
     }
-    log.error("thread={} event=ended", thread.getName(), why);
+    log.error("thread={} event=ended", thread.getName(), reason);
   }
 }

@@ -85,8 +85,8 @@ public final class ClusterViewCache implements Extension {
     view.update(received);
   }
 
-  void apply(DirectoryNews news) {
-    view.update(news);
+  void apply(DirectoryNews delta) {
+    view.update(delta);
   }
 
   /** Sets this node's id. Must be called before any component needs it. */

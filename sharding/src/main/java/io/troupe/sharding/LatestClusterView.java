@@ -45,19 +45,19 @@ public final class LatestClusterView {
   }
 
   /** Applies an update from the DIR and returns the resulting view. */
-  public synchronized DirectoryView update(DirectoryNews news) {
-    if (news.version().compareTo(view.version()) >= 0) {
+  public synchronized DirectoryView update(DirectoryNews delta) {
+    if (delta.version().compareTo(view.version()) >= 0) {
       confirmedAt = nanoClock.getAsLong();
-    } else if (news.since().equals(ViewVersion.NONE)
+    } else if (delta.since().equals(ViewVersion.NONE)
         && nanoClock.getAsLong() - confirmedAt >= ROLLBACK_DELAY.toNanos()) {
       LOG.warn(
           "known={} told={} event=directory-is-another detail=\"the DIR was restored or recreated\"",
           view.version(),
-          news.version());
+          delta.version());
       confirmedAt = nanoClock.getAsLong();
       view = DirectoryView.EMPTY;
     }
-    view = view.with(news);
+    view = view.with(delta);
     return view;
   }
 }

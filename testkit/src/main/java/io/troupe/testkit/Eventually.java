@@ -26,7 +26,7 @@ public final class Eventually {
    * @throws AssertionError on timeout, with the condition's last exception as its cause
    */
   public static void holds(String what, Duration limit, Condition condition) {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     for (long pause = FIRST_PAUSE_NANOS; ; pause = Math.min(pause * 5 / 4, MAX_PAUSE_NANOS)) {
       Exception last = null;
       try {
@@ -39,7 +39,7 @@ public final class Eventually {
       } catch (Exception e) {
         last = e;
       }
-      if (System.nanoTime() - begun > limit.toNanos()) {
+      if (System.nanoTime() - startNanos > limit.toNanos()) {
         throw new AssertionError("condition not met within " + limit.toMillis() + " ms: " + what, last);
       }
       LockSupport.parkNanos(pause);

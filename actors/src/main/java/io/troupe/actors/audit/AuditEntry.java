@@ -65,10 +65,10 @@ public record AuditEntry(
 
   /** Creates the entry for opening a file or obtaining a capability for it. */
   public static AuditEntry ofUse(Requester by, long inode, int rights) {
-    String how =
+    String access =
         ((rights & PermissionBits.READ) == 0 ? "" : "r")
             + ((rights & PermissionBits.WRITE) == 0 ? "" : "w");
-    return of(by, Action.OPEN, Target.of(inode), how);
+    return of(by, Action.OPEN, Target.of(inode), access);
   }
 
   /** Creates the entry for a client request; empty if the request is not audited. */
@@ -161,8 +161,8 @@ public record AuditEntry(
       case Result.Failed<?> f -> endedWith(f.errno().code());
       case Result.Ok<?>(CreateFileReply found) when !found.created() ->
           of(by, Action.OPEN, target, "");
-      case Result.Ok<?>(CreateFileReply made) -> withCreatedInode(made.file().attributes().inode());
-      case Result.Ok<?>(Attributes made) -> withCreatedInode(made.inode());
+      case Result.Ok<?>(CreateFileReply created) -> withCreatedInode(created.file().attributes().inode());
+      case Result.Ok<?>(Attributes created) -> withCreatedInode(created.inode());
       case Result.Ok<?>(Long inode) -> withCreatedInode(inode);
       case Result.Ok<?> done -> this;
     };

@@ -101,7 +101,7 @@ public final class CallerRunsThread extends Thread {
   }
 
   private void runTasks() {
-    long begun = nanoClock.getAsLong();
+    long startNanos = nanoClock.getAsLong();
     for (int n = 0; n < MAX_TASKS; n++) {
       Task next = tasks.poll();
       if (next != null) {
@@ -113,7 +113,7 @@ public final class CallerRunsThread extends Thread {
       } else {
         return;
       }
-      if (nanoClock.getAsLong() - begun > MAX_NANOS) {
+      if (nanoClock.getAsLong() - startNanos > MAX_NANOS) {
         return;
       }
     }

@@ -135,18 +135,18 @@ public record Acl(List<Entry> entries) {
     return applyMode(mode, 0);
   }
 
-  /** Applies a mode. The bits in {@code kept} are granted only if the entry already has them. */
-  private Acl applyMode(int mode, int kept) {
+  /** Applies a mode. The bits in {@code retainedBits} are granted only if the entry already has them. */
+  private Acl applyMode(int mode, int retainedBits) {
     int ofGroup = tagOfGroupBits();
     return new Acl(
         entries.stream()
             .map(
                 e ->
                     e.tag() == OWNER
-                        ? e.with(mode >> 6 & (e.permissions() | ~kept))
+                        ? e.with(mode >> 6 & (e.permissions() | ~retainedBits))
                         : e.tag() == ofGroup
-                            ? e.with(mode >> 3 & (e.permissions() | ~kept))
-                            : e.tag() == OTHERS ? e.with(mode & (e.permissions() | ~kept)) : e)
+                            ? e.with(mode >> 3 & (e.permissions() | ~retainedBits))
+                            : e.tag() == OTHERS ? e.with(mode & (e.permissions() | ~retainedBits)) : e)
             .toList());
   }
 

@@ -166,24 +166,24 @@ public final class FileLockTable<W> {
   }
 
   /** Removes and returns the matching waiters of one file. */
-  public List<W> removeWaiters(long inode, Predicate<W> which) {
+  public List<W> removeWaiters(long inode, Predicate<W> filter) {
     PerFileLockQueue<W> file = files.get(inode);
     if (file == null) {
       return List.of();
     }
-    List<W> gone = file.removeWaiters(w -> which.test(w.waiter()));
-    waiting -= gone.size();
+    List<W> removed = file.removeWaiters(w -> filter.test(w.waiter()));
+    waiting -= removed.size();
     prune(inode, file);
-    return gone;
+    return removed;
   }
 
   /** Removes and returns the matching waiters of all files. */
-  public List<W> removeWaiters(Predicate<W> which) {
-    List<W> gone = new ArrayList<>();
+  public List<W> removeWaiters(Predicate<W> filter) {
+    List<W> removed = new ArrayList<>();
     for (long inode : List.copyOf(contended)) {
-      gone.addAll(removeWaiters(inode, which));
+      removed.addAll(removeWaiters(inode, filter));
     }
-    return gone;
+    return removed;
   }
 
   /**

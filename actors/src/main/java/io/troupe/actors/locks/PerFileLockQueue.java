@@ -142,17 +142,17 @@ public final class PerFileLockQueue<W> {
   }
 
   /** Removes and returns the matching waiters. */
-  public List<W> removeWaiters(Predicate<BlockedRequest<W>> which) {
-    List<W> gone = new ArrayList<>();
+  public List<W> removeWaiters(Predicate<BlockedRequest<W>> filter) {
+    List<W> removed = new ArrayList<>();
     waiting.removeIf(
         w -> {
-          boolean goes = which.test(w);
-          if (goes) {
-            gone.add(w.waiter());
+          boolean matches = filter.test(w);
+          if (matches) {
+            removed.add(w.waiter());
           }
-          return goes;
+          return matches;
         });
-    return gone;
+    return removed;
   }
 
   /**

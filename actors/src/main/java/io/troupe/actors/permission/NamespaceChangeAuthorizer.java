@@ -262,17 +262,17 @@ public record NamespaceChangeAuthorizer(
               .findUnchecked(directory.target())
               .thenCompose(
                   found -> {
-                    if (!(found instanceof Result.Ok<InodePermissions>(InodePermissions it))) {
+                    if (!(found instanceof Result.Ok<InodePermissions>(InodePermissions permissions))) {
                       return AsyncResults.failed(
                           Errno.EAGAIN, "the inode of " + name + " is temporarily unavailable");
                     }
-                    if (isSticky && !identity.owns(it.attributes())) {
+                    if (isSticky && !identity.owns(permissions.attributes())) {
                       return AsyncResults.failed(Errno.EPERM, "");
                     }
                     return AsyncResults.okIf(
                         !moves
-                            || !it.attributes().isDirectory()
-                            || PosixPermissions.may(identity, it, PermissionBits.WRITE),
+                            || !permissions.attributes().isDirectory()
+                            || PosixPermissions.may(identity, permissions, PermissionBits.WRITE),
                         observed,
                         Errno.EACCES);
                   });

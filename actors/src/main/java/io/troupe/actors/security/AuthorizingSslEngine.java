@@ -202,10 +202,10 @@ final class AuthorizingSslEngine extends SSLEngine {
     }
   }
 
-  SSLException refuse(String why) {
+  SSLException refuse(String reason) {
     state = State.OVER;
-    onRefusal.accept(why);
-    return new SSLException(why);
+    onRefusal.accept(reason);
+    return new SSLException(reason);
   }
 
   @Override

@@ -99,11 +99,11 @@ public final class PeerTrustManager extends X509ExtendedTrustManager {
   /** Returns why the peer was refused, or is no longer accepted. */
   public Optional<String> refusal() {
     Optional<CertificateSubject> known = peerSubject;
-    Optional<String> over =
+    Optional<String> validityError =
         loginCertificate.flatMap(
             presented -> TlsCredentials.validityError(presented, Instant.now()));
-    if (known.isPresent() && over.isPresent()) {
-      return Optional.of("the key of " + known.get() + " " + over.get());
+    if (known.isPresent() && validityError.isPresent()) {
+      return Optional.of("the key of " + known.get() + " " + validityError.get());
     }
     return known.isPresent() && isRevoked.test(known.get())
         ? Optional.of(revokedMessage(known.get()))
@@ -121,10 +121,10 @@ public final class PeerTrustManager extends X509ExtendedTrustManager {
   private void check(X509Certificate[] chain, PathCheck path) throws CertificateException {
     Optional<CertificateSubject> presented = CertificateSubject.of(chain[0]);
     String subject = TlsErrorMessages.printable(chain[0].getSubjectX500Principal().getName());
-    String whose = "the key of " + presented.map(CertificateSubject::toString).orElse(subject);
+    String keyDescription = "the key of " + presented.map(CertificateSubject::toString).orElse(subject);
     Optional<String> invalid = TlsCredentials.validityError(chain[0], Instant.now());
     if (invalid.isPresent()) {
-      throw refuse(whose + " " + invalid.get());
+      throw refuse(keyDescription + " " + invalid.get());
     }
     List<X509Certificate> trusted = authorities.apply(List.of(chain));
     try {
@@ -139,13 +139,13 @@ public final class PeerTrustManager extends X509ExtendedTrustManager {
               .noneMatch(
                   a -> Arrays.stream(chain).anyMatch(c -> c.getIssuerX500Principal().equals(a)));
       throw refuse(
-          whose + (isForeign ? " belongs to another cluster" : " is invalid: " + e.getMessage()));
+          keyDescription + (isForeign ? " belongs to another cluster" : " is invalid: " + e.getMessage()));
     }
     if (presented.filter(isRevoked).isPresent()) {
       throw refuse(revokedMessage(presented.get()));
     }
     if (CertificateSubject.hasUnknownGrant(chain[0].getSubjectX500Principal().getName())) {
-      throw refuse(whose + " has restrictions that this release does not support");
+      throw refuse(keyDescription + " has restrictions that this release does not support");
     }
     loginCertificate =
         presented
@@ -168,9 +168,9 @@ public final class PeerTrustManager extends X509ExtendedTrustManager {
     return (X509TrustManager) factory.getTrustManagers()[0];
   }
 
-  private CertificateException refuse(String why) {
-    refusal = Optional.of(why);
-    return new CertificateException(why);
+  private CertificateException refuse(String reason) {
+    refusal = Optional.of(reason);
+    return new CertificateException(reason);
   }
 
   @Override

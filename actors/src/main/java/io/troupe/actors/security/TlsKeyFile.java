@@ -216,18 +216,18 @@ public record TlsKeyFile(Path path, Optional<Path> authorities, Optional<Path> p
    * Copies group, mode and owner as far as permitted. If the group cannot be set, the file stays
    * private.
    */
-  private static void copyOwnerAndMode(PosixFileAttributes was, Path file) throws IOException {
+  private static void copyOwnerAndMode(PosixFileAttributes previous, Path file) throws IOException {
     PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
     try {
-      view.setGroup(was.group());
-      view.setPermissions(was.permissions());
-      view.setOwner(was.owner());
+      view.setGroup(previous.group());
+      view.setPermissions(previous.permissions());
+      view.setOwner(previous.owner());
     } catch (FileSystemException e) {
       LOG.warn(
           "directory={} event=renewed-key-has-another-owner was={}:{}",
           file.getParent(),
-          was.owner(),
-          was.group());
+          previous.owner(),
+          previous.group());
     }
   }
 }

@@ -165,8 +165,8 @@ final class AeronOsdLink implements OsdLink {
       return 0;
     }
     if (routing.isCompletedExceptionally()) {
-      Throwable why = routing.exceptionNow();
-      fail(why.getMessage() == null ? why.toString() : why.getMessage());
+      Throwable reason = routing.exceptionNow();
+      fail(reason.getMessage() == null ? reason.toString() : reason.getMessage());
       return 1;
     }
     OsdStreamRoute r = routing.join();
@@ -242,18 +242,18 @@ final class AeronOsdLink implements OsdLink {
     if (in == null) {
       return 0;
     }
-    TlsTunnel through = tunnel;
-    if (in.poll(through == null ? frameAssembler : through, FRAGMENTS_PER_POLL) > 0) {
+    TlsTunnel currentTunnel = tunnel;
+    if (in.poll(currentTunnel == null ? frameAssembler : currentTunnel, FRAGMENTS_PER_POLL) > 0) {
       protocol.onReceived(now);
       if (route != null && !route.sameHost()) {
         // The OSD is waiting for a flow control update.
         PollerWakeupRegistry.wake(route.listener());
       }
     }
-    if (through != null && through.isClosed()) {
+    if (currentTunnel != null && currentTunnel.isClosed()) {
       fail("the TLS session has ended");
-    } else if (through != null) {
-      var unused = through.flush();
+    } else if (currentTunnel != null) {
+      var unused = currentTunnel.flush();
     }
     protocol.sendPending(now);
     if (protocol.isOpen() && in.hasNoImages()) {
@@ -288,8 +288,8 @@ final class AeronOsdLink implements OsdLink {
     return serverWakes ? PollerIdleStrategy.Urgency.WOKEN : PollerIdleStrategy.Urgency.OPEN;
   }
 
-  private void fail(String why) {
-    protocol.fail(why);
+  private void fail(String reason) {
+    protocol.fail(reason);
   }
 
   /** The likely cause of a time-out and its remedy, judged by how far the connection got. */
@@ -324,14 +324,14 @@ final class AeronOsdLink implements OsdLink {
   }
 
   @Override
-  public void close(String why, Executor blocking) {
+  public void close(String reason, Executor blocking) {
     reportFailure();
     if (!protocol.isOpen()) {
       backoffUntil = System.nanoTime() + RECONNECT_BACKOFF_NANOS;
     }
     OsdStreamRoute r = route;
     try {
-      protocol.close(why);
+      protocol.close(reason);
       if (requests != null) {
         requests.close();
       } else if (r != null && publicationId != 0) {

@@ -218,8 +218,8 @@ public final class AppendOffsetAllocator {
   }
 
   private long offsetFor(ObjectRequest.Append a, long wanted, long known) {
-    Reservation mine = lastByWriter.get(a.writer());
-    return mine != null && mine.canReuse(a, known) ? mine.range().begin() : Math.max(known, wanted);
+    Reservation lastReservation = lastByWriter.get(a.writer());
+    return lastReservation != null && lastReservation.canReuse(a, known) ? lastReservation.range().begin() : Math.max(known, wanted);
   }
 
   /**
@@ -230,8 +230,8 @@ public final class AppendOffsetAllocator {
       ObjectRequest request, ObjectRequest.Append a, long wanted, long known, Target<E> object)
       throws E {
     int length = request.lengthBytes();
-    Reservation mine = lastByWriter.get(a.writer());
-    return (mine != null && mine.canReuse(a, known) && mine.range().begin() + a.before() == wanted)
+    Reservation lastReservation = lastByWriter.get(a.writer());
+    return (lastReservation != null && lastReservation.canReuse(a, known) && lastReservation.range().begin() + a.before() == wanted)
         || (assignedRanges.stream().noneMatch(r -> r.overlaps(wanted, wanted + length))
             // Data may predate this state, if the OSD of the first part has forgotten the end of
             // the file.

@@ -30,10 +30,10 @@ final class ClientWakeupFile implements AutoCloseable {
     Path directory = MediaDriverDirectories.uniquePath(base);
     try {
       Files.createDirectory(directory);
-      ClientWakeupFile made =
+      ClientWakeupFile created =
           new ClientWakeupFile(directory, MediaDriverDirectories.lock(directory));
-      poller.useSignal(WakeupSignal.FutexSignal.create(made.file()));
-      return Optional.of(made);
+      poller.useSignal(WakeupSignal.FutexSignal.create(created.file()));
+      return Optional.of(created);
     } catch (IOException | UncheckedIOException e) {
       IoUtil.delete(directory.toFile(), true);
       return Optional.empty();

@@ -24,11 +24,11 @@ final class FrameAssembler implements FragmentHandler {
     Optional<PayloadReceiver> begin(FrameHeader frame, int session);
 
     /** Reports data that is not a valid frame. Its sender waits for a reply that cannot be sent. */
-    default void malformed(int session, String why) {}
+    default void malformed(int session, String reason) {}
 
     /** Reports data that the TLS layer has rejected and already logged. */
-    default void refused(int session, String why) {
-      malformed(session, why);
+    default void refused(int session, String reason) {
+      malformed(session, reason);
     }
   }
 
@@ -47,11 +47,11 @@ final class FrameAssembler implements FragmentHandler {
     void complete();
 
     /** Reports that the message does not match its header, or will never be complete. */
-    void damaged(String why);
+    void damaged(String reason);
 
     /** Reports that the {@link #memory} is not writable, so a retry would not help. */
-    default void unusable(String why) {
-      damaged(why);
+    default void unusable(String reason) {
+      damaged(reason);
     }
   }
 
@@ -135,8 +135,8 @@ final class FrameAssembler implements FragmentHandler {
   }
 
   /** Reports that no further data of the session can be read. */
-  void refused(int session, String why) {
-    frameHandler.refused(session, why);
+  void refused(int session, String reason) {
+    frameHandler.refused(session, reason);
   }
 
   private Optional<PartialFrame> begin(DirectBuffer buffer, int offset, int length, int session) {

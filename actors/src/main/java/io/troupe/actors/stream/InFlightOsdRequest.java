@@ -103,10 +103,10 @@ final class InFlightOsdRequest implements ObjectResponder {
   }
 
   /** Fails the request unless it has already started. */
-  void drop(String why) {
+  void drop(String reason) {
     if (state.compareAndSet(State.WAITS, State.OVER)) {
       payload.close();
-      replySink.failed(this, Errno.ETIMEDOUT, why);
+      replySink.failed(this, Errno.ETIMEDOUT, reason);
     }
   }
 

@@ -210,9 +210,9 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
   }
 
   @Override
-  public void close(String why, Executor blocking) {
+  public void close(String reason, Executor blocking) {
     if (endReason == null) {
-      endReason = why;
+      endReason = reason;
     }
     String text = endReason();
     window.end().forEach(p -> p.fail(Errno.ETIMEDOUT, text));

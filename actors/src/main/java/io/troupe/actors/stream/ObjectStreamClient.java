@@ -141,14 +141,14 @@ public final class ObjectStreamClient implements AutoCloseable {
     if (current != null && !current.isReplaceable(System.nanoTime())) {
       return current;
     }
-    Optional<ObjectStreamServer> here =
+    Optional<ObjectStreamServer> localServer =
         direct && osd.hostId().equals(hostId)
             ? ObjectStreamServer.ofThisProcess(osd)
                 .filter(server -> server.settings().directory().equals(settings.directory()))
             : Optional.empty();
     CompletableFuture<OsdStreamRoute> routing = new CompletableFuture<>();
     OsdLink c =
-        here.<OsdLink>map(server -> new InProcessOsdLink(osd, server, settings))
+        localServer.<OsdLink>map(server -> new InProcessOsdLink(osd, server, settings))
             .orElseGet(
                 () ->
                     new AeronOsdLink(
@@ -159,7 +159,7 @@ public final class ObjectStreamClient implements AutoCloseable {
                         routing,
                         poller.idle(),
                         unreachable));
-    if (poller.add(c) && here.isEmpty()) {
+    if (poller.add(c) && localServer.isEmpty()) {
       var unused = routing.completeAsync(() -> route(osd), connecting);
     }
     return c;

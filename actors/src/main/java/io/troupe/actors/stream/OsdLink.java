@@ -35,5 +35,5 @@ interface OsdLink {
    *
    * @param blocking runs tasks that may wait for a driver
    */
-  void close(String why, Executor blocking);
+  void close(String reason, Executor blocking);
 }

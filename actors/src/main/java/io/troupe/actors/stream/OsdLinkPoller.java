@@ -174,19 +174,19 @@ final class OsdLinkPoller implements AutoCloseable {
   }
 
   /** Closes a link at most once, so that shared resources are not released twice. */
-  private void end(OsdLink link, String why) {
+  private void end(OsdLink link, String reason) {
     if (links.remove(link)) {
-      link.close(why, blocking);
+      link.close(reason, blocking);
     }
   }
 
   private PollerIdleStrategy.Urgency highestUrgency() {
-    PollerIdleStrategy.Urgency most = PollerIdleStrategy.Urgency.NOTHING;
+    PollerIdleStrategy.Urgency maxUrgency = PollerIdleStrategy.Urgency.NOTHING;
     for (OsdLink link : links) {
       PollerIdleStrategy.Urgency o = link.urgency();
-      most = o.compareTo(most) < 0 ? o : most;
+      maxUrgency = o.compareTo(maxUrgency) < 0 ? o : maxUrgency;
     }
-    return most;
+    return maxUrgency;
   }
 
   /** Ends the thread, and with it all links. */

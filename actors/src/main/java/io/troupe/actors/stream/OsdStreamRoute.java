@@ -45,20 +45,20 @@ record OsdStreamRoute(
    */
   static OsdStreamRoute overUdp(StreamEndpoint osd, MediaDriverLauncher.EmbeddedDriver own) {
     own.checkSpace(2); // one stream for requests, one for replies
-    InetSocketAddress there = UdpAddresses.resolve(osd.udp());
-    String here = UdpAddresses.freePortTowards(there);
+    InetSocketAddress osdAddress = UdpAddresses.resolve(osd.udp());
+    String localEndpoint = UdpAddresses.freePortTowards(osdAddress);
     Optional<AeronResponseChannelUris> responses =
         osd.responsePort() == 0
             ? Optional.empty()
             : Optional.of(
                 new AeronResponseChannelUris(
-                    new InetSocketAddress(there.getAddress(), osd.responsePort())));
+                    new InetSocketAddress(osdAddress.getAddress(), osd.responsePort())));
     SharedAeronClient client = SharedAeronClient.of(own.directory());
     own.remotePeers.incrementAndGet();
     return new OsdStreamRoute(
         client,
-        ClientReplyChannel.udp(UdpAddresses.text(there)),
-        ClientReplyChannel.udp(here),
+        ClientReplyChannel.udp(UdpAddresses.text(osdAddress)),
+        ClientReplyChannel.udp(localEndpoint),
         responses,
         PollerWakeupRegistry.Key.ofDriver(own.directory()),
         Optional.empty(),

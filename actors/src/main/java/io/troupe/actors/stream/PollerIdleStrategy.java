@@ -39,19 +39,19 @@ final class PollerIdleStrategy {
   private long lastWork = System.nanoTime();
 
   /** Switches to another wake-up signal. Thread-safe. */
-  void useSignal(WakeupSignal another) {
-    another.setState(AWAKE);
+  void useSignal(WakeupSignal newSignal) {
+    newSignal.setState(AWAKE);
     WakeupSignal former = signal;
-    signal = another;
+    signal = newSignal;
     former.wake(AWAKE); // no sender uses the old signal any more
   }
 
   /** Called by the poller after each duty cycle. */
   void idle(long work, Urgency urgency) {
-    WakeupSignal here = signal;
+    WakeupSignal localSignal = signal;
     if (work > 0) {
       tries = 0;
-      here.setState(AWAKE);
+      localSignal.setState(AWAKE);
       lastWork = System.nanoTime();
       return;
     }
@@ -61,15 +61,15 @@ final class PollerIdleStrategy {
     }
     long park = park(System.nanoTime() - lastWork, urgency);
     if (park <= SHORT_PARK) {
-      here.setState(DOZING);
-      here.sleep(DOZING, park);
-      here.setState(AWAKE);
-    } else if (here.state() != ASLEEP) {
+      localSignal.setState(DOZING);
+      localSignal.sleep(DOZING, park);
+      localSignal.setState(AWAKE);
+    } else if (localSignal.state() != ASLEEP) {
       // Poll once more: a message sent before this state became visible causes no wake-up.
-      here.setState(ASLEEP);
+      localSignal.setState(ASLEEP);
     } else {
-      here.sleep(ASLEEP, park);
-      here.setState(AWAKE);
+      localSignal.sleep(ASLEEP, park);
+      localSignal.setState(AWAKE);
     }
   }
 
@@ -105,8 +105,8 @@ final class PollerIdleStrategy {
     wakeFrom(ASLEEP);
   }
 
-  private void wakeFrom(int least) {
-    wake(signal, least);
+  private void wakeFrom(int minState) {
+    wake(signal, minState);
   }
 
   /** As {@link #wake()}, from another process. */
@@ -114,10 +114,10 @@ final class PollerIdleStrategy {
     wake(signal, DOZING);
   }
 
-  private static void wake(WakeupSignal signal, int least) {
+  private static void wake(WakeupSignal signal, int minState) {
     // A poller that announces its sleep after this point must see all earlier messages.
     VarHandle.fullFence();
-    if (signal.state() >= least) {
+    if (signal.state() >= minState) {
       signal.wake(AWAKE);
     }
   }

@@ -232,9 +232,9 @@ public final class SmallIoBatchCodec {
     return bytes.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  private static void require(boolean condition, String flaw) {
+  private static void require(boolean condition, String problem) {
     if (!condition) {
-      throw new IllegalArgumentException("malformed batch: " + flaw);
+      throw new IllegalArgumentException("malformed batch: " + problem);
     }
   }
 }

@@ -170,9 +170,9 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
     }
   }
 
-  private void timeOut(String why) {
+  private void timeOut(String reason) {
     timedOut |= !hasEnded();
-    fail(why);
+    fail(reason);
   }
 
   /** Whether it has ended because the OSD did not answer. */
@@ -180,20 +180,20 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
     return timedOut;
   }
 
-  void fail(String why) {
+  void fail(String reason) {
     if (endReason == null) {
       boolean open = phase == Phase.OPEN;
       endReason =
           (open ? "the connection to the OSD at " : "cannot connect to the OSD at ")
               + identity.address()
               + (open ? " is lost: " : ": ")
-              + why;
+              + reason;
     }
   }
 
   /** Fails all pending requests and notifies the OSD. No caller's memory is written afterwards. */
-  void close(String why) {
-    fail(why);
+  void close(String reason) {
+    fail(reason);
     String text = endReason();
     window.end().forEach(p -> p.fail(Errno.ETIMEDOUT, text));
     if (out != null && phase == Phase.OPEN) {
@@ -228,8 +228,8 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
   }
 
   @Override
-  public void malformed(int session, String why) {
-    fail("it sent " + why);
+  public void malformed(int session, String reason) {
+    fail("it sent " + reason);
   }
 
   /** Applies the window of a WELCOME or PONG; each may change it. */
@@ -241,13 +241,13 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
   }
 
   private Optional<FrameAssembler.PayloadReceiver> reply(FrameHeader frame) {
-    Optional<PendingObjectRequest> asked = window.find(frame.correlation());
-    if (asked.isEmpty()) {
+    Optional<PendingObjectRequest> pendingRequest = window.find(frame.correlation());
+    if (pendingRequest.isEmpty()) {
       // The request was abandoned, but its reply frees window space.
       var unused = window.finish(frame.correlation(), clock.getAsLong());
       return Optional.empty();
     }
-    PendingObjectRequest p = asked.get();
+    PendingObjectRequest p = pendingRequest.get();
     if (frame.errno() != 0) {
       return Optional.of(
           new ReplyReceiver(frame, p, MemorySegment.ofArray(new byte[frame.payloadLength()])));
@@ -303,18 +303,18 @@ final class StreamClientProtocol implements FrameAssembler.FrameHandler {
 
     /** Treats a damaged reply as a lost one, so that the caller retries. */
     @Override
-    public void damaged(String why) {
-      failed(Errno.ETIMEDOUT, "is damaged: " + why);
+    public void damaged(String reason) {
+      failed(Errno.ETIMEDOUT, "is damaged: " + reason);
     }
 
     @Override
-    public void unusable(String why) {
-      failed(Errno.EIO, "is unusable: " + why);
+    public void unusable(String reason) {
+      failed(Errno.EIO, "is unusable: " + reason);
     }
 
-    private void failed(Errno errno, String how) {
+    private void failed(Errno errno, String detail) {
       if (window.finish(frame.correlation(), clock.getAsLong()).isPresent()) {
-        pending.fail(errno, "the reply of " + identity.address() + " " + how);
+        pending.fail(errno, "the reply of " + identity.address() + " " + detail);
       }
     }
   }

@@ -310,9 +310,9 @@ final class StreamServerProtocol {
   }
 
   private FrameSink.SendResult grant(
-      ConnectedStreamClient connectedStreamClient, FrameHeader.Kind kind, FrameHeader asked) {
+      ConnectedStreamClient connectedStreamClient, FrameHeader.Kind kind, FrameHeader requestHeader) {
     return connectedStreamClient.send(
-        FrameHeader.grant(kind, asked, window, settings.windowRequests(), clock.getAsLong()));
+        FrameHeader.grant(kind, requestHeader, window, settings.windowRequests(), clock.getAsLong()));
   }
 
   // ---- requests and replies
@@ -360,23 +360,23 @@ final class StreamServerProtocol {
 
     /** Drops the connection, so that the client retries instead of waiting for a reply. */
     @Override
-    public void malformed(int session, String why) {
-      malformed = why;
-      refused(session, why);
+    public void malformed(int session, String reason) {
+      malformed = reason;
+      refused(session, reason);
     }
 
     @Override
-    public void refused(int session, String why) {
+    public void refused(int session, String reason) {
       ConnectedStreamClient.Origin origin = new ConnectedStreamClient.Origin(sameHost, session);
       peers
           .values()
           .removeIf(
               connectedStreamClient -> {
-                boolean is = connectedStreamClient.origin().equals(origin);
-                if (is) {
+                boolean hasOrigin = connectedStreamClient.origin().equals(origin);
+                if (hasOrigin) {
                   drop(connectedStreamClient);
                 }
-                return is;
+                return hasOrigin;
               });
     }
   }
@@ -469,8 +469,8 @@ final class StreamServerProtocol {
     }
 
     @Override
-    public void damaged(String why) {
-      LOG.warn("event=hello-refused cause={}", why);
+    public void damaged(String reason) {
+      LOG.warn("event=hello-refused cause={}", reason);
     }
   }
 
@@ -501,9 +501,9 @@ final class StreamServerProtocol {
 
     /** Makes the client retry: the header was valid, and nothing has been executed. */
     @Override
-    public void damaged(String why) {
-      malformed = kind + " of file " + request.request().file() + ": " + why;
-      request.failed(Errno.EBUSY, "the request was corrupted in transit: " + why);
+    public void damaged(String reason) {
+      malformed = kind + " of file " + request.request().file() + ": " + reason;
+      request.failed(Errno.EBUSY, "the request was corrupted in transit: " + reason);
     }
   }
 

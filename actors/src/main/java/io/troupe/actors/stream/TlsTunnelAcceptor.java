@@ -79,9 +79,9 @@ final class TlsTunnelAcceptor implements FragmentHandler {
       plain.get().onFragment(buffer, offset, length, header);
       return;
     }
-    TunnelEntry through = bySession.get(header.sessionId());
-    if (through != null) {
-      through.tunnel.onFragment(buffer, offset, length, header);
+    TunnelEntry tunnelEntry = bySession.get(header.sessionId());
+    if (tunnelEntry != null) {
+      tunnelEntry.tunnel.onFragment(buffer, offset, length, header);
       return;
     }
     if (rejectedSessions.contains(header.sessionId())) {
@@ -101,17 +101,17 @@ final class TlsTunnelAcceptor implements FragmentHandler {
     }
   }
 
-  private void begin(TlsTunnel.Preamble asked, int session) {
+  private void begin(TlsTunnel.Preamble preamble, int session) {
     try {
       if (bySession.size() >= maxTunnels) {
         throw new IllegalStateException("this OSD has reached its limit of " + maxTunnels + " TLS streams");
       }
-      if (asked.stream() < FrameHeader.FIRST_REPLY_STREAM) {
-        throw new IllegalArgumentException("stream " + asked.stream());
+      if (preamble.stream() < FrameHeader.FIRST_REPLY_STREAM) {
+        throw new IllegalArgumentException("stream " + preamble.stream());
       }
       ConnectedStreamClient.Origin origin = new ConnectedStreamClient.Origin(false, session);
-      ClientReplyChannel.check(asked.channel(), publications.source(origin));
-      long registrationId = publications.begin(origin, asked.channel(), asked.stream());
+      ClientReplyChannel.check(preamble.channel(), publications.source(origin));
+      long registrationId = publications.begin(origin, preamble.channel(), preamble.stream());
       TunnelEntry k =
           new TunnelEntry(
               TlsTunnel.accept(settings, plain.get()), registrationId, System.nanoTime());
@@ -146,9 +146,9 @@ final class TlsTunnelAcceptor implements FragmentHandler {
 
   private boolean tryAttachSender(TunnelEntry k) {
     try {
-      Optional<DatagramSender> made = publications.pollUdp(k.registrationId);
-      made.ifPresent(k.tunnel::setSender);
-      return made.isPresent();
+      Optional<DatagramSender> created = publications.pollUdp(k.registrationId);
+      created.ifPresent(k.tunnel::setSender);
+      return created.isPresent();
     } catch (IllegalStateException e) {
       k.tunnel.close();
       return true;
@@ -169,13 +169,13 @@ final class TlsTunnelAcceptor implements FragmentHandler {
         .entrySet()
         .removeIf(
             e -> {
-              boolean gone = !isAlive.test(e.getKey());
-              if (gone || e.getValue().tunnel.isClosed()) {
+              boolean isDead = !isAlive.test(e.getKey());
+              if (isDead || e.getValue().tunnel.isClosed()) {
                 close(e.getValue());
               } else {
                 var unused = e.getValue().tunnel.flush();
               }
-              return gone;
+              return isDead;
             });
   }
 

@@ -323,7 +323,7 @@ public sealed interface VolumeCommand {
    * @param most how many delegations the holder can cache
    * @param heard the numbers of the acknowledged {@link Recall}s
    * @param done the numbers of the completed recalls
-   * @param handsOver whether the holder is flushing its backlog for a recall
+   * @param handsOver whether the holder is flushing its write-back queue for a recall
    * @param releasedClaims the holder no longer uses the {@link Claim}s up to this number, and has
    *     flushed all changes that it made under them; 0 for none
    */
@@ -364,7 +364,7 @@ public sealed interface VolumeCommand {
    */
   record EndTerm(long holder, long number, ActorRef<Result<Done>> replyTo) implements Asked {
     /**
-     * The number with which a process that has replayed the holder's backlog releases its exclusive
+     * The number with which a process that has replayed the holder's write-back queue releases its exclusive
      * delegations. The lease is left to expire, because the holder's kernel may still have caches.
      */
     public static final long CLAIMS_ONLY = Long.MIN_VALUE;
@@ -410,7 +410,7 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Flushes a batch of a holder's backlog. The changes are applied in order, exactly once. The
+   * Flushes a batch of a holder's write-back queue. The changes are applied in order, exactly once. The
    * batch is accepted even on a full disk, and does not wait for the recalls that it causes.
    *
    * @param first the sequence number of the first change; a holder counts from 1 in each partition

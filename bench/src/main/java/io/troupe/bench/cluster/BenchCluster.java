@@ -275,8 +275,8 @@ public final class BenchCluster implements AutoCloseable {
     awaitFullReplication();
     String found = run("check", volume).strip();
     String last = found;
-    for (int again = 0; last.contains(REPAIRED) || last.contains(NOT_COMPARED); again++) {
-      if (again == MAX_RECHECKS) {
+    for (int retries = 0; last.contains(REPAIRED) || last.contains(NOT_COMPARED); retries++) {
+      if (retries == MAX_RECHECKS) {
         throw new VerificationException("replicas still differ or are unverified: " + last);
       }
       boolean hasSeenAll = !last.contains(NOT_COMPARED);

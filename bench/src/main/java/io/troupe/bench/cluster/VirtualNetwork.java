@@ -150,10 +150,10 @@ public final class VirtualNetwork {
           "tc -n " + where + " qdisc del dev " + device + " root");
     }
 
-    private void injectFault(String how, String undone) throws IOException {
+    private void injectFault(String faultCommand, String undoCommand) throws IOException {
       heal();
-      shell.run(how);
-      undo = undone;
+      shell.run(faultCommand);
+      undo = undoCommand;
     }
 
     /** Undoes the current network fault. */

@@ -22,11 +22,11 @@ record OsdMemoryWorkload(BenchCluster cluster, Path mount) {
 
   void run(int files) throws IOException, InterruptedException {
     System.out.println("files of 1 KiB  largest OSD, MiB: live heap  resident");
-    int made = 0;
+    int created = 0;
     for (int step = STEPS - 1; step >= 0; step--) {
       int directories = Math.ceilDiv(files >> step, FILES_PER_DIRECTORY);
-      IntStream.range(made, directories).parallel().forEach(this::fill);
-      made = directories;
+      IntStream.range(created, directories).parallel().forEach(this::fill);
+      created = directories;
       long live = 0;
       long resident = 0;
       for (BenchNodeProcess osd : cluster.osds()) {
@@ -34,7 +34,7 @@ record OsdMemoryWorkload(BenchCluster cluster, Path mount) {
         resident = Math.max(resident, number(RESIDENT, status) >> 10);
         live = Math.max(live, number(LIVE, histogram(osd)) >> 20);
       }
-      System.out.printf("%,14d  %27d  %8d%n", made * FILES_PER_DIRECTORY, live, resident);
+      System.out.printf("%,14d  %27d  %8d%n", created * FILES_PER_DIRECTORY, live, resident);
     }
   }
 
@@ -56,9 +56,9 @@ record OsdMemoryWorkload(BenchCluster cluster, Path mount) {
         new ProcessBuilder(List.of(jcmd.toString(), Long.toString(osd.pid()), "GC.class_histogram"))
             .redirectErrorStream(true)
             .start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     process.waitFor();
-    return said;
+    return output;
   }
 
   private static long number(Pattern pattern, String text) {

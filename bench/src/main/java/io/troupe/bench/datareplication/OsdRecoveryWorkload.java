@@ -174,7 +174,7 @@ record OsdRecoveryWorkload(BenchCluster cluster, Path mount, Path disk) {
 
     RecoveryTiming await() throws InterruptedException {
       long had = awaitMore(SequentialWriteWorkload.MIB);
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       long copied = 0;
       long has = had;
       while (has < COMPLETE_FRACTION * lost) {
@@ -185,8 +185,8 @@ record OsdRecoveryWorkload(BenchCluster cluster, Path mount, Path disk) {
       }
       return new RecoveryTiming(
           (has - had) / SequentialWriteWorkload.MIB,
-          (begun - removedAt) / 1e9,
-          (System.nanoTime() - begun) / 1e9,
+          (startNanos - removedAt) / 1e9,
+          (System.nanoTime() - startNanos) / 1e9,
           copied / 1e9);
     }
 

@@ -63,14 +63,14 @@ final class SequentialWriteWorkload {
   /** Writes 1 MiB at a time with one final fsync, and returns the MiB per second. */
   static double large(Path path, int mib) throws IOException {
     ByteBuffer piece = piece(MIB);
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     try (FileChannel file = create(path)) {
       for (int i = 0; i < mib; i++) {
         write(file, piece, i);
       }
       file.force(false);
     }
-    return mib * 1e9 / (System.nanoTime() - begun);
+    return mib * 1e9 / (System.nanoTime() - startNanos);
   }
 
   private static FileChannel create(Path path) throws IOException {

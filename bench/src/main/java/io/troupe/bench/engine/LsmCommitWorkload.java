@@ -79,22 +79,22 @@ final class LsmCommitWorkload implements AutoCloseable {
 
   List<Measurement> threads(int threads, int records, Duration limit) throws Exception {
     long first = next.get();
-    List<Measurement> figures =
+    List<Measurement> measurements =
         ConcurrentCommitRunner.run(
             threads,
             threads * MAX_COMMITS,
             limit,
             () -> store.commitAndWait(batch(records), Durability.SYNC));
     verifyFrom(first);
-    return figures;
+    return measurements;
   }
 
   /** Keeps the given number of commits in flight from one thread. */
   List<Measurement> window(int commits, Duration limit) throws Exception {
     long first = next.get();
     Deque<Future<Long>> inFlight = new ArrayDeque<>(commits);
-    long begun = System.nanoTime();
-    long end = begun + limit.toNanos();
+    long startNanos = System.nanoTime();
+    long end = startNanos + limit.toNanos();
     while (next.get() - first < MAX_WINDOWED && System.nanoTime() < end) {
       if (inFlight.size() == commits) {
         await(inFlight.remove());
@@ -104,7 +104,7 @@ final class LsmCommitWorkload implements AutoCloseable {
     for (Future<Long> f : inFlight) {
       await(f);
     }
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     verifyFrom(first);
     return List.of(new Measurement("", MeasurementUnit.COMMITS, (next.get() - first) / seconds));
   }

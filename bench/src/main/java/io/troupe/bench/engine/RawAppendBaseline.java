@@ -76,7 +76,7 @@ final class RawAppendBaseline implements AutoCloseable {
     int bytes = records * BenchRecordGenerator.BYTES;
     AtomicInteger next = new AtomicInteger();
     long first = stamps;
-    List<Measurement> figures =
+    List<Measurement> measurements =
         ConcurrentCommitRunner.run(
             threads,
             FILE_BYTES / bytes,
@@ -90,7 +90,7 @@ final class RawAppendBaseline implements AutoCloseable {
             });
     stamps += next.get();
     verify(bytes, next.get(), first);
-    return figures;
+    return measurements;
   }
 
   private static void stamp(ByteBuffer buffer, long number) {

@@ -84,8 +84,8 @@ final class BabuDbBenchAdapter implements BenchKeyValueStore {
   private Object openDatabase() throws ReflectiveOperationException {
     Object manager = type("api.BabuDB").getMethod("getDatabaseManager").invoke(babudb);
     Class<?> managerType = type("api.DatabaseManager");
-    Map<?, ?> there = (Map<?, ?>) managerType.getMethod("getDatabases").invoke(manager);
-    Object found = there.get("bench");
+    Map<?, ?> existing = (Map<?, ?>) managerType.getMethod("getDatabases").invoke(manager);
+    Object found = existing.get("bench");
     return found != null
         ? found
         : managerType

@@ -98,9 +98,9 @@ final class BenchDataSet {
     return prefix;
   }
 
-  long sumOf(DirectoryGroup all, int which) {
+  long sumOf(DirectoryGroup all, int directoryIndex) {
     long sum = 0;
-    long first = all.firstRecord() + (long) which * all.size();
+    long first = all.firstRecord() + (long) directoryIndex * all.size();
     for (long i = first; i < first + all.size(); i++) {
       sum += KeyValueGenerator.sumOf(i);
     }

@@ -17,11 +17,11 @@ final class BulkLoadWorkload implements EngineWorkload {
     BenchDataSet data = new BenchDataSet(setup.records());
     double cpu = ProcessResourceUsage.cpuSeconds();
     long written = ProcessResourceUsage.writtenBytes();
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     try (BenchKeyValueStore engine = setup.open()) {
       put(engine, data);
       engine.awaitIdle();
-      double seconds = (System.nanoTime() - begun) / 1e9;
+      double seconds = (System.nanoTime() - startNanos) / 1e9;
       measurements.add("load until at rest", MeasurementUnit.RECORDS, data.records / seconds);
       measurements.add(
           "load, processor time", MeasurementUnit.SECONDS, ProcessResourceUsage.cpuSeconds() - cpu);

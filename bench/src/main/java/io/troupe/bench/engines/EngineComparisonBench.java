@@ -46,7 +46,7 @@ public final class EngineComparisonBench implements Callable<Integer> {
       paramLabel = "WORK",
       description =
           "append-sync, append-os, load, reads, scans, mixed, churn, open, replay (default: all)")
-  private List<String> works = List.of();
+  private List<String> workloads = List.of();
 
   @Option(
       names = "--records",
@@ -127,9 +127,9 @@ public final class EngineComparisonBench implements Callable<Integer> {
     }
     BenchRunOptions.clearProgress();
     System.out.print(curves.table(sizes));
-    Path picture = svg;
-    if (picture != null) {
-      Files.writeString(picture, curves.svg());
+    Path chartFile = svg;
+    if (chartFile != null) {
+      Files.writeString(chartFile, curves.svg());
     }
   }
 
@@ -163,9 +163,9 @@ public final class EngineComparisonBench implements Callable<Integer> {
       this.failures = failures;
     }
 
-    void run(List<BenchEngineKind> selectedEngines, Set<EngineWorkloadKind> works)
+    void run(List<BenchEngineKind> selectedEngines, Set<EngineWorkloadKind> workloads)
         throws Exception {
-      for (EngineWorkloadKind work : works) {
+      for (EngineWorkloadKind work : workloads) {
         for (BenchEngineKind engine : selectedEngines) {
           if (engine.supports(work)) {
             run(engine, work);
@@ -222,7 +222,7 @@ public final class EngineComparisonBench implements Callable<Integer> {
 
   private Set<EngineWorkloadKind> selectedWorkloads() {
     Set<EngineWorkloadKind> chosen = EnumSet.noneOf(EngineWorkloadKind.class);
-    works.forEach(w -> chosen.add(known(w, EngineWorkloadKind::of)));
+    workloads.forEach(w -> chosen.add(known(w, EngineWorkloadKind::of)));
     return chosen.isEmpty() ? EnumSet.complementOf(EnumSet.of(EngineWorkloadKind.GROWTH)) : chosen;
   }
 

@@ -74,10 +74,10 @@ final class EngineComparisonReport {
       Map<BenchEngineKind, Double> medians = row.medians();
       row.rounds()
           .forEach(
-              (engine, figures) ->
+              (engine, measurements) ->
                   values.put(
                       engine.label(),
-                      Map.of("median", medians.getOrDefault(engine, 0.0), "rounds", figures)));
+                      Map.of("median", medians.getOrDefault(engine, 0.0), "rounds", measurements)));
       Map<String, Object> shown = new LinkedHashMap<>();
       shown.put("work", row.name());
       shown.put("unit", row.unit().label());

@@ -21,14 +21,14 @@ final class FileChurnWorkload implements EngineWorkload {
 
   @Override
   public void run(EngineBenchConfig setup, MeasurementWriter measurements) throws Exception {
-    EngineBenchConfig mine = setup.in("churn");
+    EngineBenchConfig workloadConfig = setup.in("churn");
     long files = Math.max(2 * LIVE_FILES, setup.records() / 4);
-    try (BenchKeyValueStore engine = mine.open()) {
-      try (DiskUsageSampler diskUsageSampler = DiskUsageSampler.watch(mine.directory())) {
+    try (BenchKeyValueStore engine = workloadConfig.open()) {
+      try (DiskUsageSampler diskUsageSampler = DiskUsageSampler.watch(workloadConfig.directory())) {
         churn(engine, LIVE_FILES);
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         churn(engine, files);
-        double seconds = (System.nanoTime() - begun) / 1e9;
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
         measurements.add("churn", MeasurementUnit.FILES, files / seconds);
         measurements.add("churn, most space", MeasurementUnit.SPACE, diskUsageSampler.peakMib());
       }
@@ -40,7 +40,7 @@ final class FileChurnWorkload implements EngineWorkload {
       nothing.expect("after the churn", 0, 0);
     }
     measurements.add(
-        "churn, space after close", MeasurementUnit.SPACE, DiskUsageSampler.mib(mine.directory()));
+        "churn, space after close", MeasurementUnit.SPACE, DiskUsageSampler.mib(workloadConfig.directory()));
   }
 
   private static void churn(BenchKeyValueStore engine, long files) throws Exception {
@@ -97,13 +97,13 @@ final class FileChurnWorkload implements EngineWorkload {
   }
 
   private static double list(BenchKeyValueStore engine) throws Exception {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     for (int directory = 0; directory < DIRECTORIES; directory++) {
       byte[] prefix = key(ENTRY, directory, 1 + KeyValueGenerator.NUMBER_BYTES);
       ScanVerifier nothing = ScanVerifier.ordered();
       engine.scan(prefix, KeyValueGenerator.prefixEnd(prefix), nothing);
       nothing.expect("an emptied directory", 0, 0);
     }
-    return (System.nanoTime() - begun) / 1e6;
+    return (System.nanoTime() - startNanos) / 1e6;
   }
 }

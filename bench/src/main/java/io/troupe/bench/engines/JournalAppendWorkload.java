@@ -19,13 +19,13 @@ final class JournalAppendWorkload implements EngineWorkload {
 
   @Override
   public void run(EngineBenchConfig setup, MeasurementWriter measurements) throws Exception {
-    EngineBenchConfig mine = sync ? setup.synced() : setup;
+    EngineBenchConfig workloadConfig = sync ? setup.synced() : setup;
     JournalEventGenerator journal = new JournalEventGenerator();
-    measure(mine, journal, 1, 1, mine.nanos(0.4));
-    measure(mine, journal, 1, 100, mine.nanos(0.4));
+    measure(workloadConfig, journal, 1, 1, workloadConfig.nanos(0.4));
+    measure(workloadConfig, journal, 1, 100, workloadConfig.nanos(0.4));
     for (int threads : threadCounts) {
       for (int batch : new int[] {1, 10, 100}) {
-        double rate = measure(mine, journal, threads, batch, mine.nanos(1));
+        double rate = measure(workloadConfig, journal, threads, batch, workloadConfig.nanos(1));
         measurements.add(name(threads, batch), MeasurementUnit.EVENTS, rate);
       }
     }
@@ -39,8 +39,8 @@ final class JournalAppendWorkload implements EngineWorkload {
       EngineBenchConfig setup, JournalEventGenerator journal, int threads, int batch, long nanos)
       throws Exception {
     AtomicLongArray written = new AtomicLongArray(threads);
-    EngineBenchConfig mine = setup.in("append");
-    try (BenchKeyValueStore engine = mine.open()) {
+    EngineBenchConfig workloadConfig = setup.in("append");
+    try (BenchKeyValueStore engine = workloadConfig.open()) {
       double rate =
           TimedParallelRunner.run(
               threads,
@@ -57,7 +57,7 @@ final class JournalAppendWorkload implements EngineWorkload {
       verify(engine, setup.engine() == BenchEngineKind.LOG, written);
       return rate;
     } finally {
-      BenchTempDirectory.delete(mine.directory());
+      BenchTempDirectory.delete(workloadConfig.directory());
     }
   }
 

@@ -20,19 +20,19 @@ final class JournalReplayWorkload implements EngineWorkload {
 
   @Override
   public void run(EngineBenchConfig setup, MeasurementWriter measurements) throws Exception {
-    EngineBenchConfig mine = setup.in("replay");
+    EngineBenchConfig workloadConfig = setup.in("replay");
     long[] counts;
-    try (BenchKeyValueStore engine = mine.open()) {
+    try (BenchKeyValueStore engine = workloadConfig.open()) {
       counts = write(engine, setup.records() / 2);
     }
-    try (BenchKeyValueStore engine = mine.open()) {
+    try (BenchKeyValueStore engine = workloadConfig.open()) {
       measurements.add("replay, new process", MeasurementUnit.EVENTS, replay(engine, counts));
       engine.awaitIdle();
       double unused = replayFor(engine, counts, setup.nanos(1));
       measurements.add(
           "replay, again", MeasurementUnit.EVENTS, replayFor(engine, counts, setup.nanos(1)));
     }
-    try (BenchKeyValueStore engine = mine.open()) {
+    try (BenchKeyValueStore engine = workloadConfig.open()) {
       measurements.add("replay, reopened", MeasurementUnit.EVENTS, replay(engine, counts));
     }
   }
@@ -70,7 +70,7 @@ final class JournalReplayWorkload implements EngineWorkload {
   }
 
   private static double replay(BenchKeyValueStore engine, long[] counts) throws Exception {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     long events = 0;
     ScanVerifier[] checks = new ScanVerifier[counts.length];
     for (int i = 0; i < counts.length; i++) {
@@ -81,7 +81,7 @@ final class JournalReplayWorkload implements EngineWorkload {
       engine.scan(prefix, KeyValueGenerator.prefixEnd(prefix), checks[entity]);
       events += counts[entity];
     }
-    double rate = events * 1e9 / (System.nanoTime() - begun);
+    double rate = events * 1e9 / (System.nanoTime() - startNanos);
     for (int entity = 0; entity < counts.length; entity++) {
       long sum = 0;
       for (long n = 0; n < counts[entity]; n++) {

@@ -39,7 +39,7 @@ final class LmdbBenchAdapter implements BenchKeyValueStore {
   private final Env<ByteBuffer> env;
   private final Dbi<ByteBuffer> dbi;
   private final Queue<Txn<ByteBuffer>> opened = new ConcurrentLinkedQueue<>();
-  private final ThreadLocal<ThreadState> tools = ThreadLocal.withInitial(ThreadState::new);
+  private final ThreadLocal<ThreadState> threadStates = ThreadLocal.withInitial(ThreadState::new);
 
   private LmdbBenchAdapter(Env<ByteBuffer> env) {
     this.env = env;
@@ -66,14 +66,14 @@ final class LmdbBenchAdapter implements BenchKeyValueStore {
 
   @Override
   public void write(BenchWriteBatch batch) {
-    ThreadState mine = tools.get();
+    ThreadState state = threadStates.get();
     try (Txn<ByteBuffer> txn = env.txnWrite()) {
       for (BenchWriteBatch.Operation o : batch.operations()) {
-        ByteBuffer key = fill(mine.key, o.key());
+        ByteBuffer key = fill(state.key, o.key());
         if (o.value() == null) {
           boolean unused = dbi.delete(txn, key);
         } else {
-          boolean unused = dbi.put(txn, key, fill(mine.value, o.value()));
+          boolean unused = dbi.put(txn, key, fill(state.value, o.value()));
         }
       }
       txn.commit();
@@ -82,10 +82,10 @@ final class LmdbBenchAdapter implements BenchKeyValueStore {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
-    ThreadState mine = tools.get();
-    Txn<ByteBuffer> txn = mine.read();
+    ThreadState state = threadStates.get();
+    Txn<ByteBuffer> txn = state.read();
     try {
-      ByteBuffer found = dbi.get(txn, fill(mine.key, key));
+      ByteBuffer found = dbi.get(txn, fill(state.key, key));
       return found == null ? null : copy(found);
     } finally {
       txn.reset();
@@ -94,11 +94,11 @@ final class LmdbBenchAdapter implements BenchKeyValueStore {
 
   @Override
   public void scan(byte[] from, byte[] to, Visitor visitor) {
-    ThreadState mine = tools.get();
+    ThreadState state = threadStates.get();
     ByteBuffer end = ByteBuffer.wrap(to);
-    Txn<ByteBuffer> txn = mine.read();
+    Txn<ByteBuffer> txn = state.read();
     try (Cursor<ByteBuffer> cursor = dbi.openCursor(txn)) {
-      for (boolean there = cursor.get(fill(mine.key, from), GetOp.MDB_SET_RANGE);
+      for (boolean there = cursor.get(fill(state.key, from), GetOp.MDB_SET_RANGE);
           there && cursor.key().compareTo(end) < 0;
           there = cursor.next()) {
         visitor.accept(copy(cursor.key()), copy(cursor.val()));

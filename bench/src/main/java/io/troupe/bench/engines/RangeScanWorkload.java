@@ -32,10 +32,10 @@ final class RangeScanWorkload implements EngineWorkload {
   private static void scan(
       BenchKeyValueStore engine,
       BenchDataSet.DirectoryGroup all,
-      int which,
+      int directoryIndex,
       ScanVerifier scanVerifier)
       throws Exception {
-    byte[] prefix = BenchDataSet.prefix(all.firstDirectory() + which);
+    byte[] prefix = BenchDataSet.prefix(all.firstDirectory() + directoryIndex);
     engine.scan(prefix, KeyValueGenerator.prefixEnd(prefix), scanVerifier);
   }
 

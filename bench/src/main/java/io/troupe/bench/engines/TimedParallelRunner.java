@@ -19,17 +19,17 @@ final class TimedParallelRunner {
   /** Returns the total operations per second. */
   static double run(int threads, long nanos, Worker worker) throws Exception {
     try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       List<Future<Long>> running = new ArrayList<>();
       for (int t = 0; t < threads; t++) {
         int thread = t;
-        running.add(pool.submit(() -> worker.run(thread, begun + nanos)));
+        running.add(pool.submit(() -> worker.run(thread, startNanos + nanos)));
       }
       long operations = 0;
       for (Future<Long> r : running) {
         operations += r.get();
       }
-      return operations * 1e9 / (System.nanoTime() - begun);
+      return operations * 1e9 / (System.nanoTime() - startNanos);
     }
   }
 }

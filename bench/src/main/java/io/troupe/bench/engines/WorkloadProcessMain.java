@@ -34,11 +34,11 @@ public final class WorkloadProcessMain {
 
   /** Runs the workload. An exception ends the process with exit code 1. */
   public static void main(String[] args) throws Exception {
-    PrintStream figuresOut = System.out;
+    PrintStream measurementOutput = System.out;
     // Keep the engines' own output out of the results.
     System.setOut(System.err);
     EngineBenchConfig setup = setup(Arrays.asList(args));
-    MeasurementWriter measurements = new MeasurementWriter(figuresOut);
+    MeasurementWriter measurements = new MeasurementWriter(measurementOutput);
     if (args[0].equals(FILL)) {
       CrashRecoveryWorkload.fill(setup, measurements);
       return;

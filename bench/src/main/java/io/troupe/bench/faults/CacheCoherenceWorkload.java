@@ -125,5 +125,5 @@ final class CacheCoherenceWorkload extends VerifyingWorkload {
 
   /** Does nothing, since each step verifies itself. */
   @Override
-  void compare(Path through) {}
+  void compare(Path mountedRoot) {}
 }

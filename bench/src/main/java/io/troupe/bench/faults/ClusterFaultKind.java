@@ -266,10 +266,10 @@ enum ClusterFaultKind {
       BenchNodeProcess victim,
       BenchCluster cluster,
       FaultRandomizer faultRandomizer,
-      NetworkFault how)
+      NetworkFault fault)
       throws Exception {
     long[] logged = logPositions(cluster);
-    how.inject(victim.host());
+    fault.inject(victim.host());
     sleepSeconds(faultRandomizer.outageSeconds());
     victim.host().heal();
     restartIfEvicted(cluster, victim, logged);
@@ -291,11 +291,11 @@ enum ClusterFaultKind {
     return logged;
   }
 
-  private static boolean hasLogged(BenchCluster cluster, long[] from, Pattern what)
+  private static boolean hasLogged(BenchCluster cluster, long[] from, Pattern pattern)
       throws IOException {
     boolean found = false;
     for (int i = 0; i < from.length; i++) {
-      found |= what.matcher(cluster.metadata().get(i).logFrom(from[i])).find();
+      found |= pattern.matcher(cluster.metadata().get(i).logFrom(from[i])).find();
     }
     return found;
   }

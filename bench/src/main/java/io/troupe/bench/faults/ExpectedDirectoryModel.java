@@ -86,8 +86,8 @@ final class ExpectedDirectoryModel {
   }
 
   /** Records that a call on these names has failed, and may have partly taken effect. */
-  void markIndeterminate(List<String> about) {
-    for (String name : about) {
+  void markIndeterminate(List<String> affectedNames) {
+    for (String name : affectedNames) {
       Long file = names.remove(name);
       if (file != null) {
         indeterminateFiles.add(file);
@@ -104,16 +104,16 @@ final class ExpectedDirectoryModel {
   /**
    * Compares the directory with the model.
    *
-   * @param through the directory on one of the mounts
+   * @param mountedRoot the directory on one of the mounts
    * @throws VerificationException with all differences
    */
-  void verify(Path through) throws IOException {
+  void verify(Path mountedRoot) throws IOException {
     Map<String, String> missing = new TreeMap<>();
     Map<Long, Integer> links = new HashMap<>();
     names.values().forEach(file -> links.merge(file, 1, Integer::sum));
     names.forEach((name, file) -> missing.put(name, describe(file, links)));
     Map<String, String> surplus = new TreeMap<>();
-    try (var entries = Files.newDirectoryStream(through)) {
+    try (var entries = Files.newDirectoryStream(mountedRoot)) {
       for (Path entry : entries) {
         String name = entry.getFileName().toString();
         String found = describe(entry, names.getOrDefault(name, DIRECTORY));
@@ -124,7 +124,7 @@ final class ExpectedDirectoryModel {
     }
     if (!missing.isEmpty() || !surplus.isEmpty()) {
       throw new VerificationException(
-          through + ": missing " + missing + ", not expected " + surplus);
+          mountedRoot + ": missing " + missing + ", not expected " + surplus);
     }
   }
 
@@ -150,8 +150,8 @@ final class ExpectedDirectoryModel {
       count++;
     }
     if (indeterminateFiles.contains(expected)) {
-      int least = lines.getOrDefault(expected, 0);
-      return "file " + expected + " with " + Math.min(count, least) + " lines or more";
+      int minLines = lines.getOrDefault(expected, 0);
+      return "file " + expected + " with " + Math.min(count, minLines) + " lines or more";
     }
     return at == content.length()
         ? "file %d with %d lines and %s names"

@@ -101,16 +101,16 @@ final class GitCommitWorkload extends VerifyingWorkload {
   }
 
   @Override
-  void compare(Path through) throws IOException {
-    String checked = git(through, "fsck", "--strict", "--no-dangling", "--no-progress");
-    List<String> found = new ArrayList<>(git(through, "log", "--format=%s").lines().toList());
+  void compare(Path mountedRoot) throws IOException {
+    String checked = git(mountedRoot, "fsck", "--strict", "--no-dangling", "--no-progress");
+    List<String> found = new ArrayList<>(git(mountedRoot, "log", "--format=%s").lines().toList());
     List<String> missing = new ArrayList<>(committed);
     missing.removeAll(found);
     found.removeAll(committed);
     found.removeAll(indeterminate);
     if (!missing.isEmpty() || !found.isEmpty()) {
       throw new VerificationException(
-          "%s: missing %s, not expected %s; %s".formatted(through, missing, found, checked));
+          "%s: missing %s, not expected %s; %s".formatted(mountedRoot, missing, found, checked));
     }
   }
 }

@@ -55,13 +55,13 @@ final class MetadataBurstWorkload extends VerifyingWorkload {
 
   private void burst(String name) throws IOException {
     Path here = Files.createDirectory(root.resolve(name));
-    Map<String, Long> made = new TreeMap<>();
+    Map<String, Long> created = new TreeMap<>();
     for (int i = 0; i < FILES; i++) {
       Path file = Files.write(here.resolve("new"), new byte[i % 4], StandardOpenOption.CREATE_NEW);
       Files.createLink(here.resolve("link"), file);
       Files.move(here.resolve("link"), here.resolve("f" + i), StandardCopyOption.ATOMIC_MOVE);
       Files.delete(file);
-      made.put("f" + i, i % 4L);
+      created.put("f" + i, i % 4L);
     }
     Map<String, Long> seen = new TreeMap<>();
     try (DirectoryStream<Path> all = Files.newDirectoryStream(otherRoot.resolve(name))) {
@@ -69,11 +69,11 @@ final class MetadataBurstWorkload extends VerifyingWorkload {
         seen.put(String.valueOf(file.getFileName()), Files.size(file));
       }
     }
-    if (!seen.equals(made)) {
+    if (!seen.equals(created)) {
       throw new VerificationException(
-          otherRoot + " shows " + seen + " of " + name + ", not " + made);
+          otherRoot + " shows " + seen + " of " + name + ", not " + created);
     }
-    for (String file : made.keySet()) {
+    for (String file : created.keySet()) {
       Files.delete(otherRoot.resolve(name).resolve(file));
     }
     Files.delete(here);
@@ -81,5 +81,5 @@ final class MetadataBurstWorkload extends VerifyingWorkload {
 
   /** Does nothing, since each step verifies itself. */
   @Override
-  void compare(Path through) {}
+  void compare(Path mountedRoot) {}
 }

@@ -58,8 +58,8 @@ final class NamespaceChangeWorkload extends VerifyingWorkload {
   }
 
   @Override
-  void compare(Path through) throws IOException {
-    model.verify(through);
+  void compare(Path mountedRoot) throws IOException {
+    model.verify(mountedRoot);
   }
 
   @Override
@@ -143,7 +143,7 @@ final class NamespaceChangeWorkload extends VerifyingWorkload {
   }
 
   /** Makes a call, and excludes its names from verification if it fails. */
-  private void attempt(List<String> about, Call call, Runnable onSuccess) {
-    attempt(about, call, onSuccess, () -> model.markIndeterminate(about));
+  private void attempt(List<String> affectedNames, Call call, Runnable onSuccess) {
+    attempt(affectedNames, call, onSuccess, () -> model.markIndeterminate(affectedNames));
   }
 }

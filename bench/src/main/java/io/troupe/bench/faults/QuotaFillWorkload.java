@@ -131,5 +131,5 @@ final class QuotaFillWorkload extends VerifyingWorkload {
 
   /** Does nothing, since each step verifies itself. */
   @Override
-  void compare(Path through) {}
+  void compare(Path mountedRoot) {}
 }

@@ -132,8 +132,8 @@ final class RandomOverwriteWorkload extends VerifyingWorkload {
   }
 
   @Override
-  void compare(Path through) throws IOException {
-    try (FileChannel from = FileChannel.open(through.resolve(path.getFileName()))) {
+  void compare(Path mountedRoot) throws IOException {
+    try (FileChannel from = FileChannel.open(mountedRoot.resolve(path.getFileName()))) {
       for (int part = 0; part < PARTS; part++) {
         compare(from, part);
       }

@@ -73,10 +73,10 @@ final class SqliteInsertWorkload extends VerifyingWorkload {
 
   /** Reads without locks, since all writers are paused. */
   @Override
-  void compare(Path through) throws IOException {
+  void compare(Path mountedRoot) throws IOException {
     String output =
         sqlite(
-            through,
+            mountedRoot,
             "file:" + DATABASE + "?immutable=1",
             "pragma integrity_check; select n from numbers where n % "
                 + writers
@@ -94,7 +94,7 @@ final class SqliteInsertWorkload extends VerifyingWorkload {
     if (!lines.getFirst().equals("ok") || !missing.isEmpty() || !surplus.isEmpty()) {
       throw new VerificationException(
           "%s: integrity check says %s, missing %s, not expected %s"
-              .formatted(through.resolve(DATABASE), lines.getFirst(), missing, surplus));
+              .formatted(mountedRoot.resolve(DATABASE), lines.getFirst(), missing, surplus));
     }
   }
 }

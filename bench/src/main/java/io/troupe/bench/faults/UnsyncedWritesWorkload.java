@@ -133,10 +133,10 @@ final class UnsyncedWritesWorkload extends VerifyingWorkload {
   }
 
   @Override
-  void compare(Path through) throws IOException {
+  void compare(Path mountedRoot) throws IOException {
     for (OpenFileState file : files) {
       if (file.nextPart > 0 || hasStopped()) {
-        compare(through.resolve(file.name), file);
+        compare(mountedRoot.resolve(file.name), file);
         file.nextPart = 0;
       }
     }

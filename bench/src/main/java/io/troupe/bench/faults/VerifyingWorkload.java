@@ -78,10 +78,10 @@ abstract class VerifyingWorkload {
   /**
    * Compares the actual state with the expected state.
    *
-   * @param through the working directory on one of the mounts
+   * @param mountedRoot the working directory on one of the mounts
    * @throws VerificationException with all differences
    */
-  abstract void compare(Path through) throws IOException;
+  abstract void compare(Path mountedRoot) throws IOException;
 
   /** Stops after the current call. */
   void stop() {

@@ -91,15 +91,15 @@ final class ActorMessagingBaseline implements AutoCloseable {
   }
 
   List<Measurement> negotiate(Duration limit) throws Exception {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     int count = 0;
-    while (System.nanoTime() - begun < limit.toNanos()) {
+    while (System.nanoTime() - startNanos < limit.toNanos()) {
       begin(2);
       count++;
     }
     acquire(LeaseBenchConfig.IN_FLIGHT);
     free.release(LeaseBenchConfig.IN_FLIGHT);
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     return List.of(new Measurement("", MeasurementUnit.OPERATIONS, count / seconds));
   }
 

@@ -16,9 +16,9 @@ final class ActorSystemCpuMeter {
    */
   static double shareOf(String system, Duration time) throws InterruptedException {
     long before = cpuOf(system);
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     Thread.sleep(time.compareTo(MIN_DURATION) < 0 ? MIN_DURATION : time);
-    return 100.0 * (cpuOf(system) - before) / (System.nanoTime() - begun);
+    return 100.0 * (cpuOf(system) - before) / (System.nanoTime() - startNanos);
   }
 
   private static long cpuOf(String system) {

@@ -143,9 +143,9 @@ final class LeaseActorWorkload implements AutoCloseable {
 
   List<Measurement> negotiate(Duration limit) throws Exception {
     granted.set(0);
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     int count = 0;
-    while (System.nanoTime() - begun < limit.toNanos()) {
+    while (System.nanoTime() - startNanos < limit.toNanos()) {
       acquire(1);
       LeasedResourceId cell = LeaseBenchConfig.cell(count++ % (2 * LeaseBenchConfig.IN_FLIGHT));
       open(cell);
@@ -154,7 +154,7 @@ final class LeaseActorWorkload implements AutoCloseable {
     }
     acquire(LeaseBenchConfig.IN_FLIGHT);
     free.release(LeaseBenchConfig.IN_FLIGHT);
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     VerificationException.throwUnless(
         granted.get() == count && failures.get() == 0, "not all leases were won");
     return List.of(new Measurement("", MeasurementUnit.OPERATIONS, count / seconds));

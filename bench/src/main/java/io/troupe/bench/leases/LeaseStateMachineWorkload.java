@@ -90,7 +90,7 @@ final class LeaseStateMachineWorkload {
 
   static List<Measurement> negotiate(LeaseBenchConfig leaseBenchConfig, Duration limit) {
     LeaseStateMachineWorkload p = new LeaseStateMachineWorkload(leaseBenchConfig);
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     int won = 0;
     do {
       for (int i = 0; i < LeaseBenchConfig.IN_FLIGHT; i++) {
@@ -105,8 +105,8 @@ final class LeaseStateMachineWorkload {
       }
       p.deliver();
       p.now += 1000;
-    } while (System.nanoTime() - begun < limit.toNanos());
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    } while (System.nanoTime() - startNanos < limit.toNanos());
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     return List.of(new Measurement("", MeasurementUnit.OPERATIONS, won / seconds));
   }
 

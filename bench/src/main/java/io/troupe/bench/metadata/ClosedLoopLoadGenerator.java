@@ -28,8 +28,8 @@ final class ClosedLoopLoadGenerator {
       throws Exception {
     Semaphore free = new Semaphore(inFlight);
     AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-    long begun = System.nanoTime();
-    long end = begun + limit.toNanos();
+    long startNanos = System.nanoTime();
+    long end = startNanos + limit.toNanos();
     int count = 0;
     while (failure.get() == null && count < max && (count == 0 || System.nanoTime() < end)) {
       acquire(free, 1);
@@ -42,7 +42,7 @@ final class ClosedLoopLoadGenerator {
                   });
     }
     acquire(free, inFlight);
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     Throwable e = failure.get();
     if (e != null) {
       throw new IllegalStateException("an operation failed", e);

@@ -28,7 +28,7 @@ public final class MetadataReplicationBench implements Callable<Integer> {
     Duration limit = options.limit(3);
     try (BenchTempDirectory scratch = directory.scratch();
         InProcessBenchCluster inProcessBenchCluster = InProcessBenchCluster.start(scratch)) {
-      MkdirRenameWorkload alone =
+      MkdirRenameWorkload unreplicated =
           new MkdirRenameWorkload(inProcessBenchCluster.volume("alone", 1), limit);
       MkdirRenameWorkload replicated =
           new MkdirRenameWorkload(inProcessBenchCluster.volume("replicated", 3), limit);
@@ -36,7 +36,7 @@ public final class MetadataReplicationBench implements Callable<Integer> {
       for (int threads : THREADS) {
         comparison.add(
             threads + (threads == 1 ? " thread" : " threads"),
-            () -> alone.run(threads),
+            () -> unreplicated.run(threads),
             () -> replicated.run(threads));
       }
       options.run(comparison, true);

@@ -35,7 +35,7 @@ final class MkdirRenameWorkload {
   List<Measurement> run(int threads) throws Exception {
     int pass = passes++;
     List<long[]> nanos = new ArrayList<>();
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     try (ExecutorService all = Executors.newFixedThreadPool(threads)) {
       List<Future<long[]>> running = new ArrayList<>();
       for (int t = 0; t < threads; t++) {
@@ -46,7 +46,7 @@ final class MkdirRenameWorkload {
         nanos.add(r.get(limit.toSeconds() + WAIT_SECONDS, TimeUnit.SECONDS));
       }
     }
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     long[] sorted = nanos.stream().flatMapToLong(LongStream::of).sorted().toArray();
     return List.of(
         new Measurement("", MeasurementUnit.OPERATIONS, sorted.length / seconds),
@@ -60,22 +60,22 @@ final class MkdirRenameWorkload {
     long parent = await(fs.makeDirectory(FileId.ROOT_INODE, directory, 0755, Caller.ROOT)).inode();
     long end = System.nanoTime() + limit.toNanos();
     LongStream.Builder nanos = LongStream.builder();
-    int made = 0;
+    int created = 0;
     long last = System.nanoTime();
-    while (made == 0 || last < end) {
-      Name first = Name.of("new" + made);
+    while (created == 0 || last < end) {
+      Name first = Name.of("new" + created);
       var unused = await(fs.makeDirectory(parent, first, 0755, Caller.ROOT));
       long between = System.nanoTime();
       nanos.add(between - last);
       var unusedDone =
-          await(fs.rename(parent, first, parent, Name.of("old" + made), RenameMode.NO_REPLACE));
+          await(fs.rename(parent, first, parent, Name.of("old" + created), RenameMode.NO_REPLACE));
       last = System.nanoTime();
       nanos.add(last - between);
-      made++;
+      created++;
     }
     int links = await(fs.getAttributes(parent)).nlink();
     VerificationException.throwUnless(
-        links == made + 2, made + " directories were created, but their parent has " + links + " links");
+        links == created + 2, created + " directories were created, but their parent has " + links + " links");
     return nanos.build().toArray();
   }
 

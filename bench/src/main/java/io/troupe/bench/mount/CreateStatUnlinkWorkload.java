@@ -85,8 +85,8 @@ final class CreateStatUnlinkWorkload {
 
   /** Applies an operation to each thread's files until the time limit. */
   private List<Measurement> run(Duration time, Operation operation) throws Exception {
-    long begun = System.nanoTime();
-    long end = time.equals(UNLIMITED) ? Long.MAX_VALUE : begun + time.toNanos();
+    long startNanos = System.nanoTime();
+    long end = time.equals(UNLIMITED) ? Long.MAX_VALUE : startNanos + time.toNanos();
     try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
       List<Future<Integer>> running = new ArrayList<>();
       for (int t = 0; t < threads; t++) {
@@ -97,7 +97,7 @@ final class CreateStatUnlinkWorkload {
         created[t] = running.get(t).get();
       }
     }
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     return List.of(new Measurement("", MeasurementUnit.OPERATIONS, total() / seconds));
   }
 

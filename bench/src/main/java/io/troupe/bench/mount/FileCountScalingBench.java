@@ -54,18 +54,18 @@ public final class FileCountScalingBench implements Callable<Integer> {
     System.out.printf(
         "%12s %8s %8s %8s %8s   microseconds a file%n",
         "files", "create", "stat", "list", "unlink");
-    int made = 0;
+    int created = 0;
     for (int size : sizes) {
-      IntStream.range(made, size).parallel().forEach(this::make);
-      made = Math.max(made, size);
-      int[] some = random.ints(SAMPLES, 0, made).toArray();
+      IntStream.range(created, size).parallel().forEach(this::make);
+      created = Math.max(created, size);
+      int[] some = random.ints(SAMPLES, 0, created).toArray();
       IntFunction<Path> beside = i -> file(some[i]).resolveSibling("new" + i);
       System.out.printf(
           "%,12d %8.0f %8.0f %8.0f %8.0f%n",
-          made,
+          created,
           median(i -> Files.createFile(beside.apply(i))),
           median(i -> Files.size(file(some[i]))),
-          list(made, random),
+          list(created, random),
           median(i -> Files.delete(beside.apply(i))));
     }
     return 0;
@@ -89,23 +89,23 @@ public final class FileCountScalingBench implements Callable<Integer> {
   private static double median(Call call) throws IOException {
     long[] nanos = new long[SAMPLES];
     for (int i = 0; i < SAMPLES; i++) {
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       call.with(i);
-      nanos[i] = System.nanoTime() - begun;
+      nanos[i] = System.nanoTime() - startNanos;
     }
     Arrays.sort(nanos);
     return nanos[SAMPLES / 2] / 1e3;
   }
 
   /** Lists whole directories, and returns the microseconds per name. */
-  private double list(int made, Random random) throws IOException {
-    long begun = System.nanoTime();
+  private double list(int created, Random random) throws IOException {
+    long startNanos = System.nanoTime();
     long names = 0;
     while (names < 4 * SAMPLES) {
-      try (Stream<Path> all = Files.list(top.resolve("d" + random.nextInt(made) / perDirectory))) {
+      try (Stream<Path> all = Files.list(top.resolve("d" + random.nextInt(created) / perDirectory))) {
         names += all.count();
       }
     }
-    return (System.nanoTime() - begun) / 1e3 / names;
+    return (System.nanoTime() - startNanos) / 1e3 / names;
   }
 }

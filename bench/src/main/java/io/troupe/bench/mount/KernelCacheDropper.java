@@ -12,8 +12,8 @@ import java.nio.file.Path;
 record KernelCacheDropper(boolean enabled) {
   private static final Path DROP = Path.of("/proc/sys/vm/drop_caches");
 
-  static KernelCacheDropper of(boolean leaveAlone) {
-    return new KernelCacheDropper(!leaveAlone && Files.isWritable(DROP));
+  static KernelCacheDropper of(boolean keepCaches) {
+    return new KernelCacheDropper(!keepCaches && Files.isWritable(DROP));
   }
 
   String label() {

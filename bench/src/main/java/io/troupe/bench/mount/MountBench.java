@@ -61,31 +61,31 @@ public final class MountBench implements Callable<Integer> {
     try (BenchTempDirectory a = BenchTempDirectory.in(peer);
         BenchTempDirectory b = BenchTempDirectory.in(ours)) {
       KernelCacheDropper kernelCacheDropper = KernelCacheDropper.of(warm);
-      LargeFileWorkload theirs =
+      LargeFileWorkload baselineFile =
           new LargeFileWorkload(a.resolve("big"), mebibytes, kernelCacheDropper);
-      LargeFileWorkload mine =
+      LargeFileWorkload measuredFile =
           new LargeFileWorkload(b.resolve("big"), mebibytes, kernelCacheDropper);
       BenchmarkComparison comparison = new BenchmarkComparison("mount", "peer", "ours");
       String cold = kernelCacheDropper.label();
-      comparison.add("write, 1 MiB calls, fsync", theirs::write, mine::write);
-      comparison.add("read, 1 MiB calls, " + cold, theirs::read, mine::read);
+      comparison.add("write, 1 MiB calls, fsync", baselineFile::write, measuredFile::write);
+      comparison.add("read, 1 MiB calls, " + cold, baselineFile::read, measuredFile::read);
       comparison.add(
-          "4 KiB write + fsync", () -> theirs.smallWrites(limit), () -> mine.smallWrites(limit));
+          "4 KiB write + fsync", () -> baselineFile.smallWrites(limit), () -> measuredFile.smallWrites(limit));
       for (int threads : new int[] {1, 4}) {
-        CreateStatUnlinkWorkload there =
+        CreateStatUnlinkWorkload baselineCreates =
             new CreateStatUnlinkWorkload(
                 a.resolve("many-" + threads), threads, files, limit, kernelCacheDropper);
-        CreateStatUnlinkWorkload here =
+        CreateStatUnlinkWorkload measuredCreates =
             new CreateStatUnlinkWorkload(
                 b.resolve("many-" + threads), threads, files, limit, kernelCacheDropper);
         String suffix = threads == 1 ? ", 1 thread" : ", " + threads + " threads";
-        comparison.add("create" + suffix, there::create, here::create);
-        comparison.add("stat, " + cold + suffix, there::stat, here::stat);
-        comparison.add("unlink" + suffix, there::unlink, here::unlink);
+        comparison.add("create" + suffix, baselineCreates::create, measuredCreates::create);
+        comparison.add("stat, " + cold + suffix, baselineCreates::stat, measuredCreates::stat);
+        comparison.add("unlink" + suffix, baselineCreates::unlink, measuredCreates::unlink);
       }
-      UntarWorkload untarThere = new UntarWorkload(a.resolve("tree"), tree, limit);
-      UntarWorkload untarHere = new UntarWorkload(b.resolve("tree"), tree, limit);
-      comparison.add("tree of small files", untarThere::unpack, untarHere::unpack);
+      UntarWorkload baselineUntar = new UntarWorkload(a.resolve("tree"), tree, limit);
+      UntarWorkload measuredUntar = new UntarWorkload(b.resolve("tree"), tree, limit);
+      comparison.add("tree of small files", baselineUntar::unpack, measuredUntar::unpack);
       options.run(comparison, false);
     }
     return 0;

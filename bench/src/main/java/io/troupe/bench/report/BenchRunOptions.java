@@ -48,9 +48,9 @@ public final class BenchRunOptions {
   }
 
   /** Writes the results to the {@code --json} file, if one was given. */
-  public void write(String figures) throws IOException {
+  public void write(String measurements) throws IOException {
     if (json != null) {
-      Files.writeString(json, figures);
+      Files.writeString(json, measurements);
     }
   }
 

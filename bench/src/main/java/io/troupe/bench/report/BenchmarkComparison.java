@@ -43,9 +43,9 @@ public final class BenchmarkComparison {
         BenchProgressLine.show(title, round, rounds, work.name());
         for (int turn = 0; turn < systems.size(); turn++) {
           int system = Math.floorMod(turn + round, systems.size());
-          List<Measurement> figures = work.passes().get(system).run();
+          List<Measurement> measurements = work.passes().get(system).run();
           if (round >= 0) {
-            collect(rows, work.name(), system, figures);
+            collect(rows, work.name(), system, measurements);
           }
         }
       }
@@ -55,8 +55,8 @@ public final class BenchmarkComparison {
   }
 
   private void collect(
-      Map<String, BenchmarkReport.Row> rows, String work, int system, List<Measurement> figures) {
-    for (Measurement f : figures) {
+      Map<String, BenchmarkReport.Row> rows, String work, int system, List<Measurement> measurements) {
+    for (Measurement f : measurements) {
       String name = f.name().isEmpty() ? work : work + ", " + f.name();
       rows.computeIfAbsent(name, n -> BenchmarkReport.Row.of(n, f.unit(), systems.size()))
           .values()

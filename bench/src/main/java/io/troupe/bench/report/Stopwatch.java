@@ -10,7 +10,7 @@ import java.util.Arrays;
 public final class Stopwatch {
   private final long[] nanos;
   private final long limitNanos;
-  private final long begun = System.nanoTime();
+  private final long startNanos = System.nanoTime();
   private int count;
   private long total;
   private long started;
@@ -22,7 +22,7 @@ public final class Stopwatch {
 
   /** Whether to run another operation. The first always runs, so that every pass has a result. */
   public boolean shouldContinue() {
-    return count == 0 || (count < nanos.length && System.nanoTime() - begun < limitNanos);
+    return count == 0 || (count < nanos.length && System.nanoTime() - startNanos < limitNanos);
   }
 
   public void start() {
@@ -30,9 +30,9 @@ public final class Stopwatch {
   }
 
   public void stop() {
-    long took = System.nanoTime() - started;
-    nanos[count++] = took;
-    total += took;
+    long elapsedNanos = System.nanoTime() - started;
+    nanos[count++] = elapsedNanos;
+    total += elapsedNanos;
   }
 
   public int count() {

@@ -25,13 +25,13 @@ interface BenchTransport {
   /** Waits until the oldest request is answered. */
   void receive() throws Exception;
 
-  static List<Measurement> latency(BenchTransport with, Kind kind, int bytes, Duration limit)
+  static List<Measurement> latency(BenchTransport transport, Kind kind, int bytes, Duration limit)
       throws Exception {
     Stopwatch watch = new Stopwatch(MAX_REQUESTS, limit);
     while (watch.shouldContinue()) {
       watch.start();
-      with.send(kind, bytes, watch.count());
-      with.receive();
+      transport.send(kind, bytes, watch.count());
+      transport.receive();
       watch.stop();
     }
     return List.of(
@@ -39,23 +39,23 @@ interface BenchTransport {
         new Measurement("p99", MeasurementUnit.MICROSECONDS, watch.microsAt(0.99)));
   }
 
-  static List<Measurement> throughput(BenchTransport with, Kind kind, int bytes, Duration limit)
+  static List<Measurement> throughput(BenchTransport transport, Kind kind, int bytes, Duration limit)
       throws Exception {
-    long begun = System.nanoTime();
-    long end = begun + limit.toNanos();
+    long startNanos = System.nanoTime();
+    long end = startNanos + limit.toNanos();
     int sent = 0;
     int received = 0;
     while (sent == 0 || (sent < MAX_REQUESTS && System.nanoTime() < end)) {
       if (sent - received == WINDOW) {
-        with.receive();
+        transport.receive();
         received++;
       }
-      with.send(kind, bytes, sent++);
+      transport.send(kind, bytes, sent++);
     }
     for (; received < sent; received++) {
-      with.receive();
+      transport.receive();
     }
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     return List.of(
         new Measurement(
             "", MeasurementUnit.MEBIBYTES, (double) sent * bytes / (1 << 20) / seconds));

@@ -46,12 +46,12 @@ final class LoopbackTcpBaseline implements BenchTransport, AutoCloseable {
   static LoopbackTcpBaseline open() throws IOException {
     try (ServerSocketChannel listening = ServerSocketChannel.open()) {
       listening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      SocketChannel here = SocketChannel.open(listening.getLocalAddress());
-      SocketChannel there = listening.accept();
-      here.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      there.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      Thread server = Thread.ofPlatform().name("tcp-server").daemon().start(() -> serve(there));
-      return new LoopbackTcpBaseline(here, server);
+      SocketChannel clientSocket = SocketChannel.open(listening.getLocalAddress());
+      SocketChannel serverSocket = listening.accept();
+      clientSocket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+      serverSocket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+      Thread server = Thread.ofPlatform().name("tcp-server").daemon().start(() -> serve(serverSocket));
+      return new LoopbackTcpBaseline(clientSocket, server);
     }
   }
 
@@ -67,8 +67,8 @@ final class LoopbackTcpBaseline implements BenchTransport, AutoCloseable {
         long number = header.getLong(8);
         if (kind == Kind.WRITE) {
           fill(channel, part.asByteBuffer());
-          long said = PayloadStamper.isStamped(part, number) ? number : -1;
-          drain(channel, answer.clear().putLong(said).flip());
+          long replyNumber = PayloadStamper.isStamped(part, number) ? number : -1;
+          drain(channel, answer.clear().putLong(replyNumber).flip());
         } else {
           PayloadStamper.stamp(part, number);
           drain(channel, answer.clear().putLong(number).flip(), part.asByteBuffer());

@@ -47,15 +47,15 @@ public final class StreamBench implements Callable<Integer> {
       BenchmarkComparison comparison =
           new BenchmarkComparison("stream", "TCP", "IPC", "UDP", "UDP with TLS");
       for (BenchTransport.Kind kind : BenchTransport.Kind.values()) {
-        String verb = kind.name().toLowerCase(java.util.Locale.ROOT);
+        String operation = kind.name().toLowerCase(java.util.Locale.ROOT);
         comparison.add(
-            verb + " 4 KiB",
+            operation + " 4 KiB",
             () -> BenchTransport.latency(tcp, kind, SMALL, limit),
             () -> BenchTransport.latency(ipc, kind, SMALL, limit),
             () -> BenchTransport.latency(udp, kind, SMALL, limit),
             () -> BenchTransport.latency(tls, kind, SMALL, limit));
         comparison.add(
-            verb + " 1 MiB",
+            operation + " 1 MiB",
             () -> BenchTransport.throughput(tcp, kind, LARGE, limit),
             () -> BenchTransport.throughput(ipc, kind, LARGE, limit),
             () -> BenchTransport.throughput(udp, kind, LARGE, limit),

@@ -125,8 +125,8 @@ public final class TroupeCommand implements Runnable, CommonOptions.Provider {
       try {
         return parse.apply(text);
       } catch (NumberFormatException e) {
-        String flaw = text.matches("-?[0-9]+") ? "out of range" : "not a whole number such as 1000";
-        throw new TypeConversionException("'" + text + "' is " + flaw);
+        String problem = text.matches("-?[0-9]+") ? "out of range" : "not a whole number such as 1000";
+        throw new TypeConversionException("'" + text + "' is " + problem);
       }
     };
   }
@@ -159,12 +159,12 @@ public final class TroupeCommand implements Runnable, CommonOptions.Provider {
   /** Expected failures get one line; anything else is a defect and keeps its stack trace. */
   private static int explain(Exception failure, CommandLine line, ParseResult parsed)
       throws Exception {
-    Optional<String> why = ErrorMessageFormatter.of(failure);
-    if (why.isEmpty()) {
+    Optional<String> reason = ErrorMessageFormatter.of(failure);
+    if (reason.isEmpty()) {
       throw failure;
     }
     LoggerFactory.getLogger(TroupeCommand.class).debug("event=failed", failure);
-    line.getErr().println("troupe: " + why.get());
+    line.getErr().println("troupe: " + reason.get());
     return CommandLine.ExitCode.SOFTWARE;
   }
 

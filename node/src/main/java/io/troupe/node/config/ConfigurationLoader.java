@@ -65,11 +65,11 @@ public final class ConfigurationLoader {
     try {
       return ConfigFactory.parseFile(file.toFile());
     } catch (ConfigException e) {
-      String why = String.valueOf(e.getMessage());
-      if (e.origin() != null && why.contains("':'")) {
-        why = e.origin().description() + ": put a value that contains a colon in double quotes";
+      String reason = String.valueOf(e.getMessage());
+      if (e.origin() != null && reason.contains("':'")) {
+        reason = e.origin().description() + ": put a value that contains a colon in double quotes";
       }
-      throw new ConfigurationException("cannot parse " + why, e);
+      throw new ConfigurationException("cannot parse " + reason, e);
     }
   }
 

@@ -102,22 +102,22 @@ final class SettingsSchema {
     List<String> keys = section.isResolved() ? keysOf(section).toList() : List.of(first);
     for (String key : keys) {
       String suffix = "." + key.toLowerCase(Locale.ROOT);
-      List<String> meant =
+      List<String> suggestions =
           Stream.of(defaults, internalDefaults)
               .flatMap(known -> keysOf(known.withOnlyPath(ROOT)))
               .filter(name -> name.endsWith(suffix) && !name.startsWith(PASS_THROUGH_SECTION))
               .distinct()
               .toList();
-      if (meant.contains(ROOT + suffix)) {
+      if (suggestions.contains(ROOT + suffix)) {
         throw new ConfigurationException(
             "unknown key " + key + where(value, source) + "; did you mean " + ROOT + suffix + "?");
       }
-      if (!meant.isEmpty() || defaults.getObject(ROOT).containsKey(first)) {
+      if (!suggestions.isEmpty() || defaults.getObject(ROOT).containsKey(first)) {
         LOG.warn(
             "key={}{} event=ignored-setting hint=\"give the full name, such as {}\"",
             key,
             where(value, source),
-            meant.isEmpty() ? ROOT + "." + first + ".NAME" : String.join(" or ", meant));
+            suggestions.isEmpty() ? ROOT + "." + first + ".NAME" : String.join(" or ", suggestions));
       }
     }
   }

@@ -101,12 +101,12 @@ public enum SettingsSection {
     try {
       LOG.debug("part={} settings={}", this, parse(config));
     } catch (IllegalArgumentException | ArithmeticException | ConfigException e) {
-      String why = e instanceof ArithmeticException ? "too large" : String.valueOf(e.getMessage());
-      List<String> relevantOverrides = relevantOverrides(config, why);
+      String reason = e instanceof ArithmeticException ? "too large" : String.valueOf(e.getMessage());
+      List<String> relevantOverrides = relevantOverrides(config, reason);
       // Only overrides are reported here. A component reports a missing setting when it needs it.
       if (!relevantOverrides.isEmpty()) {
         throw new ConfigurationException(
-            (why.contains("troupe.") ? why : section + ": " + why)
+            (reason.contains("troupe.") ? reason : section + ": " + reason)
                 + " ("
                 + String.join(", ", relevantOverrides)
                 + ")",
@@ -119,20 +119,20 @@ public enum SettingsSection {
    * Describes the overridden settings that the message mentions, or else all overrides in this
    * section.
    */
-  private List<String> relevantOverrides(Config config, String why) {
+  private List<String> relevantOverrides(Config config, String reason) {
     Map<String, String> all = new TreeMap<>();
     config.getConfig("troupe").entrySet().stream()
         .filter(e -> !SettingOrigin.isDefault(e.getValue()))
         .forEach(e -> all.put("troupe." + e.getKey(), SettingOrigin.of(e.getValue())));
-    Set<String> words = new HashSet<>(List.of(why.split("[^a-z-]+", -1)));
+    Set<String> words = new HashSet<>(List.of(reason.split("[^a-z-]+", -1)));
     List<String> named =
         describeOrigins(all, key -> words.contains(key.substring(key.lastIndexOf('.') + 1)));
     return named.isEmpty() ? describeOrigins(all, key -> key.startsWith(section + ".")) : named;
   }
 
-  private static List<String> describeOrigins(Map<String, String> all, Predicate<String> which) {
+  private static List<String> describeOrigins(Map<String, String> all, Predicate<String> filter) {
     return all.entrySet().stream()
-        .filter(e -> which.test(e.getKey()))
+        .filter(e -> filter.test(e.getKey()))
         .map(e -> e.getKey() + " is set in " + e.getValue())
         .toList();
   }

@@ -240,8 +240,8 @@ public final class CaRequestHandler {
   }
 
   private List<String> revoke(CertificateSubject caller, String name) throws InterruptedException {
-    List<CertificateSubject> bearers = issuedKeyRegistry.activeKeysNamed(name);
-    if (bearers.isEmpty()) {
+    List<CertificateSubject> subjects = issuedKeyRegistry.activeKeysNamed(name);
+    if (subjects.isEmpty()) {
       throw new IllegalArgumentException("no key has that name; troupe key list shows all keys");
     }
     if (name.equals(caller.name())) {
@@ -249,7 +249,7 @@ public final class CaRequestHandler {
           "a node cannot revoke its own key: revoke it on another node with role dir");
     }
     try {
-      issuedKeyRegistry.revoke(bearers);
+      issuedKeyRegistry.revoke(subjects);
     } catch (IOException e) {
       throw new IllegalArgumentException(
           "the key is revoked and %s, but this node could not store the revocation yet: %s"
@@ -260,9 +260,9 @@ public final class CaRequestHandler {
                   e.getMessage()),
           e);
     }
-    LOG.info("event=key-withdrawn of=\"{}\"", bearers.getFirst());
+    LOG.info("event=key-withdrawn of=\"{}\"", subjects.getFirst());
     return List.of(
         Boolean.toString(clusterPeers.broadcast()),
-        Boolean.toString(bearers.stream().anyMatch(CertificateSubject::isCertificateAuthority)));
+        Boolean.toString(subjects.stream().anyMatch(CertificateSubject::isCertificateAuthority)));
   }
 }

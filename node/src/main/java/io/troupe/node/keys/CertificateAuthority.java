@@ -65,7 +65,7 @@ public record CertificateAuthority(TlsCredentials tlsCredentials) {
             ? new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth}
             : new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
     try {
-      X509v3CertificateBuilder theirs =
+      X509v3CertificateBuilder caBuilder =
           newBuilder(
                   issuer,
                   new X500Principal(certificateSubject.distinguishedName()),
@@ -75,7 +75,7 @@ public record CertificateAuthority(TlsCredentials tlsCredentials) {
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
               .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(uses));
-      return List.of(sign(theirs, tlsCredentials.privateKey()), tlsCredentials.certificate());
+      return List.of(sign(caBuilder, tlsCredentials.privateKey()), tlsCredentials.certificate());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -104,10 +104,10 @@ public record CertificateAuthority(TlsCredentials tlsCredentials) {
         publicKey);
   }
 
-  private static X509Certificate sign(X509v3CertificateBuilder draft, PrivateKey by) {
+  private static X509Certificate sign(X509v3CertificateBuilder draft, PrivateKey signingKey) {
     try {
       return new JcaX509CertificateConverter()
-          .getCertificate(draft.build(new JcaContentSignerBuilder("SHA256withECDSA").build(by)));
+          .getCertificate(draft.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signingKey)));
     } catch (CertificateException | OperatorCreationException e) {
       throw new IllegalStateException("cannot sign a certificate", e);
     }

@@ -205,11 +205,11 @@ public final class CertificateAuthorityServer implements AutoCloseable {
               caRequestHandler.handle(caEndpoint, caller, fields).stream())
           .toList();
     } catch (IllegalArgumentException | GeneralSecurityException e) {
-      String why = String.valueOf(e.getMessage());
+      String reason = String.valueOf(e.getMessage());
       if (caller.isEmpty()) {
-        tlsContext.logRefusedConnection(TlsErrorMessages.printable(why));
+        tlsContext.logRefusedConnection(TlsErrorMessages.printable(reason));
       }
-      return List.of(CaMessageCodec.NO, why);
+      return List.of(CaMessageCodec.NO, reason);
     } catch (IOException e) {
       LOG.warn("event=ledger-not-stored cause=\"{}\"", e.toString());
       return List.of(

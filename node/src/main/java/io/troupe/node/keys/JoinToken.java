@@ -47,13 +47,13 @@ public record JoinToken(
 
   /** Creates a token with a random secret. */
   static JoinToken generate(
-      String seed, int caPort, CertificateAuthority by, Set<Role> roles, Instant expiresAt) {
+      String seed, int caPort, CertificateAuthority issuer, Set<Role> roles, Instant expiresAt) {
     byte[] secret = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(secret);
     return new JoinToken(
         seed,
         caPort,
-        hash(by.tlsCredentials().certificate()),
+        hash(issuer.tlsCredentials().certificate()),
         HEX.formatHex(secret),
         roles,
         expiresAt.truncatedTo(ChronoUnit.SECONDS));

@@ -53,9 +53,9 @@ public final class LoginKeyIssuer {
           "the cluster has not started yet, or some of its nodes run an earlier version of"
               + " Troupe");
     }
-    Optional<String> barred = LoginKeyPolicy.refusalReason(account, settings.lowestUid());
-    if (barred.isPresent()) {
-      throw new LoginRefusedException(user + " " + barred.get());
+    Optional<String> refusal = LoginKeyPolicy.refusalReason(account, settings.lowestUid());
+    if (refusal.isPresent()) {
+      throw new LoginRefusedException(user + " " + refusal.get());
     }
     Optional<KeyPermissions.Place> place = volumeRestriction();
     KeyPermissions grant =

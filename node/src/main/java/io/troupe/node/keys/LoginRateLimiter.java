@@ -30,11 +30,11 @@ final class LoginRateLimiter {
    * @return zero on success, otherwise the time until all buckets have an attempt
    */
   synchronized Duration tryAcquire(List<String> buckets, Instant now) {
-    Duration most = REFILL_INTERVAL.multipliedBy(MAX_ATTEMPTS - 1);
+    Duration maxRefillTime = REFILL_INTERVAL.multipliedBy(MAX_ATTEMPTS - 1);
     Duration wait = Duration.ZERO;
     for (String bucket : buckets) {
-      Duration over = timeUntilFull(bucket, now).minus(most);
-      wait = over.compareTo(wait) > 0 ? over : wait;
+      Duration excess = timeUntilFull(bucket, now).minus(maxRefillTime);
+      wait = excess.compareTo(wait) > 0 ? excess : wait;
     }
     if (wait.isZero()) {
       buckets.forEach(

@@ -14,8 +14,8 @@ final class LoginRefusedException extends Exception {
   }
 
   /** Uses the same message for the log and the caller. */
-  LoginRefusedException(String why) {
-    this(why, why);
+  LoginRefusedException(String reason) {
+    this(reason, reason);
   }
 
   String clientMessage() {

@@ -99,7 +99,7 @@ public final class LoginRequestHandler {
       List<String> fields,
       Consumer<String> logRefusal)
       throws InterruptedException {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     Optional<Request> request = parseRequest(peerChain, fields);
     if (request.isEmpty()) {
       logRefusal.accept("the login port received a request that is not a login");
@@ -120,15 +120,15 @@ public final class LoginRequestHandler {
       loginRateLimiter.refund(rateLimitKeys);
       return reply;
     } catch (LoginRefusedException e) {
-      String why = TlsErrorMessages.printable(String.valueOf(e.getMessage()));
+      String reason = TlsErrorMessages.printable(String.valueOf(e.getMessage()));
       // Omit the user name, because people sometimes type their password there.
       LOG.warn(
           "from={} by={} event=login-refused cause=\"{}\"",
           from.getHostAddress(),
           request.get().kind(),
-          why.substring(0, Math.min(why.length(), MAX_LOGGED_LENGTH)));
+          reason.substring(0, Math.min(reason.length(), MAX_LOGGED_LENGTH)));
       if (e.clientMessage().equals(WRONG_CREDENTIALS)) {
-        TimeUnit.NANOSECONDS.sleep(wrongPasswordDelay.toNanos() - (System.nanoTime() - begun));
+        TimeUnit.NANOSECONDS.sleep(wrongPasswordDelay.toNanos() - (System.nanoTime() - startNanos));
       }
       return List.of(CaMessageCodec.NO, e.clientMessage());
     }
@@ -180,7 +180,7 @@ public final class LoginRequestHandler {
     List<X509Certificate> chain =
         loginKeyIssuer.certify(
             user, account, request.uid(), request.gid(), request.key(), clock.instant());
-    int leftOut = Math.max(0, LoginKeyPolicy.groups(account).size() - LoginKeyPolicy.MAX_GROUPS);
+    int omittedGroups = Math.max(0, LoginKeyPolicy.groups(account).size() - LoginKeyPolicy.MAX_GROUPS);
     LOG.info(
         "from={} by={} event=logged-in name={} uid={} until={}{}",
         from.getHostAddress(),
@@ -188,8 +188,8 @@ public final class LoginRequestHandler {
         LoginKeyPolicy.keyName(user),
         Integer.toUnsignedString(account.uid()),
         chain.getFirst().getNotAfter().toInstant(),
-        leftOut == 0 ? "" : " groups-left-out=" + leftOut);
-    return List.of(CaMessageCodec.YES, PemCodec.of(chain), Integer.toString(leftOut));
+        omittedGroups == 0 ? "" : " groups-left-out=" + omittedGroups);
+    return List.of(CaMessageCodec.YES, PemCodec.of(chain), Integer.toString(omittedGroups));
   }
 
   private static LoginRefusedException noAccount(String user) {

@@ -45,7 +45,7 @@ public record CatchUpStatus(long partitions, int percent) {
             .filter(e -> e.getValue().isReplicated() && e.getValue().members().contains(node))
             .filter(e -> !started.contains(e.getKey()))
             .count();
-    int least = lagging.stream().mapToInt(GroupCatchUpStatus::percent).min().orElse(0);
-    return new CatchUpStatus(lagging.size() + unknown, unknown > 0 ? 0 : least);
+    int minPercent = lagging.stream().mapToInt(GroupCatchUpStatus::percent).min().orElse(0);
+    return new CatchUpStatus(lagging.size() + unknown, unknown > 0 ? 0 : minPercent);
   }
 }

@@ -179,9 +179,9 @@ final class NodeKeyEnrolment {
       authority.write(CertificateAuthority.generate(Instant.now()).tlsCredentials());
       LOG.info("event=authority-made file={}", authority.path());
     }
-    Optional<CertificateAuthority> by = authority();
-    if (by.isPresent()) {
-      return selfIssue(by.get(), key);
+    Optional<CertificateAuthority> issuer = authority();
+    if (issuer.isPresent()) {
+      return selfIssue(issuer.get(), key);
     }
     return requireUsable(
         key.orElseThrow(
@@ -227,19 +227,19 @@ final class NodeKeyEnrolment {
    * Issues the node's own key if needed. A node with the CA key depends on no other, however long
    * it was offline.
    */
-  private TlsCredentials selfIssue(CertificateAuthority by, Optional<TlsCredentials> existing)
+  private TlsCredentials selfIssue(CertificateAuthority issuer, Optional<TlsCredentials> existing)
       throws IOException {
     Set<Role> roles = EnumSet.of(Role.DIR);
     roles.addAll(options.roles());
-    Optional<CertificateSubject> was = existing.flatMap(TlsCredentials::subject);
-    if (was.filter(h -> h.roles().containsAll(roles)).isPresent() && isValid(existing.get())) {
+    Optional<CertificateSubject> previous = existing.flatMap(TlsCredentials::subject);
+    if (previous.filter(h -> h.roles().containsAll(roles)).isPresent() && isValid(existing.get())) {
       return existing.get();
     }
-    was.ifPresent(h -> roles.addAll(h.roles()));
+    previous.ifPresent(h -> roles.addAll(h.roles()));
     CertificateSubject certificateSubject =
-        was.map(h -> new CertificateSubject(h.name(), roles, h.id()))
+        previous.map(h -> new CertificateSubject(h.name(), roles, h.id()))
             .orElseGet(() -> CertificateSubject.withNewId(node.toString(), roles));
-    TlsCredentials tlsCredentials = by.issue(certificateSubject, Instant.now(), lifetime());
+    TlsCredentials tlsCredentials = issuer.issue(certificateSubject, Instant.now(), lifetime());
     keyFile.write(tlsCredentials);
     return tlsCredentials;
   }
@@ -259,14 +259,14 @@ final class NodeKeyEnrolment {
                   invalid.get(),
                   hasConfiguredKey() ? "" : "; to get a new key, " + JOIN_HINT));
     }
-    Optional<CertificateSubject> unfit =
+    Optional<CertificateSubject> subjectLackingRoles =
         tlsCredentials.subject().filter(h -> !h.roles().containsAll(options.roles()));
-    if (unfit.isPresent()) {
+    if (subjectLackingRoles.isPresent()) {
       throw new IOException(
           "the key %s is for %s, not for %s: %s for these roles"
               .formatted(
                   keyFile.path(),
-                  CertificateSubject.kind(unfit.get().roles()),
+                  CertificateSubject.kind(subjectLackingRoles.get().roles()),
                   CertificateSubject.kind(options.roles()),
                   JOIN_HINT));
     }

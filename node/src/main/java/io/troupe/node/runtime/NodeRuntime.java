@@ -205,7 +205,7 @@ public final class NodeRuntime implements AutoCloseable {
   private static ActorSystem<SpawnProtocol.Command> join(
       ClusterSettings settings, NodeKeyService keys, DataDirectory data, Duration limit)
       throws InterruptedException {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     try {
       return ClusterLifecycle.start(
           settings,
@@ -220,11 +220,11 @@ public final class NodeRuntime implements AutoCloseable {
             }
           });
     } catch (IllegalStateException e) {
-      Optional<String> why =
-          System.nanoTime() - begun < limit.toNanos()
+      Optional<String> reason =
+          System.nanoTime() - startNanos < limit.toNanos()
               ? Optional.empty()
               : keys.refusalReason(settings.seeds());
-      throw why.map(w -> new IllegalStateException("cannot join the cluster: " + w)).orElse(e);
+      throw reason.map(w -> new IllegalStateException("cannot join the cluster: " + w)).orElse(e);
     }
   }
 
@@ -258,7 +258,7 @@ public final class NodeRuntime implements AutoCloseable {
     CompletableFuture<Optional<String>> ended = new CompletableFuture<>();
     StoreHealthMonitor store =
         new StoreHealthMonitor(
-            LsmStores.get(system).store(), data.lsm(), why -> ended.complete(Optional.of(why)));
+            LsmStores.get(system).store(), data.lsm(), reason -> ended.complete(Optional.of(reason)));
     DirServiceRole directory = new DirServiceRole(system);
     List<HostedEntitySpec<?>> hostings = new ArrayList<>();
     if (options.roles().contains(Role.DIR)) {

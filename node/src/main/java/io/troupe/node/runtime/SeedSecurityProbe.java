@@ -65,8 +65,8 @@ final class SeedSecurityProbe {
       boolean isAnyListening = false;
       for (String seed : others) {
         switch (probe(seed)) {
-          case TlsHandshakeProbe.Outcome.NoResponse(String why, boolean listens) -> {
-            silent.add(seed + " (" + why + ")");
+          case TlsHandshakeProbe.Outcome.NoResponse(String reason, boolean listens) -> {
+            silent.add(seed + " (" + reason + ")");
             isAnyListening |= listens;
           }
           case TlsHandshakeProbe.Outcome.Plaintext plaintext -> {}

@@ -66,19 +66,19 @@ final class CatalogMembershipUpdates {
 
   private static Result<Optional<PartitionRecord>> changed(
       ClusterCatalogState state,
-      String what,
+      String groupName,
       Role role,
       PartitionRecord before,
       PartitionChange change,
       Predicate<NodeId> online) {
-    Result<List<NodeId>> wanted = desiredMembers(state, what, role, before, change, online);
+    Result<List<NodeId>> wanted = desiredMembers(state, groupName, role, before, change, online);
     if (wanted instanceof Result.Ok<List<NodeId>>(List<NodeId> nodes)) {
       // After a forced recovery, lost nodes stay wanted until they are replaced, but have no vote.
       Predicate<NodeId> isVacancy =
           n ->
               !before.members().contains(n)
                   && state.services().stream().anyMatch(s -> s.node().equals(n) && s.isGivenUp());
-      wanted = validate(what, nodes, online, isVacancy);
+      wanted = validate(groupName, nodes, online, isVacancy);
     }
     return wanted.map(
         nodes ->
@@ -86,15 +86,15 @@ final class CatalogMembershipUpdates {
   }
 
   private static Result<List<NodeId>> validate(
-      String what, List<NodeId> nodes, Predicate<NodeId> online, Predicate<NodeId> isVacancy) {
+      String groupName, List<NodeId> nodes, Predicate<NodeId> online, Predicate<NodeId> isVacancy) {
     if (nodes.isEmpty()) {
-      return Result.failed(Errno.EINVAL, "cannot remove the last member of " + what);
+      return Result.failed(Errno.EINVAL, "cannot remove the last member of " + groupName);
     }
     if (nodes.size() > DirServiceStateMachine.MAX_METADATA_REPLICAS) {
       return Result.failed(
           Errno.EINVAL,
           "at most %d nodes can be members of %s"
-              .formatted(DirServiceStateMachine.MAX_METADATA_REPLICAS, what));
+              .formatted(DirServiceStateMachine.MAX_METADATA_REPLICAS, groupName));
     }
     long onlineCount = nodes.stream().filter(online).count();
     return 2 * onlineCount > nodes.stream().filter(isVacancy.negate()).count()
@@ -102,12 +102,12 @@ final class CatalogMembershipUpdates {
         : Result.failed(
             Errno.EAGAIN,
             "%s would have only %d of %d members online, which is no quorum; start the offline nodes first"
-                .formatted(what, onlineCount, nodes.size()));
+                .formatted(groupName, onlineCount, nodes.size()));
   }
 
   private static Result<List<NodeId>> desiredMembers(
       ClusterCatalogState state,
-      String what,
+      String groupName,
       Role role,
       PartitionRecord before,
       PartitionChange change,
@@ -118,16 +118,16 @@ final class CatalogMembershipUpdates {
         return withNewMember(state, role, next, node, online);
       }
       case PartitionChange.Remove(NodeId node) -> next.remove(node);
-      case PartitionChange.Replace(NodeId node, NodeId by) -> {
-        if (!next.remove(node) && !next.contains(by)) {
-          return Result.failed(Errno.EINVAL, "node " + node + " is not a member of " + what);
+      case PartitionChange.Replace(NodeId node, NodeId replacement) -> {
+        if (!next.remove(node) && !next.contains(replacement)) {
+          return Result.failed(Errno.EINVAL, "node " + node + " is not a member of " + groupName);
         }
-        return withNewMember(state, role, next, by, online);
+        return withNewMember(state, role, next, replacement, online);
       }
       case PartitionChange.MoveMaster(NodeId to) -> {
         if (!before.members().contains(to)) {
           return Result.failed(
-              Errno.EINVAL, "node " + to + " is not a member of " + what + "; add it first");
+              Errno.EINVAL, "node " + to + " is not a member of " + groupName + "; add it first");
         }
         if (!online.test(to)) {
           return offline(to);

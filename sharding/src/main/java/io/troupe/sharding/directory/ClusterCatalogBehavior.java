@@ -267,13 +267,13 @@ final class ClusterCatalogBehavior
     if (FencedNodes.get(context.getSystem()).contains(beat.service().node())) {
       return Effect().none(); // a view would make it delete its replicas
     }
-    Result<Optional<ClusterCatalogState>> noted =
+    Result<Optional<ClusterCatalogState>> heartbeatResult =
         core.heartbeat(state, beat.service(), time.instant());
     beat.clock().ifPresent(c -> core.recordClock(beat.service().node(), c, clock.instant()));
     beat.service()
         .build()
         .ifPresent(b -> masterBalancer.recordStart(beat.service().node(), b.started()));
-    if (noted
+    if (heartbeatResult
             instanceof
             Result.Ok<Optional<ClusterCatalogState>>(Optional<ClusterCatalogState> changed)
         && changed.isPresent()) {
@@ -281,7 +281,7 @@ final class ClusterCatalogBehavior
           .persist(changed.get())
           .thenReply(beat.replyTo(), next -> core.changesSince(next, beat.known(), time.instant()));
     }
-    if (noted instanceof Result.Failed<Optional<ClusterCatalogState>>(Errno errno, String detail)) {
+    if (heartbeatResult instanceof Result.Failed<Optional<ClusterCatalogState>>(Errno errno, String detail)) {
       context
           .getLog()
           .warn("node={} event=not-registered detail={}", beat.service().node(), detail);
@@ -397,14 +397,14 @@ final class ClusterCatalogBehavior
           .reply(command.replyTo(), Result.failed(Errno.ENOENT, "no volume " + command.name()));
     }
     VolumeRecord removing = volume.get().in(VolumeRecord.State.REMOVING);
-    boolean already = removing.equals(volume.get());
-    if (removers.isFull(removing.id()) || (!already && core.isBusy(state))) {
+    boolean alreadyRemoving = removing.equals(volume.get());
+    if (removers.isFull(removing.id()) || (!alreadyRemoving && core.isBusy(state))) {
       return Effect()
           .reply(
               command.replyTo(),
               Result.failed(Errno.EAGAIN, "too many volume removals are in progress; try again later"));
     }
-    if (already) {
+    if (alreadyRemoving) {
       removers.add(removing.id(), command.replyTo());
       return Effect().none();
     }
@@ -467,24 +467,24 @@ final class ClusterCatalogBehavior
               : Effect()
                   .persist(next.get())
                   .thenRun(this::publish)
-                  .thenReply(replyTo, noted -> Result.ok(Done.DONE));
+                  .thenReply(replyTo, unusedState -> Result.ok(Done.DONE));
     };
   }
 
   private Result<KeepersStatus> dirStatus(ClusterCatalogState state) {
     NodeId self = ClusterViewCache.get(context.getSystem()).self();
-    PartitionRecord keepers =
+    PartitionRecord dirMembers =
         state.dirGroup().orElseGet(() -> PartitionRecord.first(List.of(self)));
     List<MemberStatus> members = leadership.group().status().members();
-    if (keepers.isReplicated() && members.isEmpty()) {
+    if (dirMembers.isReplicated() && members.isEmpty()) {
       return Result.failed(
           Errno.EAGAIN, "the DIR's membership is not known yet; try again in a few seconds");
     }
     return Result.ok(
         new KeepersStatus(
             self,
-            keepers,
-            keepers.isReplicated() ? members : List.of(new MemberStatus(self, true, 100))));
+            dirMembers,
+            dirMembers.isReplicated() ? members : List.of(new MemberStatus(self, true, 100))));
   }
 
   private Effect<ClusterCatalogState> onMasterReport(
@@ -503,7 +503,7 @@ final class ClusterCatalogBehavior
         : Effect()
             .persist(changed.get())
             .thenRun(this::publish)
-            .thenReply(report.replyTo(), noted -> answer);
+            .thenReply(report.replyTo(), unusedState -> answer);
   }
 
   /**
@@ -532,13 +532,13 @@ final class ClusterCatalogBehavior
    * there is space.
    */
   private Effect<ClusterCatalogState> abortCreation(
-      ClusterCatalogState state, VolumeRecord volume, String why) {
+      ClusterCatalogState state, VolumeRecord volume, String reason) {
     VolumeRecord removing = volume.in(VolumeRecord.State.REMOVING);
     return Effect()
         .persist(state.with(removing))
         .thenRun(
             next -> {
-              creators.complete(volume.id(), Result.failed(Errno.ENOSPC, why));
+              creators.complete(volume.id(), Result.failed(Errno.ENOSPC, reason));
               publish(next);
               work.ask(removing);
             });

@@ -162,13 +162,13 @@ final class DirServiceBootstrapActor {
 
   private void sendListTo(NodeId node) {
     if (!node.equals(self)) {
-      Optional<DirServiceMemberList> mine = store.known();
+      Optional<DirServiceMemberList> localList = store.known();
       routes.send(
           node,
           new Standing(
               self,
-              mine.map(DirServiceMemberList::nodes).orElse(List.of()),
-              mine.map(DirServiceMemberList::formed).orElse(false)));
+              localList.map(DirServiceMemberList::nodes).orElse(List.of()),
+              localList.map(DirServiceMemberList::formed).orElse(false)));
     }
   }
 
@@ -178,11 +178,11 @@ final class DirServiceBootstrapActor {
     }
     switch (dirBootstrapProtocol.next(
         store.known(), dirNodes(), create || isOldestMemberDirNode())) {
-      case DirServiceBootstrapProtocol.Action.Wait(String what) -> {
-        if (!what.equals(waitsFor)) {
-          waitsFor = what;
-          StartupWaitReason.get(context.getSystem()).set(what);
-          context.getLog().info("event=waiting for=\"{}\"", what);
+      case DirServiceBootstrapProtocol.Action.Wait(String waitReason) -> {
+        if (!waitReason.equals(waitsFor)) {
+          waitsFor = waitReason;
+          StartupWaitReason.get(context.getSystem()).set(waitReason);
+          context.getLog().info("event=waiting for=\"{}\"", waitReason);
         }
       }
       case DirServiceBootstrapProtocol.Action.Write(DirServiceMemberList members) -> {

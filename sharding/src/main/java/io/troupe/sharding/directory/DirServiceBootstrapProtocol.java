@@ -52,38 +52,38 @@ final class DirServiceBootstrapProtocol {
     this.replicas = replicas;
   }
 
-  void onPeerList(NodeId from, Optional<DirServiceMemberList> theirs) {
-    peerLists.put(from, theirs);
+  void onPeerList(NodeId from, Optional<DirServiceMemberList> peerList) {
+    peerLists.put(from, peerList);
   }
 
   /**
    * Decides the next action.
    *
-   * @param mine this node's persisted member list
+   * @param localList this node's persisted member list
    * @param present the cluster members with role dir, including this one
    * @param mayBootstrap whether the cluster certainly has no other DIR
    */
-  Action next(Optional<DirServiceMemberList> mine, Set<NodeId> present, boolean mayBootstrap) {
+  Action next(Optional<DirServiceMemberList> localList, Set<NodeId> present, boolean mayBootstrap) {
     peerLists.keySet().retainAll(present);
-    if (mine.isPresent() && mine.get().formed()) {
-      return new Action.Formed(mine.get().nodes());
+    if (localList.isPresent() && localList.get().formed()) {
+      return new Action.Formed(localList.get().nodes());
     }
     Optional<DirServiceMemberList> conflicting =
         peerLists.values().stream()
             .flatMap(Optional::stream)
-            .filter(t -> mine.isEmpty() || !t.nodes().equals(mine.get().nodes()))
+            .filter(t -> localList.isEmpty() || !t.nodes().equals(localList.get().nodes()))
             .max((a, b) -> Boolean.compare(a.formed(), b.formed()));
     if (conflicting.isPresent()) {
-      return follow(mine, conflicting.get());
+      return follow(localList, conflicting.get());
     }
-    return mine.isPresent() ? agree(mine.get(), present) : bootstrap(present, mayBootstrap);
+    return localList.isPresent() ? agree(localList.get(), present) : bootstrap(present, mayBootstrap);
   }
 
-  private Action follow(Optional<DirServiceMemberList> mine, DirServiceMemberList conflicting) {
-    if (mine.isPresent() && (!conflicting.formed() || isAlone(mine.get()))) {
+  private Action follow(Optional<DirServiceMemberList> localList, DirServiceMemberList conflicting) {
+    if (localList.isPresent() && (!conflicting.formed() || isAlone(localList.get()))) {
       return new Action.Refuse(
           "the DIR of this cluster is on the nodes %s, but this node belongs to another DIR on %s"
-              .formatted(names(conflicting.nodes()), names(mine.get().nodes())));
+              .formatted(names(conflicting.nodes()), names(localList.get().nodes())));
     }
     if (conflicting.formed()) {
       DirServiceMemberList others = DirServiceMemberList.formedWithout(conflicting.nodes(), self);
@@ -96,22 +96,22 @@ final class DirServiceBootstrapProtocol {
         : new Action.Wait("the DIR to start on the nodes " + names(conflicting.nodes()));
   }
 
-  private boolean isAlone(DirServiceMemberList mine) {
-    return mine.nodes().equals(List.of(self));
+  private boolean isAlone(DirServiceMemberList localList) {
+    return localList.nodes().equals(List.of(self));
   }
 
-  private Action agree(DirServiceMemberList mine, Set<NodeId> present) {
-    Set<NodeId> missing = sorted(isAlone(mine) ? present : mine.nodes());
+  private Action agree(DirServiceMemberList localList, Set<NodeId> present) {
+    Set<NodeId> missing = sorted(isAlone(localList) ? present : localList.nodes());
     missing.remove(self);
     boolean formed = false;
     for (Map.Entry<NodeId, Optional<DirServiceMemberList>> e : peerLists.entrySet()) {
-      if (e.getValue().isPresent() || isAlone(mine)) {
+      if (e.getValue().isPresent() || isAlone(localList)) {
         missing.remove(e.getKey());
       }
       formed |= e.getValue().filter(DirServiceMemberList::formed).isPresent();
     }
     return formed || missing.isEmpty()
-        ? new Action.Write(new DirServiceMemberList(mine.nodes(), true))
+        ? new Action.Write(new DirServiceMemberList(localList.nodes(), true))
         : new Action.Wait("the nodes " + names(missing) + " with role dir");
   }
 

@@ -181,14 +181,14 @@ final class DirServiceStateMachine {
    * stay. A service that is dropped by mistake registers again.
    */
   Optional<ClusterCatalogState> dropSilentServices(ClusterCatalogState state, Instant now) {
-    List<ServiceRecord> kept =
+    List<ServiceRecord> retained =
         state.services().stream().filter(s -> mustRetain(state, s) || !isExpired(s, now)).toList();
-    if (kept.size() == state.services().size()) {
+    if (retained.size() == state.services().size()) {
       return Optional.empty();
     }
-    heartbeats.keySet().retainAll(kept.stream().map(ServiceRecord::node).toList());
+    heartbeats.keySet().retainAll(retained.stream().map(ServiceRecord::node).toList());
     aheadMillis.keySet().retainAll(heartbeats.keySet());
-    return Optional.of(state.withServices(kept));
+    return Optional.of(state.withServices(retained));
   }
 
   /**
@@ -277,8 +277,8 @@ final class DirServiceStateMachine {
         && move(state, online, bytes).isEmpty();
   }
 
-  private boolean isOnlineFor(ServiceRecord online, Duration least, Instant now) {
-    return !now.isBefore(Objects.requireNonNull(heartbeats.get(online.node())).since().plus(least));
+  private boolean isOnlineFor(ServiceRecord online, Duration minDuration, Instant now) {
+    return !now.isBefore(Objects.requireNonNull(heartbeats.get(online.node())).since().plus(minDuration));
   }
 
   /** The online OSDs, with the free space from their last heartbeats. */
@@ -462,10 +462,10 @@ final class DirServiceStateMachine {
     if (inheritedView.isEmpty() || since > limits.offlineAfter().toMillis()) {
       return offline;
     }
-    ServiceStatus was =
+    ServiceStatus inherited =
         inheritedView.get().service(stored.node()).orElse(new ServiceStatus(stored, true, 0));
-    return was.online()
-        ? new ServiceStatus(was.record(), true, was.silentMillis() + since)
+    return inherited.online()
+        ? new ServiceStatus(inherited.record(), true, inherited.silentMillis() + since)
         : offline;
   }
 
@@ -485,9 +485,9 @@ final class DirServiceStateMachine {
       int partitions,
       VolumeId id,
       Instant now) {
-    Optional<String> flaw = validateName(name);
-    if (flaw.isPresent()) {
-      return Result.failed(Errno.EINVAL, "volume name " + flaw.get());
+    Optional<String> problem = validateName(name);
+    if (problem.isPresent()) {
+      return Result.failed(Errno.EINVAL, "volume name " + problem.get());
     }
     if (state.volume(name).filter(v -> v.state() != VolumeRecord.State.REMOVING).isPresent()) {
       return Result.failed(Errno.EEXIST, "volume " + name + " exists");
@@ -582,10 +582,10 @@ final class DirServiceStateMachine {
    * Completes the creation or removal that was requested for the given record. Empty if the
    * volume's state has changed since: a late reply to Initialize says nothing about Destroy.
    */
-  Optional<ClusterCatalogState> completeTransition(ClusterCatalogState state, VolumeRecord asked) {
+  Optional<ClusterCatalogState> completeTransition(ClusterCatalogState state, VolumeRecord requested) {
     return state
-        .volume(asked.id())
-        .filter(v -> v.state() == asked.state())
+        .volume(requested.id())
+        .filter(v -> v.state() == requested.state())
         .flatMap(
             v ->
                 switch (v.state()) {

@@ -26,9 +26,9 @@ public final class DuplicateCatalogGuard {
       return;
     }
     int replicas = DirServiceReplicaCount.of(system.settings().config());
-    Optional<String> objection = LocalCatalogReader.checkReplicaCount(system, replicas);
-    if (objection.isPresent()) {
-      throw new IllegalStateException(objection.get());
+    Optional<String> refusal = LocalCatalogReader.checkReplicaCount(system, replicas);
+    if (refusal.isPresent()) {
+      throw new IllegalStateException(refusal.get());
     }
     if (replicas == 1) {
       checkOnlyDir(system, cluster, self);
@@ -40,11 +40,11 @@ public final class DuplicateCatalogGuard {
   private static void checkSameReplicaCount(Cluster cluster, NodeId self, int replicas) {
     for (Member m : cluster.state().getMembers()) {
       boolean other = ClusterMemberInfo.nodeOf(m).filter(self::equals).isEmpty();
-      int theirs = DirServiceReplicaCount.ofRoles(m.getRoles());
-      if (other && m.hasRole(Role.DIR.label()) && theirs != replicas) {
+      int peerReplicas = DirServiceReplicaCount.ofRoles(m.getRoles());
+      if (other && m.hasRole(Role.DIR.label()) && peerReplicas != replicas) {
         throw new IllegalStateException(
             "troupe.directory.replicas is %d here, but %d on node %s; use the same value on all nodes with role dir"
-                .formatted(replicas, theirs, m.address().hostPort()));
+                .formatted(replicas, peerReplicas, m.address().hostPort()));
       }
     }
   }
@@ -54,11 +54,11 @@ public final class DuplicateCatalogGuard {
     for (Member m : cluster.state().getMembers()) {
       boolean other = ClusterMemberInfo.nodeOf(m).filter(self::equals).isEmpty();
       if (other && m.hasRole(Role.DIR.label())) {
-        int theirs = DirServiceReplicaCount.ofRoles(m.getRoles());
-        if (theirs > 1) {
+        int peerReplicas = DirServiceReplicaCount.ofRoles(m.getRoles());
+        if (peerReplicas > 1) {
           throw new IllegalStateException(
               "troupe.directory.replicas is 1 here, but %d on node %s; use the same value on all nodes with role dir"
-                  .formatted(theirs, m.address().hostPort()));
+                  .formatted(peerReplicas, m.address().hostPort()));
         }
         throw new IllegalStateException(
             "node " + m.address().hostPort() + " has role dir already; a cluster has exactly one such node unless troupe.directory.replicas is 3 or more");

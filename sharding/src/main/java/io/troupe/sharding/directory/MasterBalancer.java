@@ -190,7 +190,7 @@ final class MasterBalancer {
   private Optional<LeadershipTransfer> balance(
       List<PartitionStatus> own, Map<NodeId, Long> counts, Predicate<NodeId> online) {
     for (PartitionStatus p : own) {
-      long mine = counts.getOrDefault(p.master(), 0L);
+      long masterLoad = counts.getOrDefault(p.master(), 0L);
       Optional<NodeId> fewest =
           p.members().stream()
               .filter(MemberStatus::isCompleteReplica)
@@ -201,7 +201,7 @@ final class MasterBalancer {
       if (!cooldowns.containsKey(p.partition())
           && !isBackfillingSet(p)
           && fewest.isPresent()
-          && counts.getOrDefault(fewest.get(), 0L) + 2 <= mine) {
+          && counts.getOrDefault(fewest.get(), 0L) + 2 <= masterLoad) {
         return Optional.of(new LeadershipTransfer(p.partition(), fewest.get()));
       }
     }

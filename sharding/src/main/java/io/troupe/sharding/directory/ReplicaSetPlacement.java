@@ -35,12 +35,12 @@ final class ReplicaSetPlacement {
    *
    * @param known all existing sets
    * @param online the online OSDs, at least as many as a set has members
-   * @param least the number of sets that one file needs
+   * @param minCount the number of sets that one file needs
    */
   static List<OsdSet> missing(
-      List<OsdSet> known, int members, List<ServiceRecord> online, int least) {
+      List<OsdSet> known, int members, List<ServiceRecord> online, int minCount) {
     long present = known.stream().filter(s -> s.replicas().size() == members).count();
-    int wanted = Math.max(least, Math.min(MAX_SETS, online.size()));
+    int wanted = Math.max(minCount, Math.min(MAX_SETS, online.size()));
     int number = known.stream().mapToInt(OsdSet::number).max().orElse(0);
     Map<NodeId, Integer> load = load(known);
     List<OsdSet> more = new ArrayList<>();
@@ -75,14 +75,14 @@ final class ReplicaSetPlacement {
    *
    * @param online the online OSDs
    * @param targets the online OSDs that may receive data
-   * @param gone whether an OSD is decommissioned or has been offline too long
+   * @param needsReplacement whether an OSD is decommissioned or has been offline too long
    * @param bytes the size of a set, or 0 if unknown
    */
   static List<OsdSet> repair(
       List<OsdSet> known,
       List<ServiceRecord> online,
       List<ServiceRecord> targets,
-      Predicate<NodeId> gone,
+      Predicate<NodeId> needsReplacement,
       ToLongFunction<OsdSet> bytes) {
     Map<NodeId, Integer> load = load(known);
     Set<NodeId> present = nodes(online);
@@ -98,7 +98,7 @@ final class ReplicaSetPlacement {
         known.stream()
             .filter(
                 s ->
-                    memberToReplace(s, gone, cannotBackfill).isPresent()
+                    memberToReplace(s, needsReplacement, cannotBackfill).isPresent()
                         && s.keepers().spare(present::contains) >= 0)
             .sorted(
                 Comparator.comparingLong((OsdSet s) -> s.keepers().spare(present::contains))
@@ -120,10 +120,10 @@ final class ReplicaSetPlacement {
         Optional<OsdSet> healed =
             withReplacement(
                 set,
-                memberToReplace(set, gone, cannotBackfill).orElseThrow(),
+                memberToReplace(set, needsReplacement, cannotBackfill).orElseThrow(),
                 online,
                 withSpace,
-                gone,
+                needsReplacement,
                 load);
         healed.ifPresent(changed::add);
         left -= isChanging || healed.isEmpty() ? 0 : 1;
@@ -138,10 +138,10 @@ final class ReplicaSetPlacement {
    * @param cannotBackfill whether an OSD would be unable to finish a backfill
    */
   private static Optional<NodeId> memberToReplace(
-      OsdSet set, Predicate<NodeId> gone, Predicate<NodeId> cannotBackfill) {
+      OsdSet set, Predicate<NodeId> needsReplacement, Predicate<NodeId> cannotBackfill) {
     List<NodeId> wanted = set.replicas();
     return wanted.stream()
-        .filter(gone)
+        .filter(needsReplacement)
         .findFirst()
         .or(
             () ->
@@ -221,12 +221,12 @@ final class ReplicaSetPlacement {
       NodeId lost,
       List<ServiceRecord> online,
       List<ServiceRecord> targets,
-      Predicate<NodeId> gone,
+      Predicate<NodeId> needsReplacement,
       Map<NodeId, Integer> load) {
     List<NodeId> wanted = new ArrayList<>(set.replicas());
     wanted.remove(lost);
     List<ServiceRecord> left =
-        targets.stream().filter(s -> !set.storesBlocks(s.node()) && !gone.test(s.node())).toList();
+        targets.stream().filter(s -> !set.storesBlocks(s.node()) && !needsReplacement.test(s.node())).toList();
     if (left.isEmpty()) {
       return Optional.empty();
     }

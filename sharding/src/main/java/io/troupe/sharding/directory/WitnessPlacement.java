@@ -56,12 +56,12 @@ final class WitnessPlacement {
    * shares a host or zone with a replica. Called every second.
    *
    * @param eligible the OSDs that are online and not draining
-   * @param gone whether an OSD is to be replaced
+   * @param needsReplacement whether an OSD is to be replaced
    */
   List<OsdSet> changes(
       ClusterCatalogState state,
       List<ServiceRecord> eligible,
-      Predicate<NodeId> gone,
+      Predicate<NodeId> needsReplacement,
       Instant now) {
     if (state.protocol() < ProtocolVersions.RESILIENCE) {
       return List.of();
@@ -74,7 +74,7 @@ final class WitnessPlacement {
       Optional<ServiceRecord> best = best(set, state.services(), eligible, load);
       Optional<NodeId> next = best.map(ServiceRecord::node);
       boolean isVacant =
-          set.witness().filter(n -> !gone.test(n) && !state.draining().contains(n)).isEmpty();
+          set.witness().filter(n -> !needsReplacement.test(n) && !state.draining().contains(n)).isEmpty();
       boolean isFaulty =
           ReplicaSetPlacement.records(state.services(), set.witness().stream().toList()).stream()
               .anyMatch(witness -> witness.storageFault().isPresent());

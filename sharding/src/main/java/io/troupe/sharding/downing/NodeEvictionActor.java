@@ -111,10 +111,10 @@ final class NodeEvictionActor {
     ClusterViewCache dirViewCache = ClusterViewCache.get(context.getSystem());
     List<NodeId> dirMembers = dirViewCache.dirMembers();
     List<NodeEvictionPolicy.Peer> peers = peers(cluster, dirViewCache, probes);
-    for (Address gone :
+    for (Address evicted :
         rule.toEvict(peers, dirMemberCount(cluster, dirMembers), System.nanoTime())) {
-      context.getLog().warn("member={} event=taken-out reason=unreachable", gone.hostPort());
-      cluster.down(gone);
+      context.getLog().warn("member={} event=taken-out reason=unreachable", evicted.hostPort());
+      cluster.down(evicted);
     }
   }
 
@@ -188,14 +188,14 @@ final class NodeEvictionActor {
   }
 
   private static void onQuarantined(
-      ActorContext<Object> context, Cluster cluster, NodeEvictionPolicy rule, Address by) {
+      ActorContext<Object> context, Cluster cluster, NodeEvictionPolicy rule, Address evictor) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(context.getSystem());
     List<NodeId> dirMembers = dirViewCache.dirMembers();
     if (rule.isEvictedBy(
-        by, peers(cluster, dirViewCache, new HashMap<>()), dirMemberCount(cluster, dirMembers))) {
+        evictor, peers(cluster, dirViewCache, new HashMap<>()), dirMemberCount(cluster, dirMembers))) {
       context
           .getLog()
-          .error("event=taken-out by={}; this node was evicted and is stopping", by.hostPort());
+          .error("event=taken-out by={}; this node was evicted and is stopping", evictor.hostPort());
       cluster.down(cluster.selfAddress());
     }
   }

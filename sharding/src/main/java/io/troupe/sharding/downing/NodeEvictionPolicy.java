@@ -128,10 +128,10 @@ final class NodeEvictionPolicy {
    * holds for a DIR member, unless a majority of the DIR is reachable without it; that member is
    * then isolated or about to stop.
    */
-  boolean isEvictedBy(Address by, Collection<Peer> peers, int dirMemberCount) {
-    boolean isDirMember = peers.stream().anyMatch(p -> p.isDirMember() && p.address().equals(by));
+  boolean isEvictedBy(Address evictor, Collection<Peer> peers, int dirMemberCount) {
+    boolean isDirMember = peers.stream().anyMatch(p -> p.isDirMember() && p.address().equals(evictor));
     Set<Address> others = reachableDirMembers(peers);
-    others.remove(by);
+    others.remove(evictor);
     return isDirMember && (dirMemberCount == 1 || others.size() <= dirMemberCount / 2);
   }
 

@@ -54,8 +54,8 @@ public enum ForcedRecoveryVerdict {
   /** Whether a group has a majority without this node, whose replica may then be outdated. */
   public static boolean continuesWithout(NodeId self, PartitionRecord group, Set<NodeId> lost) {
     long others = group.members().stream().filter(n -> !n.equals(self)).count();
-    long gone = group.members().stream().filter(lost::contains).count();
-    return 2 * (others - gone) > group.members().size();
+    long lostCount = group.members().stream().filter(lost::contains).count();
+    return 2 * (others - lostCount) > group.members().size();
   }
 
   /** The voters of the newer membership: the catalog and the log can each lag behind the other. */

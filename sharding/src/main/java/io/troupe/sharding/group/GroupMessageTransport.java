@@ -162,22 +162,22 @@ final class GroupMessageTransport implements AutoCloseable {
   }
 
   /** Handles another node's request for a link to this one. */
-  void onLinkRequest(ReplicationGroupHostCommand.AskLink by) {
+  void onLinkRequest(ReplicationGroupHostCommand.AskLink command) {
     links.ifPresent(
         all -> {
-          if (by.reconnect()) {
-            all.drop(by.from());
+          if (command.reconnect()) {
+            all.drop(command.from());
           }
           all.invitation()
               .ifPresent(
                   i ->
                       routes.send(
-                          by.from(), new ReplicationGroupHostCommand.Invites(self, host, i)));
+                          command.from(), new ReplicationGroupHostCommand.Invites(self, host, i)));
         });
   }
 
-  void onInvitation(ReplicationGroupHostCommand.Invites by) {
-    links.ifPresent(all -> all.onInvitation(by.by(), by.host(), by.to()));
+  void onInvitation(ReplicationGroupHostCommand.Invites command) {
+    links.ifPresent(all -> all.onInvitation(command.by(), command.host(), command.to()));
   }
 
   @Override

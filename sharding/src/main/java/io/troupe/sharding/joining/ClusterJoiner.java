@@ -138,19 +138,19 @@ public final class ClusterJoiner {
         bootstrapping = true;
         cluster.join(cluster.selfAddress());
       }
-      case ClusterJoinPolicy.Action.Join(List<String> through) -> {
+      case ClusterJoinPolicy.Action.Join(List<String> contactPoints) -> {
         stage.set(ClusterJoinPhase.JOINS);
         // Restarting the join at each step would keep it from completing.
-        if (Collections.disjoint(through, joinsThrough)) {
-          joinsThrough = through;
-          cluster.joinSeedNodes(through.stream().map(NodeAddresses::address).toList());
+        if (Collections.disjoint(contactPoints, joinsThrough)) {
+          joinsThrough = contactPoints;
+          cluster.joinSeedNodes(contactPoints.stream().map(NodeAddresses::address).toList());
         }
       }
-      case ClusterJoinPolicy.Action.Refuse(String why) -> throw new IllegalStateException(why);
-      case ClusterJoinPolicy.Action.KeepProbing(String what) -> {
+      case ClusterJoinPolicy.Action.Refuse(String reason) -> throw new IllegalStateException(reason);
+      case ClusterJoinPolicy.Action.KeepProbing(String waitReason) -> {
         stage.set(clusterJoinPolicy.stage());
-        startupWaitReason.set(what);
-        logWaiting(what);
+        startupWaitReason.set(waitReason);
+        logWaiting(waitReason);
       }
     }
   }
@@ -183,13 +183,13 @@ public final class ClusterJoiner {
   }
 
   /** Periodically logs what the node waits for, since an operator may have to start other nodes. */
-  private void logWaiting(String what) {
+  private void logWaiting(String waitReason) {
     if (System.nanoTime() - lastLoggedAt >= LOG_INTERVAL.toNanos()) {
       lastLoggedAt = System.nanoTime();
       LOG.warn(
           "node={} event=waits-for-its-cluster for=\"{}\" hint=\"{}\"",
           settings.node(),
-          what,
+          waitReason,
           "if these nodes are permanently lost, stop one of the waiting nodes and start it without"
               + " --seed and --join");
     }

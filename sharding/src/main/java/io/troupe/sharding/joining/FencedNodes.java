@@ -59,12 +59,12 @@ public final class FencedNodes implements Extension {
   }
 
   /** Adds another node's list, unless that node is fenced itself. May wait for the disk. */
-  synchronized void merge(NodeId from, List<PeerProbeResult.Resident> theirs) {
+  synchronized void merge(NodeId from, List<PeerProbeResult.Resident> peerFenced) {
     if (contains(from)) {
       return;
     }
     Map<NodeId, String> merged = new HashMap<>(addresses);
-    for (PeerProbeResult.Resident fenced : theirs) {
+    for (PeerProbeResult.Resident fenced : peerFenced) {
       if (merged.putIfAbsent(fenced.node(), fenced.address()) == null) {
         LOG.warn("node={} address={} event=fenced", fenced.node(), fenced.address());
         isStored = false;

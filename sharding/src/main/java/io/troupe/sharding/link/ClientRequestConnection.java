@@ -141,9 +141,9 @@ public final class ClientRequestConnection implements AutoCloseable {
       pushListener.accept(Arrays.copyOfRange(message, Long.BYTES, message.length));
       return;
     }
-    CompletableFuture<byte[]> asked = pending.remove(number);
-    if (asked != null) {
-      asked.complete(Arrays.copyOfRange(message, Long.BYTES, message.length));
+    CompletableFuture<byte[]> pendingReply = pending.remove(number);
+    if (pendingReply != null) {
+      pendingReply.complete(Arrays.copyOfRange(message, Long.BYTES, message.length));
     }
   }
 
@@ -217,9 +217,9 @@ public final class ClientRequestConnection implements AutoCloseable {
   }
 
   private void fail(long number) {
-    CompletableFuture<byte[]> asked = pending.remove(number);
-    if (asked != null) {
-      asked.completeExceptionally(new IOException("the connection is closed"));
+    CompletableFuture<byte[]> pendingReply = pending.remove(number);
+    if (pendingReply != null) {
+      pendingReply.completeExceptionally(new IOException("the connection is closed"));
     }
   }
 

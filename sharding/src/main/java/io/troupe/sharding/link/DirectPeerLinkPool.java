@@ -163,13 +163,13 @@ public final class DirectPeerLinkPool implements AutoCloseable {
   }
 
   /** Connects to a node that has sent a requested invitation. */
-  public void onInvitation(NodeId by, String host, PeerLinkCredentials invitation) {
-    PeerLinkState peerLinkState = states.get(by);
+  public void onInvitation(NodeId inviter, String host, PeerLinkCredentials invitation) {
+    PeerLinkState peerLinkState = states.get(inviter);
     if (peerLinkState != null && peerLinkState.acceptInvitation()) {
       blocking.execute(
           () ->
               connect(
-                  by, peerLinkState, new InetSocketAddress(host, invitation.port()), invitation));
+                  inviter, peerLinkState, new InetSocketAddress(host, invitation.port()), invitation));
     }
   }
 

@@ -236,14 +236,14 @@ final class FramedConnection implements AutoCloseable {
    * read waits for the disk, others are likely to as well.
    */
   private void dispatch(List<byte[]> messages, Consumer<byte[]> receiver) {
-    long begun = System.nanoTime();
-    if (begun - inlineResumesAt < 0) {
+    long startNanos = System.nanoTime();
+    if (startNanos - inlineResumesAt < 0) {
       messages.forEach(receiver);
       return;
     }
     CallerRunsThread.runInlineIfPossible(() -> messages.forEach(receiver));
     long now = System.nanoTime();
-    if (now - begun > SLOW_NANOS && end != End.PEER_RECEIVER) {
+    if (now - startNanos > SLOW_NANOS && end != End.PEER_RECEIVER) {
       inlineResumesAt = now + INLINE_PAUSE_NANOS;
     }
   }

@@ -100,9 +100,9 @@ public final class TcpLivenessProbe {
           }
 
           @Override
-          public void failed(Throwable why, CompletableFuture<Outcome> to) {
+          public void failed(Throwable reason, CompletableFuture<Outcome> to) {
             // The kernel's connect timeout also causes this exception, but is far longer than ours.
-            to.complete(why instanceof ConnectException ? Outcome.REFUSED : Outcome.NONE);
+            to.complete(reason instanceof ConnectException ? Outcome.REFUSED : Outcome.NONE);
           }
         });
     return outcome

@@ -118,8 +118,8 @@ public final class CapabilitySigner {
       return CompletableFuture.completedFuture(localSecret(number));
     }
     KeyId id = new KeyId(signer, number);
-    CompletableFuture<Result<byte[]>> mine = new CompletableFuture<>();
-    CompletableFuture<Result<byte[]>> known = fetched.putIfAbsent(id, mine);
+    CompletableFuture<Result<byte[]>> newFetch = new CompletableFuture<>();
+    CompletableFuture<Result<byte[]>> known = fetched.putIfAbsent(id, newFetch);
     if (known != null) {
       return known;
     }
@@ -137,9 +137,9 @@ public final class CapabilitySigner {
                   } else {
                     fetched.remove(id);
                   }
-                  mine.complete(answer);
+                  newFetch.complete(answer);
                 });
-    return mine;
+    return newFetch;
   }
 
   private CompletableFuture<Result<byte[]>> fetch(KeyId id) {

@@ -105,8 +105,8 @@ public final class LocalNodeKeyLocator {
    * certificate decides which applies.
    */
   private static Optional<Config> findByAlias(Config config, String node) {
-    String ending = name(node.substring(node.lastIndexOf(':')));
-    List<Config> atPort = readPointerFiles(config, true, name -> name.endsWith(ending));
+    String portSuffix = name(node.substring(node.lastIndexOf(':')));
+    List<Config> atPort = readPointerFiles(config, true, name -> name.endsWith(portSuffix));
     return !atPort.isEmpty()
             && isLocal(node)
             && TlsHandshakeProbe.inspect(node) instanceof TlsHandshakeProbe.Outcome.Secured seen

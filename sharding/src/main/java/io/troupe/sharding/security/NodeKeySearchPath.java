@@ -37,8 +37,8 @@ final class NodeKeySearchPath {
     if (!config.getString(KEY).equals(AUTO)) {
       return Path.of(config.getString(KEY));
     }
-    Path usual = nodes(xdg().orElseGet(NodeKeySearchPath::home));
-    return canBeWritten(usual) ? usual : temporary(tmp(), true).orElse(usual);
+    Path defaultDirectory = nodes(xdg().orElseGet(NodeKeySearchPath::home));
+    return canBeWritten(defaultDirectory) ? defaultDirectory : temporary(tmp(), true).orElse(defaultDirectory);
   }
 
   /**

@@ -95,11 +95,11 @@ abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
         paramLabel = "NEW",
         description =
             "a running node with role dir: its UUID, a prefix of the UUID, or its address")
-    private String by = "";
+    private String replacement = "";
 
     @Override
     RequestedMembershipChange requestedChange(DirectoryView view) {
-      return RequestedMembershipChange.replace(view, old, by);
+      return RequestedMembershipChange.replace(view, old, replacement);
     }
   }
 }

@@ -73,9 +73,9 @@ public final class NodeReplaceCommand implements Callable<Integer> {
               view,
               PartitionName.resolveReplacedNode(view, oldName),
               PartitionName.resolveRunningNode(view, newName));
-      Optional<String> objection = start.refusalReason();
-      if (objection.isPresent()) {
-        throw new CommandFailure(objection.get());
+      Optional<String> refusal = start.refusalReason();
+      if (refusal.isPresent()) {
+        throw new CommandFailure(refusal.get());
       }
       request(troupe, start);
       AtomicReference<NodeReplacementStatus> latest = new AtomicReference<>(start);

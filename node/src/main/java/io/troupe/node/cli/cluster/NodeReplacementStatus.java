@@ -84,7 +84,7 @@ record NodeReplacementStatus(DirectoryView view, NodeId old, NodeId successor) {
   List<String> blocked() {
     return ReplicationGroupInfo.active(view)
         .filter(this::isAffected)
-        .flatMap(g -> obstacle(g).map(why -> g.name() + " " + why).stream())
+        .flatMap(g -> obstacle(g).map(reason -> g.name() + " " + reason).stream())
         .toList();
   }
 

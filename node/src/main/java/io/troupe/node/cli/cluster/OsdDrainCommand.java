@@ -83,12 +83,12 @@ final class OsdDrainCommand extends OsdEvacuationCommand {
                       .formatted(osd.node()));
     }
     String files = files(now).orElse("unreplicated files");
-    String why =
+    String reason =
         now.osd()
             .flatMap(ServiceRecord::stays)
             .orElse("it runs an older release that cannot migrate files");
     return Optional.of(
-        "OSD %s is not empty: %s remain on it: %s".formatted(now.node(), files, why));
+        "OSD %s is not empty: %s remain on it: %s".formatted(now.node(), files, reason));
   }
 
   /** Describes the unreplicated files left on the OSD, if it has counted them. */

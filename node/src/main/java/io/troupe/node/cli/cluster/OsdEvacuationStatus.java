@@ -55,7 +55,7 @@ record OsdEvacuationStatus(DirectoryView view, List<PartitionStatus> reports, No
             osd -> {
               osd.onlyHere().ifPresent(bytes -> all.put("onlyHereBytes", bytes));
               osd.filesOnlyHere().ifPresent(files -> all.put("onlyHereFiles", files));
-              osd.stays().ifPresent(why -> all.put("stays", why));
+              osd.stays().ifPresent(reason -> all.put("stays", reason));
             });
     return all;
   }

@@ -40,8 +40,8 @@ final class OsdRemoveCommand extends OsdEvacuationCommand {
     DirectoryView now = awaitOffline(troupe, view, node);
     refusalReason(now, awaitFailover(troupe, now, node), node)
         .ifPresent(
-            why -> {
-              throw new CommandFailure("OSD " + node + " was not removed: " + why);
+            reason -> {
+              throw new CommandFailure("OSD " + node + " was not removed: " + reason);
             });
     troupe.awaitWithRetry(() -> troupe.client().giveUpNode(node));
   }

@@ -136,7 +136,7 @@ record OsdTableRow(
     all.put("keepsMetadata", storesMetadata);
     osd().onlyHere().ifPresent(bytes -> all.put("onlyHereBytes", bytes));
     osd().filesOnlyHere().ifPresent(files -> all.put("onlyHereFiles", files));
-    osd().stays().ifPresent(why -> all.put("stays", why));
+    osd().stays().ifPresent(reason -> all.put("stays", reason));
     return all;
   }
 }

@@ -135,7 +135,7 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
         paramLabel = "NEW",
         description =
             "a running node with role mrc: its UUID, a prefix of the UUID, or its address")
-    private String by = "";
+    private String replacement = "";
 
     private List<PartitionName> affectedPartitions = List.of();
 
@@ -150,7 +150,7 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
           partitionArgument().isNumbered()
               ? super.affectedPartitions()
               : partitionsOf(PartitionName.resolveLostNode(view, old), view);
-      return RequestedMembershipChange.replace(view, old, by);
+      return RequestedMembershipChange.replace(view, old, replacement);
     }
 
     /**
@@ -161,16 +161,16 @@ abstract class PartitionChangeCommand extends MembershipChangeCommand {
       String name = partitionArgument().volume();
       VolumeRecord volume =
           view.volume(name).orElseThrow(() -> new CommandFailure("no volume " + name));
-      List<PartitionName> kept =
+      List<PartitionName> hosted =
           IntStream.range(0, volume.partitions().size())
               .filter(i -> volume.partitions().get(i).keepers().contains(node))
               .mapToObj(i -> new PartitionName(name, i))
               .toList();
-      if (kept.isEmpty()) {
+      if (hosted.isEmpty()) {
         throw new CommandFailure(
             "node " + node + " is not a member of any partition of volume " + name);
       }
-      return kept;
+      return hosted;
     }
   }
 }

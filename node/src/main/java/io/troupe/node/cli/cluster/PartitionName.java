@@ -111,8 +111,8 @@ record PartitionName(String volume, int number, boolean isNumbered) {
    */
   private static List<ServiceStatus> candidates(DirectoryView view, String text) {
     List<ServiceStatus> all = allMatches(view, text);
-    List<ServiceStatus> kept = all.stream().filter(s -> !s.record().isGivenUp()).toList();
-    return kept.isEmpty() ? all : kept;
+    List<ServiceStatus> active = all.stream().filter(s -> !s.record().isGivenUp()).toList();
+    return active.isEmpty() ? all : active;
   }
 
   private static List<ServiceStatus> allMatches(DirectoryView view, String text) {

@@ -28,10 +28,10 @@ record RequestedMembershipChange(PartitionChange change, Predicate<MembershipSta
         MembershipStatus::isComplete);
   }
 
-  static RequestedMembershipChange replace(DirectoryView view, String old, String by) {
+  static RequestedMembershipChange replace(DirectoryView view, String old, String replacement) {
     return new RequestedMembershipChange(
         new PartitionChange.Replace(
-            PartitionName.resolveLostNode(view, old), PartitionName.resolveRunningNode(view, by)),
+            PartitionName.resolveLostNode(view, old), PartitionName.resolveRunningNode(view, replacement)),
         MembershipStatus::isComplete);
   }
 }

@@ -35,7 +35,7 @@ import picocli.CommandLine.ParentCommand;
     mixinStandardHelpOptions = true)
 final class ClientKeyCreateCommand implements Callable<Integer> {
   @ParentCommand private @Nullable ClientKeyCommand parent;
-  @Mixin private final CertificateAuthorityOptions office = new CertificateAuthorityOptions();
+  @Mixin private final CertificateAuthorityOptions caOptions = new CertificateAuthorityOptions();
   @Mixin private final KeyRestrictionOptions limits = new KeyRestrictionOptions();
 
   @Parameters(paramLabel = "NAME", description = "name under which the key is listed and revoked")
@@ -60,14 +60,14 @@ final class ClientKeyCreateCommand implements Callable<Integer> {
       throw new CommandFailure("cannot create " + file + "; choose another file with --out");
     }
     CommonOptions common = ClientKeyCommand.of(parent);
-    Optional<KeyPermissions> grant = limits.grant(() -> office.connect(common));
+    Optional<KeyPermissions> grant = limits.grant(() -> caOptions.connect(common));
     KeyPair pair = TlsCredentials.generateKeyPair();
     Stream<String> fields =
         Stream.concat(
             Stream.of(
                 CaRequestHandler.CREATE, name, CaMessageCodec.encodePublicKey(pair.getPublic())),
             grant.map(KeyPermissions::words).stream());
-    List<String> reply = office.request(common, fields.toArray(String[]::new));
+    List<String> reply = caOptions.request(common, fields.toArray(String[]::new));
     new TlsKeyFile(file).write(CaMessageCodec.key(pair, reply.getFirst()));
     System.out.printf(
         "The key of %s is in %s. Keep the file secret and its directory writable: the"

@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 public final class InviteCommand implements Callable<Integer> {
   @ParentCommand private CommonOptions.@Nullable Provider parent;
   @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final CertificateAuthorityOptions office = new CertificateAuthorityOptions();
+  @Mixin private final CertificateAuthorityOptions caOptions = new CertificateAuthorityOptions();
 
   @Option(
       names = "--roles",
@@ -63,12 +63,12 @@ public final class InviteCommand implements Callable<Integer> {
             "--minutes cannot be combined with --users: the login string does not expire");
       }
       System.out.println(
-          office.request(CommonOptions.of(parent), CaRequestHandler.INVITE_USERS).getFirst());
+          caOptions.request(CommonOptions.of(parent), CaRequestHandler.INVITE_USERS).getFirst());
       return 0;
     }
     String seconds = Long.toString(Duration.ofMinutes(minutes).toSeconds());
     System.out.println(
-        office
+        caOptions
             .request(
                 CommonOptions.of(parent),
                 CaRequestHandler.INVITE,

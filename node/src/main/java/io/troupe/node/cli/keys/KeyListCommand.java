@@ -24,7 +24,7 @@ final class KeyListCommand implements Callable<Integer> {
   private static final String ROW = "%-36s  %-20s %-10s %s%n";
 
   @ParentCommand private @Nullable KeyManagementCommand parent;
-  @Mixin private final CertificateAuthorityOptions office = new CertificateAuthorityOptions();
+  @Mixin private final CertificateAuthorityOptions caOptions = new CertificateAuthorityOptions();
 
   @Option(names = "--json", description = "print JSON")
   private boolean json;
@@ -33,7 +33,7 @@ final class KeyListCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     List<IssuedKeyRegistry.Entry> entries =
         IssuedKeyRegistry.entries(
-            office.request(KeyManagementCommand.of(parent), CaRequestHandler.LIST));
+            caOptions.request(KeyManagementCommand.of(parent), CaRequestHandler.LIST));
     if (json) {
       System.out.println(
           JsonOutput.of(

@@ -17,7 +17,7 @@ import picocli.CommandLine.ParentCommand;
     mixinStandardHelpOptions = true)
 public sealed class KeyRevokeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable KeyManagementCommand parent;
-  @Mixin private final CertificateAuthorityOptions office = new CertificateAuthorityOptions();
+  @Mixin private final CertificateAuthorityOptions caOptions = new CertificateAuthorityOptions();
 
   @Parameters(paramLabel = "NAME", description = "name of a client, or UUID of a node")
   private String name = "";
@@ -25,7 +25,7 @@ public sealed class KeyRevokeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     List<String> reply =
-        office.request(KeyManagementCommand.of(parent), CaRequestHandler.REVOKE, name);
+        caOptions.request(KeyManagementCommand.of(parent), CaRequestHandler.REVOKE, name);
     System.out.printf("The key of %s is %s%n", name, outcome());
     if (!Boolean.parseBoolean(reply.get(0))) {
       System.out.println(

@@ -45,7 +45,7 @@ public final class LoginCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "STRING",
       description = "the login string from troupe invite --users, or @FILE to read it from a file")
-  private String word = "";
+  private String loginString = "";
 
   @Option(
       names = "--out",
@@ -57,7 +57,7 @@ public final class LoginCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    LoginString at = LoginString.decode(word);
+    LoginString at = LoginString.decode(loginString);
     Config config = CommonOptions.of(parent).load(ConfigFactory.empty());
     Path accessFile = LocalNodeKeyLocator.file(config, at.node()).toAbsolutePath();
     TlsKeyFile file = new TlsKeyFile(out == null ? keyPathFor(accessFile) : out.toAbsolutePath());

@@ -58,9 +58,9 @@ final class ForegroundNode implements AutoCloseable {
     }
   }
 
-  private void onTerminated(Optional<String> why) {
-    if (why.isPresent()) {
-      failure = why.get();
+  private void onTerminated(Optional<String> reason) {
+    if (reason.isPresent()) {
+      failure = reason.get();
       LOG.error("node={} event=ends cause=\"{}\"", runtime.node(), failure);
       // The failure may prevent a clean shutdown.
       Thread.ofPlatform().daemon().name("end").start(this::haltUnlessClosed);

@@ -258,11 +258,11 @@ public final class MountCommand implements Callable<Integer> {
 
   private VolumeFileSystem open(CliConnection troupe, Config config) throws InterruptedException {
     VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
-    Path backlogs = Path.of(config.getString("troupe.stream.directory"));
+    Path writeBackDirectory = Path.of(config.getString("troupe.stream.directory"));
     fs.keepBacklogsIn(
-        troupe.client().shelf(fs.volume(), backlogs), config.getBoolean("troupe.fuse.defer"));
+        troupe.client().shelf(fs.volume(), writeBackDirectory), config.getBoolean("troupe.fuse.defer"));
     fs.keepWritesIn(
-        troupe.client().journals(fs.volume(), backlogs),
+        troupe.client().journals(fs.volume(), writeBackDirectory),
         config.getBoolean("troupe.fuse.write-back"));
     return fs;
   }

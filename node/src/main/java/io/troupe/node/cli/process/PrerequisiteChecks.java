@@ -35,17 +35,17 @@ final class PrerequisiteChecks {
     return healthy;
   }
 
-  void require(boolean good, String what, String remedy) {
+  void require(boolean good, String subject, String remedy) {
     healthy &= good;
-    print(good ? "ok" : "MISSING", what + (good ? "" : ": " + remedy));
+    print(good ? "ok" : "MISSING", subject + (good ? "" : ": " + remedy));
   }
 
-  void recommend(boolean good, String what, String remedy) {
-    print(good ? "ok" : "note", what + (good ? "" : ": " + remedy));
+  void recommend(boolean good, String subject, String remedy) {
+    print(good ? "ok" : "note", subject + (good ? "" : ": " + remedy));
   }
 
-  private static void print(String mark, String what) {
-    System.out.printf("%-8s %s%n", mark, what);
+  private static void print(String mark, String subject) {
+    System.out.printf("%-8s %s%n", mark, subject);
   }
 
   void sharedMemory(Path directory) throws IOException {
@@ -114,29 +114,29 @@ final class PrerequisiteChecks {
   }
 
   void data(Path directory) throws IOException {
-    Path there = directory.toAbsolutePath().normalize();
-    while (!Files.exists(there) && there.getParent() != null) {
-      there = there.getParent();
+    Path existing = directory.toAbsolutePath().normalize();
+    while (!Files.exists(existing) && existing.getParent() != null) {
+      existing = existing.getParent();
     }
-    String what = "data directory " + directory;
-    if (!Files.isDirectory(there) || !Files.isWritable(there)) {
-      require(false, what, there + (Files.isDirectory(there) ? " is not writable" : " is a file"));
+    String subject = "data directory " + directory;
+    if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
+      require(false, subject, existing + (Files.isDirectory(existing) ? " is not writable" : " is a file"));
       return;
     }
-    FileStore disk = Files.getFileStore(there);
+    FileStore disk = Files.getFileStore(existing);
     recommend(
         disk.getUsableSpace() > FREE_BYTES,
-        what + ": " + ByteSize.format(disk.getUsableSpace()) + " free",
+        subject + ": " + ByteSize.format(disk.getUsableSpace()) + " free",
         "a node reserves part of this space so that deletions work on a full disk;"
             + " use a larger disk");
     if (Files.exists(directory.resolve("node.lock"))) {
       recommend(
           !DataDirectoryPermissions.isAccessibleToOthers(directory),
-          "permissions of " + what,
+          "permissions of " + subject,
           "other users can enter it; run chmod 700 " + directory);
     }
     if (isInUse(directory.resolve("node.lock"))) {
-      recommend(false, what, "in use by a running node");
+      recommend(false, subject, "in use by a running node");
     }
   }
 

@@ -74,8 +74,8 @@ public final class TokenFileExpander {
     }
     String token = withoutComments.replaceAll("[\\s\\h\\x{FEFF}\"']", "");
     if (!token.startsWith("troupe")) {
-      String flaw = token.isEmpty() ? " is empty" : " does not start with a token";
-      throw new CommandFailure(file + flaw + ": save the output of troupe invite in it");
+      String problem = token.isEmpty() ? " is empty" : " does not start with a token";
+      throw new CommandFailure(file + problem + ": save the output of troupe invite in it");
     }
     return token;
   }

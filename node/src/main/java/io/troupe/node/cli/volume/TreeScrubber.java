@@ -85,8 +85,8 @@ final class TreeScrubber {
     }
   }
 
-  private void reportUnreadable(String path, String why) {
+  private void reportUnreadable(String path, String reason) {
     unreadableFiles++;
-    report.accept(FileNameEncoding.escape(path) + ": " + why);
+    report.accept(FileNameEncoding.escape(path) + ": " + reason);
   }
 }

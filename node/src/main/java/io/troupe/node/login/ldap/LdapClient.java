@@ -176,7 +176,7 @@ final class LdapClient {
     }
   }
 
-  private DirContext connect(Optional<Credentials> as) throws NamingException {
+  private DirContext connect(Optional<Credentials> credentials) throws NamingException {
     Properties settings = new Properties();
     settings.setProperty(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.ldap.LdapCtxFactory");
     settings.setProperty(Context.PROVIDER_URL, url.toString());
@@ -184,10 +184,10 @@ final class LdapClient {
     settings.setProperty("java.naming.ldap.version", "3");
     settings.setProperty("com.sun.jndi.ldap.connect.timeout", Integer.toString(TIMEOUT_MILLIS));
     settings.setProperty("com.sun.jndi.ldap.read.timeout", Integer.toString(TIMEOUT_MILLIS));
-    settings.setProperty(Context.SECURITY_AUTHENTICATION, as.isPresent() ? "simple" : "none");
-    if (as.isPresent()) {
-      settings.setProperty(Context.SECURITY_PRINCIPAL, as.get().dn());
-      settings.setProperty(Context.SECURITY_CREDENTIALS, as.get().password());
+    settings.setProperty(Context.SECURITY_AUTHENTICATION, credentials.isPresent() ? "simple" : "none");
+    if (credentials.isPresent()) {
+      settings.setProperty(Context.SECURITY_PRINCIPAL, credentials.get().dn());
+      settings.setProperty(Context.SECURITY_CREDENTIALS, credentials.get().password());
     }
     if (url.getScheme().equals("ldaps")) {
       settings.setProperty("java.naming.ldap.factory.socket", LdapSocketFactory.class.getName());

@@ -137,7 +137,7 @@ record OpenIdTokenValidator(
         .map(Object::toString);
   }
 
-  private static Verdict refused(String why) {
-    return new Verdict.Refused("the token " + why);
+  private static Verdict refused(String reason) {
+    return new Verdict.Refused("the token " + reason);
   }
 }
