@@ -89,7 +89,7 @@ public record FuseSettings(
         fuse.getBytes("read-ahead"),
         options(fuse, volume),
         fuse.getDuration("unmount-timeout"),
-        choice(fuse, "second-root").orElse(fuse.getString("source").isEmpty())
+        choice(fuse, "bind-mount-root").orElse(fuse.getString("source").isEmpty())
             ? RootInodeMapping.TWO
             : RootInodeMapping.ONE);
   }

@@ -133,7 +133,7 @@ public record MrcSettings(
 
   /** A waiting call needs time left for a failover and for its own work. */
   private static Duration claimTimeout(Config troupe) {
-    Duration wanted = troupe.getDuration("mrc.claim-timeout");
+    Duration wanted = troupe.getDuration("mrc.eviction-timeout");
     Duration max =
         Collections.max(
             List.of(
@@ -144,7 +144,7 @@ public record MrcSettings(
     }
     if (wanted.compareTo(MIN_CLAIM_TIMEOUT) < 0 || wanted.compareTo(max) > 0) {
       throw new IllegalArgumentException(
-          "troupe.mrc.claim-timeout must be %d ms to %d ms"
+          "troupe.mrc.eviction-timeout must be %d ms to %d ms"
                   .formatted(MIN_CLAIM_TIMEOUT.toMillis(), max.toMillis())
               + " (3/4 of troupe.gateway.metadata-timeout), not %d ms"
                   .formatted(wanted.toMillis()));

@@ -16,7 +16,7 @@ final class MrcSettingsTest {
             durability = always, sync-interval = 1s
             max-batch = 256, max-pending = 100, max-opens = 100, reap-at-once = 64
             reap-interval = 10s, lease-duration = 3s, request-timeout = 5s
-            max-active-volumes = 10, max-active-files = 10, reopen-grace = 15s, claim-timeout = 30s
+            max-active-volumes = 10, max-active-files = 10, reopen-grace = 15s, eviction-timeout = 30s
             lock-grace = 60s, session-timeout = 12h
           }
           gateway { metadata-timeout = 60s, report-interval = 1s, metadata-attempt = 2s }
@@ -28,11 +28,11 @@ final class MrcSettingsTest {
 
   @Test
   void claimsTimeOutBeforeTheCallsThatWaitForThem() {
-    assertThat(with("mrc.claim-timeout = 45s").claimTimeout()).hasSeconds(45);
+    assertThat(with("mrc.eviction-timeout = 45s").claimTimeout()).hasSeconds(45);
     assertThat(with("gateway.metadata-timeout = 8s").claimTimeout()).hasSeconds(6);
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> with("mrc.claim-timeout = 46s"))
-        .withMessageContaining("troupe.mrc.claim-timeout must be 3000 ms to 45000 ms");
+        .isThrownBy(() -> with("mrc.eviction-timeout = 46s"))
+        .withMessageContaining("troupe.mrc.eviction-timeout must be 3000 ms to 45000 ms");
   }
 
   @Test

@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigValue;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.CommandFailure;
 import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.node.config.SettingAliases;
 import io.troupe.node.config.SettingOrigin;
 import java.util.Map;
 import java.util.TreeMap;
@@ -47,7 +48,9 @@ final class ConfigCommand implements Callable<Integer> {
     Config all = CommonOptions.of(parent).load(ConfigFactory.empty());
     for (Map.Entry<String, ConfigValue> e : all.getConfig(ROOT).entrySet()) {
       String name = ROOT + "." + e.getKey();
-      if (name.equals(key) || name.startsWith(key + ".")) {
+      // Scripts may read a setting's former name from the JSON.
+      boolean isListed = json || !SettingAliases.isAlias(name);
+      if (name.equals(key) || (isListed && name.startsWith(key + "."))) {
         found.put(name, e.getValue());
       }
     }

@@ -35,11 +35,12 @@ public final class ConfigurationLoader {
    */
   public static Config load(
       Optional<Path> file, Map<String, String> keys, Config programOverrides) {
-    Config defaults =
+    Config documented =
         ConfigFactory.parseResourcesAnySyntax(
             ConfigurationLoader.class.getClassLoader(),
             "application",
             ConfigParseOptions.defaults().setAllowMissing(false));
+    Config defaults = SettingAliases.withBothNames(documented, documented);
     Config fromFile = file.map(ConfigurationLoader::parseFile).orElse(ConfigFactory.empty());
     Config fromKeys = ConfigFactory.empty();
     for (Map.Entry<String, String> e : keys.entrySet()) {
@@ -49,9 +50,10 @@ public final class ConfigurationLoader {
     if (file.isPresent()) {
       fromFile = schema.check(fromFile, file.get().toString(), fromKeys);
     }
-    return programOverrides
-        .withFallback(schema.check(fromKeys, SettingOrigin.COMMAND_LINE, fromFile))
-        .withFallback(fromFile)
+    fromKeys = schema.check(fromKeys, SettingOrigin.COMMAND_LINE, fromFile);
+    return SettingAliases.withBothNames(programOverrides, defaults)
+        .withFallback(SettingAliases.withBothNames(fromKeys, defaults))
+        .withFallback(SettingAliases.withBothNames(fromFile, defaults))
         .withFallback(defaults)
         .withFallback(ConfigFactory.defaultReference())
         .resolve();

@@ -40,7 +40,7 @@ final class SettingsSchema {
   /**
    * Creates a schema.
    *
-   * @param defaults the documented settings
+   * @param defaults the documented settings and their aliases
    * @param internalDefaults internal settings, which are accepted with a warning
    */
   SettingsSchema(Config defaults, Config internalDefaults) {
@@ -205,10 +205,12 @@ final class SettingsSchema {
       String section = ConfigUtil.joinPath(parts.subList(0, n));
       if (defaults.hasPath(section)
           && defaults.getValue(section).valueType() == ConfigValueType.OBJECT) {
-        return "; "
-            + section
-            + " has: "
-            + String.join(", ", defaults.getObject(section).keySet().stream().sorted().toList());
+        List<String> names =
+            defaults.getObject(section).keySet().stream()
+                .filter(name -> !SettingAliases.isAlias(section + "." + name))
+                .sorted()
+                .toList();
+        return "; " + section + " has: " + String.join(", ", names);
       }
     }
     return "";

@@ -123,6 +123,7 @@ public enum SettingsSection {
     Map<String, String> all = new TreeMap<>();
     config.getConfig("troupe").entrySet().stream()
         .filter(e -> !SettingOrigin.isDefault(e.getValue()))
+        .filter(e -> !SettingAliases.isAlias("troupe." + e.getKey()))
         .forEach(e -> all.put("troupe." + e.getKey(), SettingOrigin.of(e.getValue())));
     Set<String> words = new HashSet<>(List.of(reason.split("[^a-z-]+", -1)));
     List<String> named =

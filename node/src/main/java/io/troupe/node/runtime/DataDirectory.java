@@ -53,7 +53,7 @@ public final class DataDirectory implements AutoCloseable {
    * The setting that accepts the permanent loss of a store. Its value is the UUID in the error
    * message.
    */
-  static final String ACCEPT_LOSS_SETTING = "troupe.node.give-up";
+  static final String ACCEPT_LOSS_SETTING = "troupe.node.accept-data-loss";
 
   private static final String NODE_ID_FILE = "node.id";
   private static final String LOST_PREFIX = "lost-";

@@ -581,7 +581,7 @@ public final class NodeRuntime implements AutoCloseable {
     VolumeFileSystem fs = await(client().openFileSystem(volume, consistency));
     fs.keepBacklogsIn(
         client().shelf(fs.volume(), options.data().resolve("backlogs")),
-        options.config().getBoolean("troupe.fuse.defer"));
+        options.config().getBoolean("troupe.fuse.metadata-write-back"));
     fs.keepWritesIn(
         new WriteJournalDirectory(options.data().resolve("backlogs"), fs.volume()),
         options.config().getBoolean("troupe.fuse.write-back"));

@@ -286,6 +286,19 @@ final class CliErrorMessageTest {
   }
 
   @Test
+  void configShowsAnAliasOnlyByNameOrInJson() {
+    String option = "-Dtroupe.osd.heal-share=50";
+
+    assertThat(run("config", option).out())
+        .contains("troupe.osd.heal-time-percent = 50")
+        .doesNotContain("heal-share");
+    assertThat(run("config", "troupe.osd.heal-share", option).out())
+        .contains("troupe.osd.heal-share = 50");
+    assertThat(run("config", "troupe.osd", "--json").out())
+        .contains("troupe.osd.heal-share", "troupe.osd.heal-time-percent");
+  }
+
+  @Test
   void doctorReportsADataDirectoryThatOtherUsersCanEnter() throws IOException {
     Path data = dir.resolve("data");
     DataDirectory.open(data, false, "").close();

@@ -201,6 +201,60 @@ final class ConfigurationLoaderTest {
     assertThat(SettingOrigin.of(config.getValue(key))).isEqualTo(f + " line 1");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "troupe.tls.office, troupe.tls.ca-address, head",
+    "troupe.login.ldap.search-as, troupe.login.ldap.bind-dn, alice",
+    "troupe.node.begin-after, troupe.node.bootstrap-delay, 7s",
+    "troupe.node.give-up, troupe.node.accept-data-loss, 3f2a",
+    "troupe.mrc.claim-timeout, troupe.mrc.eviction-timeout, 9s",
+    "troupe.osd.heal-share, troupe.osd.heal-time-percent, 50",
+    "troupe.osd.share-reads, troupe.osd.balance-reads, off",
+    "troupe.fuse.defer, troupe.fuse.metadata-write-back, false",
+    "troupe.fuse.second-root, troupe.fuse.bind-mount-root, false",
+  })
+  void aRenamedSettingHasBothNames(String alias, String name, String value) throws IOException {
+    Path f = file(alias + " = " + value);
+
+    Config fromFile = load(Optional.of(f), Map.of());
+
+    assertThat(fromFile.getString(name)).isEqualTo(value);
+    assertThat(SettingOrigin.of(fromFile.getValue(name))).isEqualTo(f + " line 1");
+    assertThat(load(Optional.empty(), Map.of(alias, value)).getString(name)).isEqualTo(value);
+    assertThat(load(Optional.empty(), Map.of(name, value)).getString(alias)).isEqualTo(value);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"heal-share, heal-time-percent", "heal-time-percent, heal-share"})
+  void theCommandLineWinsUnderEitherName(String inFile, String inOption) throws IOException {
+    Path f = file("troupe.osd." + inFile + " = 50");
+
+    Config config = load(Optional.of(f), Map.of("troupe.osd." + inOption, "25"));
+
+    assertThat(config.getInt("troupe.osd.heal-time-percent")).isEqualTo(25);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"25, 60, 60", "50, 25, 50", "50, 60, 60"})
+  void inOneFileTheNewNameWinsUnlessItHasTheDefault(int oldValue, int newValue, int expected)
+      throws IOException {
+    String text = "troupe.osd { heal-share = %d, heal-time-percent = %d }".formatted(oldValue, newValue);
+
+    Config config = load(Optional.of(file(text)), Map.of());
+
+    assertThat(config.getInt("troupe.osd.heal-time-percent")).isEqualTo(expected);
+    assertThat(config.getInt("troupe.osd.heal-share")).isEqualTo(expected);
+  }
+
+  @Test
+  void anAliasIsValidatedButNotSuggested() {
+    assertThatThrownBy(() -> load(Optional.empty(), Map.of("troupe.osd.heal-share", "half")))
+        .hasMessageContaining("troupe.osd.heal-share in the command line must be a number");
+    assertThatThrownBy(() -> load(Optional.empty(), Map.of("troupe.osd.heal", "50")))
+        .hasMessageContaining("heal-time-percent")
+        .hasMessageNotContaining("heal-share");
+  }
+
   @Test
   void anAddressNeedsQuotes() throws IOException {
     Path f = file("troupe.node.metrics = 127.0.0.1:9464");

@@ -38,7 +38,7 @@ final class LdapLoginTest {
         """
         authentication = ldap, mapping = ldap
         ldap { url = "ldap://127.0.0.1:%d", base = "dc=example,dc=org" }
-        ldap { search-as = "cn=troupe,dc=example,dc=org", password-file = "%s" }
+        ldap { bind-dn = "cn=troupe,dc=example,dc=org", password-file = "%s" }
         """
             .formatted(
                 slapd.get().plainPort, Files.writeString(dir.resolve("password"), "of the node\n"));
@@ -117,7 +117,7 @@ final class LdapLoginTest {
   void searchesAnonymouslyWithoutABindDn() throws IOException {
     try (LoginServerFixture server =
         new LoginServerFixture(
-            settings + "ldap { search-as = \"\", base = \"ou=open,dc=example,dc=org\" }")) {
+            settings + "ldap { bind-dn = \"\", base = \"ou=open,dc=example,dc=org\" }")) {
       assertThat(LoginServerFixture.name(server.byPassword("bob", "secret of bob")))
           .isEqualTo("user.bob");
     }

@@ -121,7 +121,7 @@ final class LoginPluginLoadingTest {
     assertRefused(ldap + "\"ldap://[::1]/dc=org\"", "must end after the host and port");
     assertRefused(ldap + "\"ldap://localhost\", ldap.base = org", "base must be a name");
     assertRefused(
-        ldap + "\"ldap://localhost\", ldap.search-as = \"cn=x\"", "password-file must be set");
+        ldap + "\"ldap://localhost\", ldap.bind-dn = \"cn=x\"", "password-file must be set");
     assertRefused(
         "authentication = openid, openid.issuer = \"http://id.invalid\"", "must be https://HOST");
     assertRefused(

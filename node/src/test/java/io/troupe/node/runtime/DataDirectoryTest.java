@@ -118,7 +118,7 @@ final class DataDirectoryTest {
   }
 
   private static String lossIdIn(String message) {
-    Matcher option = Pattern.compile("-Dtroupe\\.node\\.give-up=(\\S+):").matcher(message);
+    Matcher option = Pattern.compile("-Dtroupe\\.node\\.accept-data-loss=(\\S+):").matcher(message);
     assertThat(option.find()).as(message).isTrue();
     return option.group(1);
   }

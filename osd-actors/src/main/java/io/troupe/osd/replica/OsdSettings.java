@@ -43,7 +43,7 @@ public record OsdSettings(
     }
     if (healSharePercent < 1 || healSharePercent > 100) {
       throw new IllegalArgumentException(
-          "troupe.osd.heal-share must be from 1 to 100, not " + healSharePercent);
+          "troupe.osd.heal-time-percent must be from 1 to 100, not " + healSharePercent);
     }
     if (scrubInterval.isNegative()
         || (!scrubInterval.isZero() && scrubInterval.compareTo(MIN_SCRUB_INTERVAL) < 0)) {
@@ -100,9 +100,9 @@ public record OsdSettings(
         c.getInt("max-active"),
         c.getDuration("lease-duration"),
         c.getDuration("scrub-interval"),
-        c.getBoolean("share-reads"),
+        c.getBoolean("balance-reads"),
         c.getBytes("heal-speed"),
-        c.getInt("heal-share"));
+        c.getInt("heal-time-percent"));
   }
 
   /** Returns a copy whose limit of dirty objects is at most the given number. */

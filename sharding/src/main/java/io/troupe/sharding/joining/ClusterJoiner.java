@@ -67,7 +67,7 @@ public final class ClusterJoiner {
             localNode,
             new ClusterJoinPolicy.Timeouts(
                 s.config().getDuration("pekko.cluster.seed-node-timeout"),
-                s.config().getDuration("troupe.node.begin-after")),
+                s.config().getDuration("troupe.node.bootstrap-delay")),
             System.nanoTime());
     stage.set(clusterJoinPolicy.stage());
     this.lastLoggedAt = System.nanoTime();

@@ -32,7 +32,10 @@ import java.util.stream.Stream;
  * secret.
  */
 public final class LocalNodeKeyLocator {
-  /** The setting in which a DIR node publishes the address of its certificate authority. */
+  /**
+   * The setting in which a DIR node publishes the address of its certificate authority. This is the
+   * alias of {@code troupe.tls.ca-address}, because older releases read and write pointer files too.
+   */
   public static final String CA_ADDRESS_KEY = "troupe.tls.office";
 
   private static final String SUFFIX = ".conf";

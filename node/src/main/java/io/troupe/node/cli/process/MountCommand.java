@@ -260,7 +260,7 @@ public final class MountCommand implements Callable<Integer> {
     VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
     Path writeBackDirectory = Path.of(config.getString("troupe.stream.directory"));
     fs.keepBacklogsIn(
-        troupe.client().shelf(fs.volume(), writeBackDirectory), config.getBoolean("troupe.fuse.defer"));
+        troupe.client().shelf(fs.volume(), writeBackDirectory), config.getBoolean("troupe.fuse.metadata-write-back"));
     fs.keepWritesIn(
         troupe.client().journals(fs.volume(), writeBackDirectory),
         config.getBoolean("troupe.fuse.write-back"));

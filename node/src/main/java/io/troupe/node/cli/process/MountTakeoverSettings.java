@@ -12,6 +12,7 @@ import io.troupe.fuse.takeover.MountSelfAccessGuard;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.config.ConfigurationException;
 import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.node.config.SettingAliases;
 import io.troupe.node.config.SettingsSection;
 import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.security.LocalNodeKeyLocator;
@@ -155,11 +156,11 @@ final class MountTakeoverSettings {
     return ConfigFactory.parseMap(Map.of(key, value)).withFallback(config);
   }
 
-  /** Omits the defaults, because the next process may be of another version. */
+  /** Omits defaults and new names, because the next process may be of another version. */
   private static String overrides(Config config) {
     Config defaults = ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty());
     Config overrides = ConfigFactory.empty();
-    for (var entry : config.entrySet()) {
+    for (var entry : SettingAliases.withoutNewNames(config).entrySet()) {
       String key = entry.getKey();
       // Keys outside the known sections are variables of the user's file, and are resolved by now.
       if (defaults.hasPath(key)

@@ -67,7 +67,7 @@ final class LdapClient {
   }
 
   private static Optional<Credentials> searchCredentials(Config config) throws IOException {
-    Optional<String> dn = LoginSettings.text(config, "ldap.search-as");
+    Optional<String> dn = LoginSettings.text(config, "ldap.bind-dn");
     if (dn.isEmpty()) {
       return Optional.empty();
     }

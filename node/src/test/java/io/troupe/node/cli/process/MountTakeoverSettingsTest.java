@@ -73,15 +73,26 @@ final class MountTakeoverSettingsTest {
     assertThat(restart.variables()).containsEntry("TROUPE_MAY_REREAD", "true");
   }
 
+  @Test
+  void aRenamedSettingIsSavedUnderTheNameThatOlderReleasesAccept() throws IOException {
+    MountRestartCommand restart = save("troupe.fuse.metadata-write-back", "false");
+
+    assertThat(savedSettings(restart).getObject("troupe.fuse").unwrapped())
+        .isEqualTo(Map.of("defer", "false"));
+  }
+
   private Optional<String> obstacle(Path launcher) {
     return MountTakeoverSettings.obstacle(
         mount, List.of(launcher.toString(), "mount"), config(Map.of()));
   }
 
   private MountRestartCommand save(Path key) throws IOException {
+    return save(TlsKeyFile.KEY, key.toString());
+  }
+
+  private MountRestartCommand save(String setting, String value) throws IOException {
     String localNodes = dir.resolve("nodes").toString();
-    Config config =
-        config(Map.of(TlsKeyFile.KEY, key.toString(), "troupe.tls.local-nodes", localNodes));
+    Config config = config(Map.of(setting, value, "troupe.tls.local-nodes", localNodes));
     MountRestartCommand restart =
         MountTakeoverSettings.save(mount, List.of("troupe"), config, Optional.empty(), "127.0.0.1");
     openFiles.addAll(restart.files());
@@ -94,8 +105,11 @@ final class MountTakeoverSettingsTest {
 
   /** The key file that the saved settings name. */
   private static Path savedKey(MountRestartCommand restart) throws IOException {
+    return Path.of(savedSettings(restart).getString(TlsKeyFile.KEY));
+  }
+
+  private static Config savedSettings(MountRestartCommand restart) throws IOException {
     String settings = Objects.requireNonNull(restart.variables().get("TROUPE_SAVED_SETTINGS"));
-    Config saved = ConfigFactory.parseString(Files.readString(Path.of(settings)));
-    return Path.of(saved.getString(TlsKeyFile.KEY));
+    return ConfigFactory.parseString(Files.readString(Path.of(settings)));
   }
 }
