@@ -77,6 +77,9 @@ public final class Entities {
   /** How long a request waits for the master of a group to be found. */
   private static final Duration MASTER_WAIT = Duration.ofMillis(500);
 
+  /** How often a pending request to a File or Replica checks for a new master. */
+  private static final Duration FAILOVER_POLL_INTERVAL = Duration.ofMillis(300);
+
   /**
    * {@link MasterLocationCache} repeats a look-up no more often than the longest of these delays.
    */
@@ -406,7 +409,7 @@ public final class Entities {
         (master, left) ->
             fileAt(master)
                 .<CompletionStage<R>>map(
-                    f -> request(f, ShardedEntityIds.file(file, master), command, left))
+                    f -> untilFailover(request(f, ShardedEntityIds.file(file, master), command, left), master, () -> masterOf(file.partition())))
                 .orElseGet(() -> unavailable("the MRC of file " + file)));
   }
 
@@ -429,16 +432,7 @@ public final class Entities {
         (master, left) ->
             master
                 .or(() -> anyMember(osd))
-                .<CompletionStage<R>>flatMap(
-                    node ->
-                        replicaAt(node)
-                            .map(
-                                r ->
-                                    request(
-                                        r,
-                                        ShardedEntityIds.replica(osd, node, file),
-                                        command,
-                                        left)))
+.<CompletionStage<R>>flatMap(node -> replicaAt(node).map(r -> request(r, ShardedEntityIds.replica(osd, node, file), command, left)).map(reply -> osd.isSet() ? untilFailover(reply, node, () -> nodeOf(osd)) : reply))
                 .orElseGet(() -> unavailable("OSD " + osd)));
   }
 
@@ -612,7 +606,14 @@ public final class Entities {
     return !isDirReplicated() || dirMaster().isPresent();
   }
 
-  private <M, R> CompletionStage<R> request(
+  private <R> CompletionStage<R> untilFailover(CompletableFuture<R> reply, NodeId recipient, Supplier<Optional<NodeId>> master) {
+    if (!recipient.equals(dirViewCache.self())) {
+      FailoverAwareReply.watch(reply, recipient, master, CompletableFuture.delayedExecutor(FAILOVER_POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS, system.executionContext()));
+    }
+    return reply;
+  }
+
+  private <M, R> CompletableFuture<R> request(
       ActorRef<ShardingEnvelope<M>> region,
       String entityId,
       Function<ActorRef<R>, ? extends M> command,
