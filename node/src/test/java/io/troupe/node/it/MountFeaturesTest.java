@@ -109,7 +109,7 @@ final class MountFeaturesTest {
       ShellRunner.run(mount, "rmdir w/end w");
 
       assertThat(lines(changes(watch, ""))).containsExactly("DELETED end", "DELETED ");
-      assertThatThrownBy(() -> await(watch.next())).hasMessageContaining("is removed");
+      assertThatThrownBy(() -> await(watch.next())).hasMessageContaining("was removed");
     }
   }
 

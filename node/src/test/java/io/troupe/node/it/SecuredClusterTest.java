@@ -66,7 +66,7 @@ final class SecuredClusterTest {
                   + " another with troupe invite");
       assertThat(
               cluster.startAsOtherUser("troupe: ", "status --node " + cluster.head()).readyLine())
-          .contains("refuses connections without a key; troupe client create");
+          .contains("refuses connections without a key; create a key with troupe client create");
       assertLoggedOnce(head, "a process without a key has tried to connect");
     }
   }
