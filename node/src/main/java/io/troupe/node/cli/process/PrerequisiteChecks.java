@@ -78,7 +78,7 @@ final class PrerequisiteChecks {
     if (inSync.isPresent()) {
       recommend(
           systemd.waitsForClockAtBoot(),
-          "systemd services wait for clock synchronization at boot",
+          "units wait for the clock at boot",
           "services can start before the clock is synchronized; on nodes, enable"
               + " systemd-time-wait-sync, or chrony-wait with chrony");
     }
