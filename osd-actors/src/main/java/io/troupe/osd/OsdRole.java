@@ -222,7 +222,7 @@ public final class OsdRole implements AutoCloseable {
     return all.servedStore(set)
         .map(served -> file(served, id, end))
         .orElseGet(
-            () -> ReplicaEntity.refusing(Errno.EREMCHG, "this OSD is not the master of replica set " + set, end));
+            () -> ReplicaEntity.refusing(Errno.EREMCHG, "this OSD is not the active master of replica set " + set, end));
   }
 
   private Behavior<ReplicaCommand> file(

@@ -68,7 +68,7 @@ public final class DirServiceEntity {
    * their senders repeat them.
    */
   static void refuse(DirServiceCommand command) {
-    String reason = "this node is not the master of the cluster registry (DIR)";
+    String reason = "this node is not the active master of the cluster registry (DIR)";
     switch (command) {
       case DirServiceCommand.CreateVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.RemoveVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));

@@ -268,7 +268,7 @@ final class ClusterJoinPolicy {
   private String describe(String address) {
     return switch (results.get(address)) {
       case null -> "(was not asked yet)";
-      case PeerProbeResult.NoSuchHost n -> "(the name has no address)";
+      case PeerProbeResult.NoSuchHost n -> "(the host name cannot be resolved)";
       case PeerProbeResult.Unreachable n -> "(cannot be reached)";
       case PeerProbeResult.NotListening n -> "(no process listens there)";
       case PeerProbeResult.NoReply s -> "(is not a Troupe node, or hangs)";

@@ -129,7 +129,7 @@ public final class EventLog {
   private EventIndices indexed() {
     if (!indexed) {
       throw new IllegalStateException(
-          "lsm-journal.query-index is off: this query needs that index; turn the setting on");
+          "lsm-journal.query-index is off: this query needs that index, which covers only what is written while the setting is on");
     }
     return indices;
   }
