@@ -107,16 +107,16 @@ record VolumeTakeover(
   /** Reads the journals of dead processes, and sends their data before the names and sizes. */
   private CompletionStage<Result<Done>> recover(OptionalLong dead) {
     journals.ifPresent(store -> recovery.read(store.abandoned(dead)));
-    Map<Integer, CompletionStage<Optional<WriteJournalRecovery.PredecessorLease>>> terms =
+    Map<Integer, CompletionStage<Optional<WriteJournalRecovery.PredecessorLease>>> predecessorLeases =
         new HashMap<>();
     for (long inode : recovery.inodes()) {
       var unused =
-          terms.computeIfAbsent(PartitionId.numberOf(inode), p -> renewPredecessorLease(dead, p));
+          predecessorLeases.computeIfAbsent(PartitionId.numberOf(inode), p -> renewPredecessorLease(dead, p));
     }
     return inBatches(
             recovery.inodes(),
             inode ->
-                Objects.requireNonNull(terms.get(PartitionId.numberOf(inode)))
+                Objects.requireNonNull(predecessorLeases.get(PartitionId.numberOf(inode)))
                     .thenCompose(lease -> recovery.sendProtected(inode, lease)))
         .thenCompose(sent -> recoverBacklogs(dead));
   }
@@ -366,12 +366,12 @@ record VolumeTakeover(
       List<T> items, int concurrency, Function<T, CompletionStage<?>> action) {
     CompletionStage<Void> all = CompletableFuture.completedFuture(null);
     for (int from = 0; from < items.size(); from += concurrency) {
-      List<T> some = items.subList(from, Math.min(items.size(), from + concurrency));
+      List<T> batch = items.subList(from, Math.min(items.size(), from + concurrency));
       all =
           all.thenCompose(
               before ->
                   CompletableFuture.allOf(
-                      some.stream()
+                      batch.stream()
                           .map(h -> action.apply(h).toCompletableFuture())
                           .toArray(CompletableFuture<?>[]::new)));
     }
