@@ -78,7 +78,7 @@ public final class Entities {
   private static final Duration MASTER_WAIT = Duration.ofMillis(500);
 
   /** How often a pending request to a File or Replica checks for a new master. */
-  private static final Duration FAILOVER_POLL_INTERVAL = Duration.ofMillis(300);
+  private static final Duration FAILOVER_POLL_INTERVAL = Duration.ofMillis(100);
 
   /**
    * {@link MasterLocationCache} repeats a look-up no more often than the longest of these delays.
@@ -607,8 +607,9 @@ public final class Entities {
   }
 
   private <R> CompletionStage<R> untilFailover(CompletableFuture<R> reply, NodeId recipient, Supplier<Optional<NodeId>> master) {
-    if (!recipient.equals(dirViewCache.self())) {
-      FailoverAwareReply.watch(reply, recipient, master, CompletableFuture.delayedExecutor(FAILOVER_POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS, system.executionContext()));
+    if (!reply.isDone() && !recipient.equals(dirViewCache.self())) {
+      // Unlike a JDK timer, the scheduler wakes no thread for a request that is answered promptly.
+      FailoverAwareReply.watch(reply, recipient, master, poll -> system.scheduler().scheduleAtFixedRate(FAILOVER_POLL_INTERVAL, FAILOVER_POLL_INTERVAL, poll, system.executionContext()));
     }
     return reply;
   }

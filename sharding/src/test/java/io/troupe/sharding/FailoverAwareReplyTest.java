@@ -9,6 +9,7 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.Cancellable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -22,18 +23,33 @@ class FailoverAwareReplyTest {
 
   @BeforeEach
   void watch() {
-    FailoverAwareReply.watch(reply, RECIPIENT, () -> master, polls::add);
+    FailoverAwareReply.watch(reply, RECIPIENT, () -> master, this::schedule);
+  }
+
+  private Cancellable schedule(Runnable poll) {
+    polls.add(poll);
+    return new Cancellable() {
+      @Override
+      public boolean cancel() {
+        return polls.remove(poll);
+      }
+
+      @Override
+      public boolean isCancelled() {
+        return !polls.contains(poll);
+      }
+    };
   }
 
   @Test
   void timesOutOnlyOnceAnotherNodeIsMaster() {
-    polls.remove().run();
+    polls.element().run();
     master = Optional.empty();
-    polls.remove().run();
+    polls.element().run();
     assertThat(reply).isNotDone();
 
     master = Optional.of(SUCCESSOR);
-    polls.remove().run();
+    polls.element().run();
 
     assertThat(reply.exceptionNow()).isInstanceOf(TimeoutException.class);
     assertThat(polls).isEmpty();
@@ -42,8 +58,6 @@ class FailoverAwareReplyTest {
   @Test
   void stopsPollingAfterTheReply() {
     reply.complete("done");
-
-    polls.remove().run();
 
     assertThat(polls).isEmpty();
   }
