@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.typesafe.config.Config;
 import io.troupe.node.config.SettingsSection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -143,6 +144,20 @@ final class LoginPluginLoadingTest {
       assertThatThrownBy(() -> SettingsSection.LOGIN.check(LoginServerFixture.config(wrong)))
           .hasMessageStartingWith("troupe.login." + wrong.split(" ", -1)[0] + " must be");
     }
+  }
+
+  @Test
+  void aProgramCanPassTheFormerNameOfTheBindDn() {
+    Config config =
+        LoginServerFixture.config(
+                """
+                authentication = ldap
+                ldap { url = "ldap://localhost", base = "dc=org", search-as = "cn=x" }
+                """)
+            .withoutPath("troupe.login.ldap.bind-dn");
+
+    assertThatThrownBy(() -> Plugins.open(config))
+        .hasMessageContaining("password-file must be set");
   }
 
   @Test

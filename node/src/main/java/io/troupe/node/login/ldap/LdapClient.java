@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.naming.Context;
 import javax.naming.InvalidNameException;
 import javax.naming.NamingEnumeration;
@@ -67,7 +68,12 @@ final class LdapClient {
   }
 
   private static Optional<Credentials> searchCredentials(Config config) throws IOException {
-    Optional<String> dn = LoginSettings.text(config, "ldap.bind-dn");
+    // A program can call Plugins.open with its own configuration, which may have the former name.
+    Optional<String> dn =
+        Stream.of("ldap.bind-dn", "ldap.search-as")
+            .filter(key -> config.hasPath(LoginSettings.SECTION + "." + key))
+            .flatMap(key -> LoginSettings.text(config, key).stream())
+            .findFirst();
     if (dn.isEmpty()) {
       return Optional.empty();
     }
