@@ -7,7 +7,6 @@ import com.typesafe.config.ConfigValue;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.CommandFailure;
 import io.troupe.node.cli.output.JsonOutput;
-import io.troupe.node.config.SettingAliases;
 import io.troupe.node.config.SettingOrigin;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,9 +47,7 @@ final class ConfigCommand implements Callable<Integer> {
     Config all = CommonOptions.of(parent).load(ConfigFactory.empty());
     for (Map.Entry<String, ConfigValue> e : all.getConfig(ROOT).entrySet()) {
       String name = ROOT + "." + e.getKey();
-      // Scripts may read a setting's former name from the JSON.
-      boolean isListed = json || !SettingAliases.isAlias(name);
-      if (name.equals(key) || (isListed && name.startsWith(key + "."))) {
+      if (name.equals(key) || name.startsWith(key + ".")) {
         found.put(name, e.getValue());
       }
     }

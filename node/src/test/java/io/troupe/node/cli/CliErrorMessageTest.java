@@ -286,12 +286,12 @@ final class CliErrorMessageTest {
   }
 
   @Test
-  void configShowsAnAliasOnlyByNameOrInJson() {
+  void configShowsBothNamesOfARenamedSetting() {
     String option = "-Dtroupe.osd.heal-share=50";
 
     assertThat(run("config", option).out())
         .contains("troupe.osd.heal-time-percent = 50")
-        .doesNotContain("heal-share");
+        .contains("troupe.osd.heal-share = 50");
     assertThat(run("config", "troupe.osd.heal-share", option).out())
         .contains("troupe.osd.heal-share = 50");
     assertThat(run("config", "troupe.osd", "--json").out())
