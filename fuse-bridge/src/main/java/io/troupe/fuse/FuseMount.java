@@ -152,7 +152,9 @@ public final class FuseMount implements AutoCloseable {
     fuseOperationDispatcher.startNotifications(channels.getFirst());
     if (!fuseOperationDispatcher.resend()) {
       throw new MountException(
-          "cannot take over the mount on " + previous.directory() + ": its FUSE connection has ended; mount it again");
+          "cannot take over the mount on "
+              + previous.directory()
+              + ": its FUSE connection has ended; mount it again");
     }
     FuseRequestPool pool = new FuseRequestPool(Math.max(settings.requests(), channels.size() + 1));
     FuseMount mount =
@@ -468,11 +470,15 @@ public final class FuseMount implements AutoCloseable {
     try {
       if (!unmountedInTime()) {
         LOG.warn(
-            "directory={} is still in use after {}: detaching it (lazy unmount)", directory, settings.unmountTimeout());
+            "directory={} is still in use after {}: detaching it (lazy unmount)",
+            directory,
+            settings.unmountTimeout());
         detach();
       }
       if (!hasEndedWithin(settings.unmountTimeout().multipliedBy(3))) {
-        LOG.error("directory={} is unmounted, but its FUSE session has not ended; a program may still have files open in it", directory);
+        LOG.error(
+            "directory={} is unmounted, but its FUSE session has not ended; a program may still have files open in it",
+            directory);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

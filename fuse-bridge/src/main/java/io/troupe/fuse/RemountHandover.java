@@ -104,6 +104,8 @@ record RemountHandover(
       cause = "no answer within " + limit.toSeconds() + " s";
     }
     throw new MountException(
-        "the mount's buffered changes cannot be flushed (" + cause + "); check troupe status, and try again");
+        "the mount's buffered changes cannot be flushed ("
+            + cause
+            + "); check troupe status, and try again");
   }
 }

@@ -241,7 +241,11 @@ public final class LeaseNodeActor {
 
   private void open(Open m) {
     if (!leases.open(m.cell(), m.view(), m.epoch(), now())) {
-      context.getLog().warn("cell={} event=not-opened reason=too-many-cells hint=\"this node has reached its limit on the number of leases\"", m.cell());
+      context
+          .getLog()
+          .warn(
+              "cell={} event=not-opened reason=too-many-cells hint=\"this node has reached its limit on the number of leases\"",
+              m.cell());
     }
   }
 
@@ -297,7 +301,13 @@ public final class LeaseNodeActor {
   private void onProcessExited(ProcessExited m) {
     leases
         .onProcessExited(m.incarnation(), now())
-        .ifPresent(node -> context.getLog().warn("node={} event=crash-notice cause=\"the node's process is reported to have exited\"", node));
+        .ifPresent(
+            node ->
+                context
+                    .getLog()
+                    .warn(
+                        "node={} event=crash-notice cause=\"the node's process is reported to have exited\"",
+                        node));
   }
 
   private void handOver(HandOver m) {

@@ -48,7 +48,9 @@ final class ActivePartitionLimit {
           return Behaviors.receiveMessage(
               command -> {
                 if (command instanceof VolumeCommand.Asked request) {
-                  request.refuse(Errno.EAGAIN, "this MRC serves too many partitions; raise troupe.mrc.max-active-volumes");
+                  request.refuse(
+                      Errno.EAGAIN,
+                      "this MRC serves too many partitions; raise troupe.mrc.max-active-volumes");
                 }
                 return Behaviors.stopped();
               });

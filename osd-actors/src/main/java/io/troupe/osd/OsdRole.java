@@ -222,7 +222,9 @@ public final class OsdRole implements AutoCloseable {
     return all.servedStore(set)
         .map(served -> file(served, id, end))
         .orElseGet(
-            () -> ReplicaEntity.refusing(Errno.EREMCHG, "this OSD is not the active master of replica set " + set, end));
+            () ->
+                ReplicaEntity.refusing(
+                    Errno.EREMCHG, "this OSD is not the active master of replica set " + set, end));
   }
 
   private Behavior<ReplicaCommand> file(
@@ -342,11 +344,16 @@ public final class OsdRole implements AutoCloseable {
     if (request.kind() != ObjectRequest.Kind.BATCH) {
       entities.tellHere(owner, file, task);
     } else if (file.inode() != FileId.ROOT_INODE || ReplicaSetHost.isSegment(file)) {
-      task.responder().failed(Errno.EINVAL, "a batch of small reads and writes must be addressed to the root inode of a volume");
+      task.responder()
+          .failed(
+              Errno.EINVAL,
+              "a batch of small reads and writes must be addressed to the root inode of a volume");
     } else {
       Optional<CertificateSubject> clientSubject = task.responder().untrustedClient();
       entities.tellHere(
-          owner, file, new ObjectBatchTask(task, m -> capabilityVerifier.permits(clientSubject, m)));
+          owner,
+          file,
+          new ObjectBatchTask(task, m -> capabilityVerifier.permits(clientSubject, m)));
     }
   }
 

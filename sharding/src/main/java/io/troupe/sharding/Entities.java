@@ -409,7 +409,11 @@ public final class Entities {
         (master, left) ->
             fileAt(master)
                 .<CompletionStage<R>>map(
-                    f -> untilFailover(request(f, ShardedEntityIds.file(file, master), command, left), master, () -> masterOf(file.partition())))
+                    f ->
+                        untilFailover(
+                            request(f, ShardedEntityIds.file(file, master), command, left),
+                            master,
+                            () -> masterOf(file.partition())))
                 .orElseGet(() -> unavailable("the MRC of file " + file)));
   }
 
@@ -432,7 +436,21 @@ public final class Entities {
         (master, left) ->
             master
                 .or(() -> anyMember(osd))
-.<CompletionStage<R>>flatMap(node -> replicaAt(node).map(r -> request(r, ShardedEntityIds.replica(osd, node, file), command, left)).map(reply -> osd.isSet() ? untilFailover(reply, node, () -> nodeOf(osd)) : reply))
+                .<CompletionStage<R>>flatMap(
+                    node ->
+                        replicaAt(node)
+                            .map(
+                                r ->
+                                    request(
+                                        r,
+                                        ShardedEntityIds.replica(osd, node, file),
+                                        command,
+                                        left))
+                            .map(
+                                reply ->
+                                    osd.isSet()
+                                        ? untilFailover(reply, node, () -> nodeOf(osd))
+                                        : reply))
                 .orElseGet(() -> unavailable("OSD " + osd)));
   }
 
@@ -606,10 +624,22 @@ public final class Entities {
     return !isDirReplicated() || dirMaster().isPresent();
   }
 
-  private <R> CompletionStage<R> untilFailover(CompletableFuture<R> reply, NodeId recipient, Supplier<Optional<NodeId>> master) {
+  private <R> CompletionStage<R> untilFailover(
+      CompletableFuture<R> reply, NodeId recipient, Supplier<Optional<NodeId>> master) {
     if (!reply.isDone() && !recipient.equals(dirViewCache.self())) {
       // Unlike a JDK timer, the scheduler wakes no thread for a request that is answered promptly.
-      FailoverAwareReply.watch(reply, recipient, master, poll -> system.scheduler().scheduleAtFixedRate(FAILOVER_POLL_INTERVAL, FAILOVER_POLL_INTERVAL, poll, system.executionContext()));
+      FailoverAwareReply.watch(
+          reply,
+          recipient,
+          master,
+          poll ->
+              system
+                  .scheduler()
+                  .scheduleAtFixedRate(
+                      FAILOVER_POLL_INTERVAL,
+                      FAILOVER_POLL_INTERVAL,
+                      poll,
+                      system.executionContext()));
     }
     return reply;
   }

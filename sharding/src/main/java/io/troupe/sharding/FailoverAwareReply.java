@@ -21,12 +21,18 @@ final class FailoverAwareReply {
    *
    * @param schedule runs a task periodically
    */
-  static void watch(CompletableFuture<?> reply, NodeId recipient, Supplier<Optional<NodeId>> master, Function<Runnable, Cancellable> schedule) {
+  static void watch(
+      CompletableFuture<?> reply,
+      NodeId recipient,
+      Supplier<Optional<NodeId>> master,
+      Function<Runnable, Cancellable> schedule) {
     Cancellable polling =
         schedule.apply(
             () -> {
               if (!master.get().orElse(recipient).equals(recipient)) {
-                reply.completeExceptionally(new TimeoutException("node " + recipient + " did not reply and is no longer master"));
+                reply.completeExceptionally(
+                    new TimeoutException(
+                        "node " + recipient + " did not reply and is no longer master"));
               }
             });
     var unused = reply.whenComplete((result, failure) -> polling.cancel());

@@ -40,7 +40,8 @@ public final class Eventually {
         last = e;
       }
       if (System.nanoTime() - startNanos > limit.toNanos()) {
-        throw new AssertionError("condition not met within " + limit.toMillis() + " ms: " + what, last);
+        throw new AssertionError(
+            "condition not met within " + limit.toMillis() + " ms: " + what, last);
       }
       LockSupport.parkNanos(pause);
     }

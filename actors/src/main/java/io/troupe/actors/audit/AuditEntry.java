@@ -161,7 +161,8 @@ public record AuditEntry(
       case Result.Failed<?> f -> endedWith(f.errno().code());
       case Result.Ok<?>(CreateFileReply found) when !found.created() ->
           of(by, Action.OPEN, target, "");
-      case Result.Ok<?>(CreateFileReply created) -> withCreatedInode(created.file().attributes().inode());
+      case Result.Ok<?>(CreateFileReply created) ->
+          withCreatedInode(created.file().attributes().inode());
       case Result.Ok<?>(Attributes created) -> withCreatedInode(created.inode());
       case Result.Ok<?>(Long inode) -> withCreatedInode(inode);
       case Result.Ok<?> done -> this;

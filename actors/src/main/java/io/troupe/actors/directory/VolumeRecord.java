@@ -26,7 +26,8 @@ public record VolumeRecord(
   public VolumeRecord {
     partitions = List.copyOf(partitions);
     if (partitions.isEmpty()) {
-      throw new IllegalArgumentException("volume " + name + " needs at least one metadata partition");
+      throw new IllegalArgumentException(
+          "volume " + name + " needs at least one metadata partition");
     }
   }
 

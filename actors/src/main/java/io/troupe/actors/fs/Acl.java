@@ -135,7 +135,10 @@ public record Acl(List<Entry> entries) {
     return applyMode(mode, 0);
   }
 
-  /** Applies a mode. The bits in {@code retainedBits} are granted only if the entry already has them. */
+  /**
+   * Applies a mode. The bits in {@code retainedBits} are granted only if the entry already has
+   * them.
+   */
   private Acl applyMode(int mode, int retainedBits) {
     int ofGroup = tagOfGroupBits();
     return new Acl(
@@ -146,7 +149,9 @@ public record Acl(List<Entry> entries) {
                         ? e.with(mode >> 6 & (e.permissions() | ~retainedBits))
                         : e.tag() == ofGroup
                             ? e.with(mode >> 3 & (e.permissions() | ~retainedBits))
-                            : e.tag() == OTHERS ? e.with(mode & (e.permissions() | ~retainedBits)) : e)
+                            : e.tag() == OTHERS
+                                ? e.with(mode & (e.permissions() | ~retainedBits))
+                                : e)
             .toList());
   }
 

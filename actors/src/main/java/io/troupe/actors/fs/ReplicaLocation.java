@@ -11,7 +11,10 @@ public record ReplicaLocation(StripingPolicy striping, List<OsdId> osds) {
     osds = List.copyOf(osds);
     if (osds.size() != striping.width()) {
       throw new IllegalArgumentException(
-          "a replica with stripe width " + striping.width() + " needs as many OSDs, not " + osds.size());
+          "a replica with stripe width "
+              + striping.width()
+              + " needs as many OSDs, not "
+              + osds.size());
     }
   }
 

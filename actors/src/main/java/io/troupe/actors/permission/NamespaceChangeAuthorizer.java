@@ -262,7 +262,8 @@ public record NamespaceChangeAuthorizer(
               .findUnchecked(directory.target())
               .thenCompose(
                   found -> {
-                    if (!(found instanceof Result.Ok<InodePermissions>(InodePermissions permissions))) {
+                    if (!(found
+                        instanceof Result.Ok<InodePermissions>(InodePermissions permissions))) {
                       return AsyncResults.failed(
                           Errno.EAGAIN, "the inode of " + name + " is temporarily unavailable");
                     }

@@ -121,7 +121,8 @@ public final class PeerTrustManager extends X509ExtendedTrustManager {
   private void check(X509Certificate[] chain, PathCheck path) throws CertificateException {
     Optional<CertificateSubject> presented = CertificateSubject.of(chain[0]);
     String subject = TlsErrorMessages.printable(chain[0].getSubjectX500Principal().getName());
-    String keyDescription = "the key of " + presented.map(CertificateSubject::toString).orElse(subject);
+    String keyDescription =
+        "the key of " + presented.map(CertificateSubject::toString).orElse(subject);
     Optional<String> invalid = TlsCredentials.validityError(chain[0], Instant.now());
     if (invalid.isPresent()) {
       throw refuse(keyDescription + " " + invalid.get());
@@ -139,7 +140,8 @@ public final class PeerTrustManager extends X509ExtendedTrustManager {
               .noneMatch(
                   a -> Arrays.stream(chain).anyMatch(c -> c.getIssuerX500Principal().equals(a)));
       throw refuse(
-          keyDescription + (isForeign ? " belongs to another cluster" : " is invalid: " + e.getMessage()));
+          keyDescription
+              + (isForeign ? " belongs to another cluster" : " is invalid: " + e.getMessage()));
     }
     if (presented.filter(isRevoked).isPresent()) {
       throw refuse(revokedMessage(presented.get()));

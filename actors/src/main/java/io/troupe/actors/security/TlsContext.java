@@ -33,7 +33,8 @@ public final class TlsContext extends Setup {
    */
   public static final String DISCOVERY_PROTOCOL = "troupe-signpost";
 
-  static final String NO_KEY = "a process without a key has tried to connect to this secured cluster";
+  static final String NO_KEY =
+      "a process without a key has tried to connect to this secured cluster";
 
   /** Limits repeated log lines, since a refused peer retries every second. */
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);

@@ -163,7 +163,10 @@ final class JavaRecordCodec extends Serializer<Object> {
       if (!components[i].isAnnotationPresent(Added.class)) {
         if (count < i) {
           throw new SerializationException(
-              type.getName() + "." + components[i].getName() + " follows an @Added component, so it must be @Added too");
+              type.getName()
+                  + "."
+                  + components[i].getName()
+                  + " follows an @Added component, so it must be @Added too");
         }
         count++;
       } else if (emptyValue(kinds[i]) == null) {
@@ -343,7 +346,10 @@ final class JavaRecordCodec extends Serializer<Object> {
     Object v = UnsafeApi.getReference(record, offsets[i]);
     if (v == null) {
       throw new SerializationException(
-          "cannot serialize null in " + type.getName() + "." + type.getRecordComponents()[i].getName());
+          "cannot serialize null in "
+              + type.getName()
+              + "."
+              + type.getRecordComponents()[i].getName());
     }
     return v;
   }

@@ -67,7 +67,9 @@ final class MessageFieldCodec {
 
   private ActorRefResolver resolver() {
     return resolver.orElseThrow(
-        () -> new SerializationException("serializing or deserializing an actor reference needs an ActorSystem"));
+        () ->
+            new SerializationException(
+                "serializing or deserializing an actor reference needs an ActorSystem"));
   }
 
   void writeAny(Kryo kryo, Output out, Object value) {
@@ -275,7 +277,8 @@ final class MessageFieldCodec {
     int n = in.readVarInt(true);
     int left = in.limit() - in.position();
     if (n < 0 || n > left) {
-      throw new SerializationException("a message field declares length " + n + ", but only " + left + " bytes are left");
+      throw new SerializationException(
+          "a message field declares length " + n + ", but only " + left + " bytes are left");
     }
     return n;
   }

@@ -219,7 +219,9 @@ public final class AppendOffsetAllocator {
 
   private long offsetFor(ObjectRequest.Append a, long wanted, long known) {
     Reservation lastReservation = lastByWriter.get(a.writer());
-    return lastReservation != null && lastReservation.canReuse(a, known) ? lastReservation.range().begin() : Math.max(known, wanted);
+    return lastReservation != null && lastReservation.canReuse(a, known)
+        ? lastReservation.range().begin()
+        : Math.max(known, wanted);
   }
 
   /**
@@ -231,7 +233,9 @@ public final class AppendOffsetAllocator {
       throws E {
     int length = request.lengthBytes();
     Reservation lastReservation = lastByWriter.get(a.writer());
-    return (lastReservation != null && lastReservation.canReuse(a, known) && lastReservation.range().begin() + a.before() == wanted)
+    return (lastReservation != null
+            && lastReservation.canReuse(a, known)
+            && lastReservation.range().begin() + a.before() == wanted)
         || (assignedRanges.stream().noneMatch(r -> r.overlaps(wanted, wanted + length))
             // Data may predate this state, if the OSD of the first part has forgotten the end of
             // the file.

@@ -30,7 +30,8 @@ final class ClientReplyChannel {
   static void check(String channel, String source) {
     if (source.equals(IPC) || channel.equals(IPC)) {
       if (!channel.equals(source)) {
-        throw new IllegalArgumentException("reply channel " + channel + " does not lead to the client at " + source);
+        throw new IllegalArgumentException(
+            "reply channel " + channel + " does not lead to the client at " + source);
       }
       return;
     }
@@ -41,7 +42,8 @@ final class ClientReplyChannel {
       throw new IllegalArgumentException("unsupported reply channel " + channel);
     }
     if (!host(channel.substring(UDP.length())).equals(host(source))) {
-      throw new IllegalArgumentException("reply channel " + channel + " does not lead to the client at " + source);
+      throw new IllegalArgumentException(
+          "reply channel " + channel + " does not lead to the client at " + source);
     }
   }
 

@@ -457,7 +457,8 @@ record FrameHeader(
    */
   static FrameHeader decode(DirectBuffer in, int at, int available) {
     if (available < BYTES) {
-      throw new IllegalArgumentException("a frame of " + available + " bytes, which is shorter than a header");
+      throw new IllegalArgumentException(
+          "a frame of " + available + " bytes, which is shorter than a header");
     }
     if (in.getByte(at) != VERSION) {
       throw new IllegalArgumentException(
@@ -510,7 +511,10 @@ record FrameHeader(
         checkRange(object, offset, length);
         if (truncateEpoch < 0 || viewVersion < 0) {
           throw new IllegalArgumentException(
-              "a header with a negative field: truncate epoch " + truncateEpoch + ", view version " + viewVersion);
+              "a header with a negative field: truncate epoch "
+                  + truncateEpoch
+                  + ", view version "
+                  + viewVersion);
         }
         expectPayload(kind == Kind.READ ? 0 : length);
         append.ifPresent(this::checkAppend);
@@ -521,7 +525,10 @@ record FrameHeader(
             ? payloadLength > MAX_TEXT
             : payloadLength != 0 && payloadLength != length) {
           throw new IllegalArgumentException(
-              "a reply to a request for " + length + " bytes with an invalid payload length of " + payloadLength);
+              "a reply to a request for "
+                  + length
+                  + " bytes with an invalid payload length of "
+                  + payloadLength);
         }
       }
       case BATCH, BATCH_REPLY -> {
@@ -534,7 +541,11 @@ record FrameHeader(
       case HELLO -> {
         if (length < FIRST_REPLY_STREAM || payloadLength < 1 || payloadLength > MAX_GREETING) {
           throw new IllegalArgumentException(
-              "an invalid HELLO with reply stream " + length + " and a payload of " + payloadLength + " bytes");
+              "an invalid HELLO with reply stream "
+                  + length
+                  + " and a payload of "
+                  + payloadLength
+                  + " bytes");
         }
       }
       case WELCOME, PONG -> {
@@ -559,7 +570,8 @@ record FrameHeader(
           case HELLO, WELCOME, PING, PONG, BYE, BATCH_REPLY -> 0;
         };
     if (errnoOrSet < 0 || errnoOrSet > highest) {
-      throw new IllegalArgumentException(kind + " with an invalid errno or replica set number " + errnoOrSet);
+      throw new IllegalArgumentException(
+          kind + " with an invalid errno or replica set number " + errnoOrSet);
     }
   }
 
@@ -570,7 +582,13 @@ record FrameHeader(
         || a.objectSizeBytes() > MAX_PAYLOAD
         || offset > a.objectSizeBytes() - length) {
       throw new IllegalArgumentException(
-          kind + " of " + length + " bytes at " + offset + " with the invalid append parameters " + a);
+          kind
+              + " of "
+              + length
+              + " bytes at "
+              + offset
+              + " with the invalid append parameters "
+              + a);
     }
   }
 

@@ -129,7 +129,8 @@ final class InFlightOsdRequest implements ObjectResponder {
           case BATCH -> Math.min(bytes.byteSize(), request.lengthBytes());
         };
     if (bytes.byteSize() != expected) {
-      failed(Errno.EIO, "the OSD answered with " + bytes.byteSize() + " bytes instead of " + expected);
+      failed(
+          Errno.EIO, "the OSD answered with " + bytes.byteSize() + " bytes instead of " + expected);
     } else if (tryFinish()) {
       replySink.ok(this, bytes, incarnation, truncateEpoch, rank);
     }

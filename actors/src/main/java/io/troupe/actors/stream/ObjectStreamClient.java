@@ -148,7 +148,8 @@ public final class ObjectStreamClient implements AutoCloseable {
             : Optional.empty();
     CompletableFuture<OsdStreamRoute> routing = new CompletableFuture<>();
     OsdLink c =
-        localServer.<OsdLink>map(server -> new InProcessOsdLink(osd, server, settings))
+        localServer
+            .<OsdLink>map(server -> new InProcessOsdLink(osd, server, settings))
             .orElseGet(
                 () ->
                     new AeronOsdLink(

@@ -193,8 +193,7 @@ final class OsdFlowControlWindow {
         bytesInFlight -= p.bytes();
       }
       complete(
-          p,
-          Result.failed(Errno.EIO, "the request's buffer cannot be read: " + e.getMessage()));
+          p, Result.failed(Errno.EIO, "the request's buffer cannot be read: " + e.getMessage()));
       return true;
     }
     switch (sendResult) {

@@ -156,7 +156,8 @@ public final class SmallIoBatchCodec {
       require(batch.add(new Member(r, bytes)), "too large");
     }
     require(!in.hasRemaining(), "trailing bytes");
-    require(batch.replyBytes <= carrier.lengthBytes(), "the reply would exceed the client's buffer");
+    require(
+        batch.replyBytes <= carrier.lengthBytes(), "the reply would exceed the client's buffer");
     return batch;
   }
 

@@ -310,9 +310,12 @@ final class StreamServerProtocol {
   }
 
   private FrameSink.SendResult grant(
-      ConnectedStreamClient connectedStreamClient, FrameHeader.Kind kind, FrameHeader requestHeader) {
+      ConnectedStreamClient connectedStreamClient,
+      FrameHeader.Kind kind,
+      FrameHeader requestHeader) {
     return connectedStreamClient.send(
-        FrameHeader.grant(kind, requestHeader, window, settings.windowRequests(), clock.getAsLong()));
+        FrameHeader.grant(
+            kind, requestHeader, window, settings.windowRequests(), clock.getAsLong()));
   }
 
   // ---- requests and replies

@@ -104,7 +104,8 @@ final class TlsTunnelAcceptor implements FragmentHandler {
   private void begin(TlsTunnel.Preamble preamble, int session) {
     try {
       if (bySession.size() >= maxTunnels) {
-        throw new IllegalStateException("this OSD has reached its limit of " + maxTunnels + " TLS streams");
+        throw new IllegalStateException(
+            "this OSD has reached its limit of " + maxTunnels + " TLS streams");
       }
       if (preamble.stream() < FrameHeader.FIRST_REPLY_STREAM) {
         throw new IllegalArgumentException("stream " + preamble.stream());
@@ -206,7 +207,8 @@ final class TlsTunnelAcceptor implements FragmentHandler {
         }
         // A second HELLO with the same id would get the unencrypted stream beneath the tunnel.
         if (k == null || chosen.putIfAbsent(k.registrationId, k.tunnel) != null) {
-          throw new IllegalStateException("the client's handshake has no TLS session, or reuses that of another connection");
+          throw new IllegalStateException(
+              "the client's handshake has no TLS session, or reuses that of another connection");
         }
         return k.registrationId;
       }

@@ -364,8 +364,9 @@ public sealed interface VolumeCommand {
    */
   record EndTerm(long holder, long number, ActorRef<Result<Done>> replyTo) implements Asked {
     /**
-     * The number with which a process that has replayed the holder's write-back queue releases its exclusive
-     * delegations. The lease is left to expire, because the holder's kernel may still have caches.
+     * The number with which a process that has replayed the holder's write-back queue releases its
+     * exclusive delegations. The lease is left to expire, because the holder's kernel may still
+     * have caches.
      */
     public static final long CLAIMS_ONLY = Long.MIN_VALUE;
   }
@@ -410,8 +411,8 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Flushes a batch of a holder's write-back queue. The changes are applied in order, exactly once. The
-   * batch is accepted even on a full disk, and does not wait for the recalls that it causes.
+   * Flushes a batch of a holder's write-back queue. The changes are applied in order, exactly once.
+   * The batch is accepted even on a full disk, and does not wait for the recalls that it causes.
    *
    * @param first the sequence number of the first change; a holder counts from 1 in each partition
    * @param opens the files created by the batch that the session has open

@@ -34,7 +34,8 @@ public final class VirtualNetwork {
    */
   static VirtualNetwork create(ShellProcessLauncher shell, String prefix) throws IOException {
     if (!"root".equals(System.getProperty("user.name"))) {
-      throw new IllegalStateException("this benchmark needs root to create a network namespace for each node");
+      throw new IllegalStateException(
+          "this benchmark needs root to create a network namespace for each node");
     }
     if (!Files.isWritable(Path.of("/dev/fuse"))) {
       throw new IllegalStateException("this benchmark needs /dev/fuse to mount volumes");

@@ -31,7 +31,8 @@ final class LookupWorkload {
       var found = lookup.get(key);
       watch.stop();
       VerificationException.throwUnless(
-          found.filter(v -> BenchRecordGenerator.matches(key, v)).isPresent(), "a written record is missing or has the wrong value");
+          found.filter(v -> BenchRecordGenerator.matches(key, v)).isPresent(),
+          "a written record is missing or has the wrong value");
     }
     return List.of(
         new Measurement("", MeasurementUnit.OPERATIONS, watch.perSecond()),

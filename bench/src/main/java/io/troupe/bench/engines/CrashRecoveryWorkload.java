@@ -43,14 +43,17 @@ final class CrashRecoveryWorkload implements EngineWorkload {
       other.write(
           new BenchWriteBatch().put(JournalEventGenerator.key(0, 0), KeyValueGenerator.value(0)));
       VerificationException.throwUnless(
-          other.get(JournalEventGenerator.key(0, 0)) != null, "a written record is missing from the store");
+          other.get(JournalEventGenerator.key(0, 0)) != null,
+          "a written record is missing from the store");
     }
     long events = events(setup);
     long startNanos = System.nanoTime();
     try (BenchKeyValueStore engine = crashedStore(setup).open()) {
-      boolean lastEventFound = engine.get(JournalEventGenerator.key(entity(events - 1), events - 1)) != null;
+      boolean lastEventFound =
+          engine.get(JournalEventGenerator.key(entity(events - 1), events - 1)) != null;
       double seconds = (System.nanoTime() - startNanos) / 1e9;
-      VerificationException.throwUnless(lastEventFound, "the last synced event is missing after crash recovery");
+      VerificationException.throwUnless(
+          lastEventFound, "the last synced event is missing after crash recovery");
       measurements.add("open after a kill", MeasurementUnit.SECONDS, seconds);
       long sum = 0;
       for (long n = 0; n < events; n++) {

@@ -40,7 +40,9 @@ final class FileChurnWorkload implements EngineWorkload {
       nothing.expect("after the churn", 0, 0);
     }
     measurements.add(
-        "churn, space after close", MeasurementUnit.SPACE, DiskUsageSampler.mib(workloadConfig.directory()));
+        "churn, space after close",
+        MeasurementUnit.SPACE,
+        DiskUsageSampler.mib(workloadConfig.directory()));
   }
 
   private static void churn(BenchKeyValueStore engine, long files) throws Exception {
@@ -58,7 +60,8 @@ final class FileChurnWorkload implements EngineWorkload {
         engine.write(batch);
       }
       if (first < files && first % (100 * FILES_PER_BATCH) == 0) {
-        VerificationException.throwUnless(engine.get(inode(first)) != null, "a file's record is missing from the store");
+        VerificationException.throwUnless(
+            engine.get(inode(first)) != null, "a file's record is missing from the store");
       }
     }
   }

@@ -146,7 +146,8 @@ final class GroupCommitLogBaseline implements BenchKeyValueStore {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
-    throw new UnsupportedOperationException("the append-only log baseline does not support point reads");
+    throw new UnsupportedOperationException(
+        "the append-only log baseline does not support point reads");
   }
 
   /** Visits all records in write order, ignoring the range. */

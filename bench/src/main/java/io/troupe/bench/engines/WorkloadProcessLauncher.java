@@ -81,7 +81,8 @@ record WorkloadProcessLauncher(List<String> jvmOptions, long limitSeconds) {
       late.cancel(false);
       process.destroyForcibly().waitFor();
       if (line == null) {
-        throw new WorkloadFailedException(setup.engine().label() + ": the process that fills the store failed or timed out");
+        throw new WorkloadFailedException(
+            setup.engine().label() + ": the process that fills the store failed or timed out");
       }
     }
   }

@@ -149,7 +149,10 @@ public final class FaultInjectionBench implements Callable<Integer> {
       printLosses(place);
       System.out.println("data and logs of the nodes are in " + place);
     }
-    System.out.println(passed ? "no call failed, and no change was lost or applied twice" : "the run failed; see the errors above");
+    System.out.println(
+        passed
+            ? "no call failed, and no change was lost or applied twice"
+            : "the run failed; see the errors above");
     return passed ? 0 : 1;
   }
 
@@ -231,7 +234,8 @@ public final class FaultInjectionBench implements Callable<Integer> {
     verify(cluster, workloads);
     filling.ifPresent(work -> System.out.println("quota: " + work.summary()));
     System.out.println("copies: " + cluster.scrubUntilConsistent(VOLUME));
-    workloads.forEach(a -> a.failures().forEach(f -> System.out.println("final verification: " + f)));
+    workloads.forEach(
+        a -> a.failures().forEach(f -> System.out.println("final verification: " + f)));
     return faultRoundResults.failed() + workloads.stream().mapToInt(VerifyingWorkload::failed).sum()
         == 0;
   }

@@ -75,7 +75,8 @@ final class MkdirRenameWorkload {
     }
     int links = await(fs.getAttributes(parent)).nlink();
     VerificationException.throwUnless(
-        links == created + 2, created + " directories were created, but their parent has " + links + " links");
+        links == created + 2,
+        created + " directories were created, but their parent has " + links + " links");
     return nanos.build().toArray();
   }
 

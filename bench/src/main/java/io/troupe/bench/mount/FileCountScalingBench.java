@@ -102,7 +102,8 @@ public final class FileCountScalingBench implements Callable<Integer> {
     long startNanos = System.nanoTime();
     long names = 0;
     while (names < 4 * SAMPLES) {
-      try (Stream<Path> all = Files.list(top.resolve("d" + random.nextInt(created) / perDirectory))) {
+      try (Stream<Path> all =
+          Files.list(top.resolve("d" + random.nextInt(created) / perDirectory))) {
         names += all.count();
       }
     }

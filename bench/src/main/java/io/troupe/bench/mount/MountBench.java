@@ -70,7 +70,9 @@ public final class MountBench implements Callable<Integer> {
       comparison.add("write, 1 MiB calls, fsync", baselineFile::write, measuredFile::write);
       comparison.add("read, 1 MiB calls, " + cold, baselineFile::read, measuredFile::read);
       comparison.add(
-          "4 KiB write + fsync", () -> baselineFile.smallWrites(limit), () -> measuredFile.smallWrites(limit));
+          "4 KiB write + fsync",
+          () -> baselineFile.smallWrites(limit),
+          () -> measuredFile.smallWrites(limit));
       for (int threads : new int[] {1, 4}) {
         CreateStatUnlinkWorkload baselineCreates =
             new CreateStatUnlinkWorkload(

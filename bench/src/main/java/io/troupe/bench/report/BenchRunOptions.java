@@ -18,7 +18,8 @@ public final class BenchRunOptions {
   @Option(
       names = "--seconds",
       paramLabel = "S",
-      description = "time limit of one measurement; a round has several measurements per compared system")
+      description =
+          "time limit of one measurement; a round has several measurements per compared system")
   private @Nullable Double seconds;
 
   @Option(

@@ -30,7 +30,8 @@ public final class BenchmarkComparison {
   /** Adds a workload with one pass per system, in the systems' order. */
   public void add(String work, Pass... passes) {
     if (passes.length != systems.size()) {
-      throw new IllegalArgumentException("expected one pass per system, but got " + passes.length + " for " + systems);
+      throw new IllegalArgumentException(
+          "expected one pass per system, but got " + passes.length + " for " + systems);
     }
     workloads.add(new Workload(work, List.of(passes)));
   }
@@ -55,7 +56,10 @@ public final class BenchmarkComparison {
   }
 
   private void collect(
-      Map<String, BenchmarkReport.Row> rows, String work, int system, List<Measurement> measurements) {
+      Map<String, BenchmarkReport.Row> rows,
+      String work,
+      int system,
+      List<Measurement> measurements) {
     for (Measurement f : measurements) {
       String name = f.name().isEmpty() ? work : work + ", " + f.name();
       rows.computeIfAbsent(name, n -> BenchmarkReport.Row.of(n, f.unit(), systems.size()))

@@ -39,8 +39,8 @@ interface BenchTransport {
         new Measurement("p99", MeasurementUnit.MICROSECONDS, watch.microsAt(0.99)));
   }
 
-  static List<Measurement> throughput(BenchTransport transport, Kind kind, int bytes, Duration limit)
-      throws Exception {
+  static List<Measurement> throughput(
+      BenchTransport transport, Kind kind, int bytes, Duration limit) throws Exception {
     long startNanos = System.nanoTime();
     long end = startNanos + limit.toNanos();
     int sent = 0;

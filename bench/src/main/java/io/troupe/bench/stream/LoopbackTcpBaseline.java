@@ -50,7 +50,8 @@ final class LoopbackTcpBaseline implements BenchTransport, AutoCloseable {
       SocketChannel serverSocket = listening.accept();
       clientSocket.setOption(StandardSocketOptions.TCP_NODELAY, true);
       serverSocket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      Thread server = Thread.ofPlatform().name("tcp-server").daemon().start(() -> serve(serverSocket));
+      Thread server =
+          Thread.ofPlatform().name("tcp-server").daemon().start(() -> serve(serverSocket));
       return new LoopbackTcpBaseline(clientSocket, server);
     }
   }

@@ -99,7 +99,9 @@ record AuthorizedInodeLookup(
         && child.attributes().nlink() == 0
         && !identity.users().test(child.attributes().uid())) {
       return AsyncResults.denied(
-          "cannot check access: the parent directory of the deleted inode " + child.attributes().inode() + " is unknown");
+          "cannot check access: the parent directory of the deleted inode "
+              + child.attributes().inode()
+              + " is unknown");
     }
     long now = searchPermissions.now();
     if (child.attributes().inode() == grant().root()
@@ -121,7 +123,8 @@ record AuthorizedInodeLookup(
                 return onMissingParent(child, found, now);
               }
               if (!PosixPermissions.may(identity, found.orThrow(), PermissionBits.SEARCH)) {
-                return AsyncResults.denied("no search (x) permission on directory inode " + child.parent());
+                return AsyncResults.denied(
+                    "no search (x) permission on directory inode " + child.parent());
               }
               return checkAncestors(identity, found.orThrow(), depth + 1)
                   .thenApply(
@@ -146,6 +149,9 @@ record AuthorizedInodeLookup(
     return isGone && !child.attributes().isDirectory()
         ? AsyncResults.ok(now)
         : AsyncResults.failed(
-            Errno.EAGAIN, "cannot check access to inode " + child.attributes().inode() + ": the lookup of its parent directory failed; try again");
+            Errno.EAGAIN,
+            "cannot check access to inode "
+                + child.attributes().inode()
+                + ": the lookup of its parent directory failed; try again");
   }
 }

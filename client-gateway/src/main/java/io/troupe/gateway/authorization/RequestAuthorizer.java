@@ -134,7 +134,11 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   private CompletionStage<Result<VolumeCommand>> reopen(VolumeCommand.Reopen c) {
     if (c.files().size() > VolumeCommand.MAX_REOPENED) {
       return AsyncResults.failed(
-          Errno.EINVAL, "one request can reopen at most " + VolumeCommand.MAX_REOPENED + " files, not " + c.files().size());
+          Errno.EINVAL,
+          "one request can reopen at most "
+              + VolumeCommand.MAX_REOPENED
+              + " files, not "
+              + c.files().size());
     }
     List<CompletableFuture<Result<SessionOpenCount>>> lookups =
         c.files().stream()
@@ -157,7 +161,9 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
                           r ->
                               r instanceof Result.Failed<SessionOpenCount> f
                                   && (f.errno() == Errno.EAGAIN || f.errno() == Errno.ETIMEDOUT))
-                  ? Result.failed(Errno.EAGAIN, "cannot check access to the files to reopen: an MRC is unavailable")
+                  ? Result.failed(
+                      Errno.EAGAIN,
+                      "cannot check access to the files to reopen: an MRC is unavailable")
                   : Result.ok(
                       new VolumeCommand.Reopen(
                           c.incarnation(),
@@ -246,7 +252,8 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
         .thenApply(
             result ->
                 result instanceof Result.Failed<VolumeCommand.Read> f && f.errno() == Errno.ENOENT
-                    ? Result.failed(Errno.ESTALE, "parent directory inode " + c.parent() + " no longer exists")
+                    ? Result.failed(
+                        Errno.ESTALE, "parent directory inode " + c.parent() + " no longer exists")
                     : result);
   }
 
@@ -311,7 +318,10 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   CompletionStage<Result<Optional<ReplicaLocationList>>> authorize(ClientRequestEnvelope.Use use) {
     boolean writes = (use.rights() & PermissionBits.WRITE) != 0;
     if (use.rights() == 0 || (use.rights() & ~(PermissionBits.READ | PermissionBits.WRITE)) != 0) {
-      return AsyncResults.failed(Errno.EINVAL, "an open must request read access, write access or both, not access mask " + use.rights());
+      return AsyncResults.failed(
+          Errno.EINVAL,
+          "an open must request read access, write access or both, not access mask "
+              + use.rights());
     }
     if (writes && !grant().writes()) {
       return NamespaceChangeAuthorizer.readOnly();

@@ -111,7 +111,8 @@ final class SessionProxyRegistry {
       }
       return dead.actor();
     }
-    SessionProxy existing = active.computeIfAbsent(name, n -> createProxy(n, "", client, eventSink));
+    SessionProxy existing =
+        active.computeIfAbsent(name, n -> createProxy(n, "", client, eventSink));
     if (!refreshIfOwner(existing, client, eventSink)) {
       throw new SerializationException("the request names the session of another client");
     }
@@ -129,7 +130,8 @@ final class SessionProxyRegistry {
       CertificateSubject client,
       Consumer<SessionEventEnvelope> eventSink) {
     if (isAtLimit(client)) {
-      throw new SerializationException("one client key cannot have more than " + MAX_SESSIONS_PER_KEY + " sessions on a node");
+      throw new SerializationException(
+          "one client key cannot have more than " + MAX_SESSIONS_PER_KEY + " sessions on a node");
     }
     try {
       SessionProxy fresh = new SessionProxy(system, name, suffix, client.id(), eventSink);
@@ -194,7 +196,10 @@ final class SessionProxyRegistry {
   }
 
   private void expire(String name) {
-    LOG.info("actor={} seconds={} event=client-silent cause=\"no heartbeat from the client\"", name, TIMEOUT_SECONDS);
+    LOG.info(
+        "actor={} seconds={} event=client-silent cause=\"no heartbeat from the client\"",
+        name,
+        TIMEOUT_SECONDS);
     end(name);
   }
 

@@ -66,7 +66,8 @@ record TrustedConnectionHandler(
     if (!isMember) {
       entities.askForNewer();
       replyTo.tell(
-          Result.failed(Errno.EAGAIN, "this node has no replica of metadata partition " + partition));
+          Result.failed(
+              Errno.EAGAIN, "this node has no replica of metadata partition " + partition));
     }
     return isMember;
   }

@@ -87,12 +87,16 @@ record UntrustedConnectionHandler(
         && partition.filter(p -> !isMemberOf(dirViewCache, p)).isPresent()) {
       entities.askForNewer();
       replyTo.tell(
-          Result.failed(Errno.EAGAIN, "this node has no replica of metadata partition " + partition.get()));
+          Result.failed(
+              Errno.EAGAIN, "this node has no replica of metadata partition " + partition.get()));
     } else if (grant().isLimited()
         && RequestAllowList.isWriteBack(command)
         && dirViewCache.view().protocol() < ProtocolVersions.BULK_TRANSFERS) {
       // An MRC of an earlier release would ignore the restriction.
-      replyTo.tell(Result.failed(Errno.EAGAIN, "metadata write-back with a restricted key requires all nodes to be upgraded"));
+      replyTo.tell(
+          Result.failed(
+              Errno.EAGAIN,
+              "metadata write-back with a restricted key requires all nodes to be upgraded"));
     } else if (lockingSession(command).filter(sessions::hasEnded).isPresent()) {
       replyTo.tell(Result.failed(Errno.EAGAIN, "the client's session has expired"));
     } else {
@@ -339,7 +343,9 @@ record UntrustedConnectionHandler(
             (result, failure) -> {
               if (failure != null) {
                 replyTo.tell(
-                    Result.failed(Errno.EIO, "the request's permission check could not be completed: " + failure));
+                    Result.failed(
+                        Errno.EIO,
+                        "the request's permission check could not be completed: " + failure));
               } else if (result instanceof Result.Failed<C> f && isDenial(f.errno())) {
                 var unusedNote =
                     audit(partition, () -> entry.get().map(e -> e.endedWith(f)))

@@ -78,7 +78,10 @@ record WriteBackAuthorizer(AuthorizedInodeLookup inodeLookup) {
   CompletionStage<Result<VolumeCommand.Repeatable>> authorize(VolumeCommand.HandOver c) {
     if (Math.max(c.changes().size(), c.opens().size()) > VolumeCommand.MAX_HANDED_OVER) {
       return AsyncResults.failed(
-          Errno.EINVAL, "a metadata write-back batch cannot have more than " + VolumeCommand.MAX_HANDED_OVER + " changes");
+          Errno.EINVAL,
+          "a metadata write-back batch cannot have more than "
+              + VolumeCommand.MAX_HANDED_OVER
+              + " changes");
     }
     // The MRC counts an inode of the batch as reachable only if it really creates the inode.
     Set<Long> announced = new HashSet<>();
@@ -143,6 +146,8 @@ record WriteBackAuthorizer(AuthorizedInodeLookup inodeLookup) {
             done ->
                 failures.values().stream().allMatch(e -> e == Errno.ENOENT || e == Errno.EACCES)
                     ? Result.ok(failures)
-                    : Result.failed(Errno.EAGAIN, "cannot authorize metadata write-back: an inode lookup failed"));
+                    : Result.failed(
+                        Errno.EAGAIN,
+                        "cannot authorize metadata write-back: an inode lookup failed"));
   }
 }

@@ -78,7 +78,8 @@ public record CachingMetadataReader(
       return ok(held.get());
     }
     int pageSize = Math.max(1, maxEntries);
-    int fetchSize = holder.keepsListing(directory) ? Math.max(pageSize, READ_AHEAD_ENTRIES) : pageSize;
+    int fetchSize =
+        holder.keepsListing(directory) ? Math.max(pageSize, READ_AHEAD_ENTRIES) : pageSize;
     return map(listAtMrc(directory, afterCookie, fetchSize), p -> first(p, pageSize));
   }
 

@@ -43,8 +43,8 @@ public record MetadataChangeRouter(
   /** The outcome of an attempt to buffer a create. */
   public sealed interface CreateOutcome {
     /**
-     * The create is buffered. The write-back queue reports the file's one open to the MRC; see {@link
-     * MetadataWriteBack#closeLocally}.
+     * The create is buffered. The write-back queue reports the file's one open to the MRC; see
+     * {@link MetadataWriteBack#closeLocally}.
      */
     record Buffered(AttributesAndLayout file) implements CreateOutcome {}
 

@@ -46,8 +46,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Manages the write-back queues of one client in one volume. No change is buffered before {@link #enable}.
- * Confined to the gateway actor, except that the mounting thread calls {@code enable}.
+ * Manages the write-back queues of one client in one volume. No change is buffered before {@link
+ * #enable}. Confined to the gateway actor, except that the mounting thread calls {@code enable}.
  */
 public final class MetadataWriteBack {
 
@@ -55,8 +55,8 @@ public final class MetadataWriteBack {
   private static final Duration RECOVERED_OPEN_RETENTION = Duration.ofMinutes(2);
 
   /**
-   * One attempt each for write-back queue space, an exclusive delegation, inode numbers, an allowance, and
-   * the change itself.
+   * One attempt each for write-back queue space, an exclusive delegation, inode numbers, an
+   * allowance, and the change itself.
    */
   private static final int MAX_ATTEMPTS = 5;
 
@@ -81,7 +81,8 @@ public final class MetadataWriteBack {
   /** Computes the result of a change from the cache. */
   interface LocalOperation {
     Optional<PredictedMetadataChange> apply(
-        MetadataChangePredictor predictor, Supplier<Optional<MetadataChangePredictor.Place>> places);
+        MetadataChangePredictor predictor,
+        Supplier<Optional<MetadataChangePredictor.Place>> places);
   }
 
   /** How the write-back queue treats a change. */
@@ -339,8 +340,9 @@ public final class MetadataWriteBack {
   }
 
   /**
-   * Appends the size report of an fsync to the write-back queue if that still has the file's create, so that
-   * one synced commit has both. For any other file, the write-back queue would begin to wait for its OSDs.
+   * Appends the size report of an fsync to the write-back queue if that still has the file's
+   * create, so that one synced commit has both. For any other file, the write-back queue would
+   * begin to wait for its OSDs.
    *
    * @return empty if the report has still to be sent by itself
    */
@@ -421,8 +423,8 @@ public final class MetadataWriteBack {
   }
 
   /**
-   * Replays the write-back queues of dead processes. The files that they created stay open for a while,
-   * because a process that takes such a mount over may find one of them open and unlinked.
+   * Replays the write-back queues of dead processes. The files that they created stay open for a
+   * while, because a process that takes such a mount over may find one of them open and unlinked.
    *
    * @param dead see {@link BacklogShelf#abandoned}
    * @return EIO if some changes remain unflushed
@@ -456,7 +458,8 @@ public final class MetadataWriteBack {
   }
 
   /**
-   * Runs in the background, so that an unavailable partition with an empty write-back queue delays no mount.
+   * Runs in the background, so that an unavailable partition with an empty write-back queue delays
+   * no mount.
    */
   private void releaseClaims(BacklogShelf.Entry entry, MetadataWriteBackFlusher flusher) {
     long holder = entry.file().holder();

@@ -99,8 +99,8 @@ final class MetadataWriteBackFlusher {
   }
 
   /**
-   * Keeps the timestamps in a write-back queue monotonic if the clock goes back. Otherwise a later timestamp
-   * would be mistaken for another client's change.
+   * Keeps the timestamps in a write-back queue monotonic if the clock goes back. Otherwise a later
+   * timestamp would be mistaken for another client's change.
    */
   FileTime notBeforeLast(FileTime now) {
     return backlog.lastTime().filter(last -> last.compareTo(now) > 0).orElse(now);
@@ -127,8 +127,8 @@ final class MetadataWriteBackFlusher {
   }
 
   /**
-   * Back-pressure: if the write-back queue is full, completes when its oldest batch is answered or overdue.
-   * A change that went to the MRC instead would wait for the whole write-back queue.
+   * Back-pressure: if the write-back queue is full, completes when its oldest batch is answered or
+   * overdue. A change that went to the MRC instead would wait for the whole write-back queue.
    */
   Optional<CompletionStage<?>> awaitCapacity() {
     if (!backlog.isFull() || isClosed) {
@@ -310,8 +310,7 @@ final class MetadataWriteBackFlusher {
   }
 
   private void onRefusal(MetadataWriteBackQueue.Batch batch, WriteBackBatchAck ack) {
-    List<BufferedMetadataChange.Mutation> changes =
-        batch.mutations(ack.refusedFrom(), ack.upTo());
+    List<BufferedMetadataChange.Mutation> changes = batch.mutations(ack.refusedFrom(), ack.upTo());
     boolean isCertain = ack.refusedFrom() != 0;
     refused.add(changes, isCertain);
     context.holder().misled(partition.number());

@@ -77,8 +77,8 @@ final class QuotaAllowancePool {
   }
 
   /**
-   * Draws the cost of a change, and adds the change to the write-back queue in the same step: an allowance
-   * is returned only after all changes that used it were flushed.
+   * Draws the cost of a change, and adds the change to the write-back queue in the same step: an
+   * allowance is returned only after all changes that used it were flushed.
    */
   boolean draw(PredictedMetadataChange.Cost cost, BooleanSupplier add) {
     Optional<Allowance> found = valid(Key.of(cost)).filter(a -> covers(a.left, cost.amount()));
@@ -117,7 +117,9 @@ final class QuotaAllowancePool {
                 (result, failure) ->
                     onReply(
                         pending,
-                        result instanceof Result.Ok<Amount>(Amount granted) ? granted : Amount.NONE));
+                        result instanceof Result.Ok<Amount>(Amount granted)
+                            ? granted
+                            : Amount.NONE));
     return pending.isGranted;
   }
 

@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
  */
 public final class WriteBackErrorTracker {
   /**
-   * The limit of each set, enough for several full write-back queues. The oldest entries are dropped first.
+   * The limit of each set, enough for several full write-back queues. The oldest entries are
+   * dropped first.
    */
   private static final int MAX_ENTRIES = 1 << 14;
 

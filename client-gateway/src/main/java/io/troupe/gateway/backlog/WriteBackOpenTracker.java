@@ -11,7 +11,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** The write-back queue's interface to the client's record of the opens that the MRC has counted. */
+/**
+ * The write-back queue's interface to the client's record of the opens that the MRC has counted.
+ */
 public interface WriteBackOpenTracker {
   /** Returns the session that owns the opens. */
   ActorRef<SessionEvent> session();

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores write-back queues as files in a local directory, each locked by its process. Other users may write
- * to the directory, so only the current user's files are considered.
+ * Stores write-back queues as files in a local directory, each locked by its process. Other users
+ * may write to the directory, so only the current user's files are considered.
  *
  * @param volume the id in the names of the files that this store replays
  */
@@ -150,7 +150,10 @@ public record WriteBackQueueDirectory(Path directory, VolumeId volume, KryoSeria
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (IOException | DirectoryIteratorException e) {
-      LOG.warn("directory={} event=backlogs-not-read cause=\"{}\" effect=\"unflushed metadata changes of earlier mounts may not be replayed\"", directory, e.toString());
+      LOG.warn(
+          "directory={} event=backlogs-not-read cause=\"{}\" effect=\"unflushed metadata changes of earlier mounts may not be replayed\"",
+          directory,
+          e.toString());
     }
     return found;
   }
@@ -189,7 +192,10 @@ public record WriteBackQueueDirectory(Path directory, VolumeId volume, KryoSeria
     } catch (NoSuchFileException | OverlappingFileLockException e) {
       return Optional.empty(); // another mount is handling the file
     } catch (IOException e) {
-      LOG.warn("file={} event=backlog-not-read cause=\"{}\" effect=\"the unflushed metadata changes in this file are not replayed\"", path, e.toString());
+      LOG.warn(
+          "file={} event=backlog-not-read cause=\"{}\" effect=\"the unflushed metadata changes in this file are not replayed\"",
+          path,
+          e.toString());
       return Optional.empty();
     }
   }

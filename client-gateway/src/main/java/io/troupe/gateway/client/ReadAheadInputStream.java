@@ -42,7 +42,8 @@ final class ReadAheadInputStream extends InputStream {
     int read = PipelinedOutputStream.await(reading);
     ByteBuffer filledBuffer = prefetchBuffer.flip();
     offset += read;
-    prefetchBuffer = current.capacity() == CHUNK_BYTES ? current.clear() : ByteBuffer.allocate(CHUNK_BYTES);
+    prefetchBuffer =
+        current.capacity() == CHUNK_BYTES ? current.clear() : ByteBuffer.allocate(CHUNK_BYTES);
     current = filledBuffer;
     reading = file.read(prefetchBuffer, offset);
     return read > 0;

@@ -100,7 +100,8 @@ final class RemoteClusterConnection implements AutoCloseable {
     List<String> nodes = seeds.candidates(DirectoryView.EMPTY);
     if (nodes.stream().allMatch(node -> NodeAddresses.socket(node).isUnresolved())) {
       throw new FsException(
-          Errno.EIO, "no node answers at " + seeds.describe() + ": the host name cannot be resolved");
+          Errno.EIO,
+          "no node answers at " + seeds.describe() + ": the host name cannot be resolved");
     }
     return connect(seeds, config, settings, hasSessions, true)
         .or(() -> connect(seeds, config, settings, hasSessions, false))

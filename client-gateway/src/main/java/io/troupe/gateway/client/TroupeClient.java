@@ -188,7 +188,8 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   private Cancellable startReporter(ActorSystem<?> actorSystem) {
-    return actorSystem.scheduler()
+    return actorSystem
+        .scheduler()
         .scheduleAtFixedRate(
             reportInterval,
             reportInterval,

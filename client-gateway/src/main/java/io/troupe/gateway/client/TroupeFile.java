@@ -177,7 +177,8 @@ public final class TroupeFile implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new FsException(Errno.EINTR, path + ": interrupted while closing");
     } catch (ExecutionException | TimeoutException e) {
-      throw new FsException(Errno.EIO, path + ": could not be closed in time; its writes may not have been flushed");
+      throw new FsException(
+          Errno.EIO, path + ": could not be closed in time; its writes may not have been flushed");
     }
   }
 }

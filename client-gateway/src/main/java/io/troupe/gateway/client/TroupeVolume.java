@@ -141,7 +141,9 @@ public final class TroupeVolume implements AutoCloseable {
   private CompletionStage<ParentAndName> resolveParent(String path) {
     List<String> parts = parts(path);
     if (parts.isEmpty()) {
-      return CompletableFuture.failedFuture(new FsException(Errno.EINVAL, path + ": this operation is not possible on the root directory"));
+      return CompletableFuture.failedFuture(
+          new FsException(
+              Errno.EINVAL, path + ": this operation is not possible on the root directory"));
     }
     return walk(path, parts.subList(0, parts.size() - 1))
         .thenApply(directory -> new ParentAndName(directory, Name.of(parts.getLast())));

@@ -173,8 +173,9 @@ final class BufferedWriteSender {
   }
 
   /**
-   * Whether the metadata write-back queue may have a name or a size whose data is buffered. Other size reports stop
-   * at the buffered writes, so an unreachable OSD need not hold the whole metadata write-back queue up for them.
+   * Whether the metadata write-back queue may have a name or a size whose data is buffered. Other
+   * size reports stop at the buffered writes, so an unreachable OSD need not hold the whole
+   * metadata write-back queue up for them.
    */
   private boolean isMetadataAhead() {
     return earlySizeBytes > 0 || !isOldestPublished();
@@ -186,7 +187,10 @@ final class BufferedWriteSender {
     pump();
   }
 
-  /** Whether this is a closed small file, whose data the next batch of the metadata write-back queue sends. */
+  /**
+   * Whether this is a closed small file, whose data the next batch of the metadata write-back queue
+   * sends.
+   */
   boolean isSentWithBacklog() {
     return earlySizeBytes > 0 && hasTail() && leases.hasBufferedChanges(inode);
   }

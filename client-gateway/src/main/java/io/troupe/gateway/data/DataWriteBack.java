@@ -316,7 +316,12 @@ public final class DataWriteBack {
                 file.partition(),
                 r ->
                     new VolumeCommand.ReportSize(
-                        file.inode(), visibleAttributes.truncateEpoch(), 0, visibleAttributes.mtime(), false, r));
+                        file.inode(),
+                        visibleAttributes.truncateEpoch(),
+                        0,
+                        visibleAttributes.mtime(),
+                        false,
+                        r));
     return map(reported, attributes -> Done.DONE);
   }
 

@@ -34,7 +34,10 @@ public interface FileDelegationView {
   /** Whether the metadata write-back queue has a change of the file. */
   boolean hasBufferedChanges(long inode);
 
-  /** Whether the create of the file is in the metadata write-back queue and has not been sent to the MRC yet. */
+  /**
+   * Whether the create of the file is in the metadata write-back queue and has not been sent to the
+   * MRC yet.
+   */
   boolean isUnpublished(long inode);
 
   /** Whether this client takes delegations, or will once it is mounted. */

@@ -204,7 +204,8 @@ public final class FileFlusher {
       OpenInode open, Optional<FileWriteState.SizeReport> pending, boolean answersRecall) {
     return pending
         .map(
-            sizeReport -> map(report(open.file(), sizeReport, false, answersRecall), attributes -> Done.DONE))
+            sizeReport ->
+                map(report(open.file(), sizeReport, false, answersRecall), attributes -> Done.DONE))
         .orElseGet(AsyncResults::done);
   }
 
@@ -273,7 +274,10 @@ public final class FileFlusher {
         case FlushAction.LogLoss(String by) ->
             LOG.error("file={} by=\"{}\" event=unsynced-writes-lost", open.file(), by);
         case FlushAction.LogRepeatedReport(long sizeBytes) ->
-            LOG.warn("file={} size={} event=told-again cause=\"the MRC has lost the file size that this client reported\"", open.file(), sizeBytes);
+            LOG.warn(
+                "file={} size={} event=told-again cause=\"the MRC has lost the file size that this client reported\"",
+                open.file(),
+                sizeBytes);
       }
     }
   }

@@ -382,7 +382,8 @@ final class FlushStateMachine {
       content.logged().settled(osd, lastLoggedWrite);
       return onReply(OK, steps);
     }
-    boolean isAllRetained = !content.uncommitted().takeEvicted(osd) && q.ownWrites().get().replayable();
+    boolean isAllRetained =
+        !content.uncommitted().takeEvicted(osd) && q.ownWrites().get().replayable();
     // An OSD from which the file was migrated accepts no replay, but may have received all writes.
     boolean canReplay =
         s.takesRewrites()
@@ -430,7 +431,8 @@ final class FlushStateMachine {
    * Handles the MRC's reply to a size report. An accepted report stands even if the flush fails.
    */
   List<FlushAction> onReported(Result<Attributes> reply) {
-    FileWriteState.SizeReport sentReport = Objects.requireNonNull(report, "no file size report was sent to the MRC");
+    FileWriteState.SizeReport sentReport =
+        Objects.requireNonNull(report, "no file size report was sent to the MRC");
     report = null;
     if (reply instanceof Result.Ok<Attributes>(Attributes a)) {
       content.applyAttributes(a);

@@ -32,7 +32,9 @@ record MigratedFileSync(ClusterRpcClient cluster, MetadataRpcClient mrc, Timer t
    * @param syncOriginal sends the sync to the former OSD
    */
   CompletionStage<Result<DataSyncReply>> syncOf(
-      OpenInode open, OsdId previousOsd, Supplier<CompletionStage<Result<DataSyncReply>>> syncOriginal) {
+      OpenInode open,
+      OsdId previousOsd,
+      Supplier<CompletionStage<Result<DataSyncReply>>> syncOriginal) {
     CompletionStage<Result<Done>> refreshed =
         refreshLocation(open).exceptionally(e -> Result.failed(Errno.EIO, String.valueOf(e)));
     ReplicaLocationList cachedLocations = open.content().target().xlocs();

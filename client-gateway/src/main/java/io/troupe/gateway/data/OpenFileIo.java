@@ -537,7 +537,9 @@ public record OpenFileIo(
                     .complete(
                         Result.failed(
                             Errno.EIO,
-                            "file " + open.file() + " kept being truncated or migrated during the I/O; try again"));
+                            "file "
+                                + open.file()
+                                + " kept being truncated or migrated during the I/O; try again"));
               }
             });
   }

@@ -108,7 +108,9 @@ public record QuotaVoucherClient(
     return tryBuffered(b -> b.issueVoucher(request.writer(), epoch, request.heldBytes(), endOffset))
         .thenCompose(
             isIssued ->
-                isIssued ? ok(new WriteQuotaVoucher(epoch, endOffset)) : requestFromMrc(file, request));
+                isIssued
+                    ? ok(new WriteQuotaVoucher(epoch, endOffset))
+                    : requestFromMrc(file, request));
   }
 
   private CompletionStage<Boolean> tryBuffered(

@@ -219,7 +219,10 @@ final class UncommittedWrites {
     return true;
   }
 
-  /** Keeps a write whose journal entry has its OSD and sequence numbers, perhaps from a dead process. */
+  /**
+   * Keeps a write whose journal entry has its OSD and sequence numbers, perhaps from a dead
+   * process.
+   */
   void addAcknowledged(
       ObjectRequest request, WriteMemoryBudget.Copy copy, StripedIo.PartObserver attempt) {
     WriteJournalEntry entry = copy.entry();

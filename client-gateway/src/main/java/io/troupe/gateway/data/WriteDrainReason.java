@@ -12,7 +12,9 @@ public enum WriteDrainReason {
   RECALL(WriteBackSafetyRule.DRAIN_BEFORE_RECALL),
   /** Before the metadata write-back queue sends the name or size of the file. */
   PUBLISH(WriteBackSafetyRule.DATA_BEFORE_NAME),
-  /** After a close that did not wait; the writes are not sent early, so that files go in batches. */
+  /**
+   * After a close that did not wait; the writes are not sent early, so that files go in batches.
+   */
   BACKGROUND(WriteBackSafetyRule.DRAIN_BEFORE_SYNC);
 
   final WriteBackSafetyRule rule;
@@ -21,7 +23,10 @@ public enum WriteDrainReason {
     this.rule = rule;
   }
 
-  /** Suspended writes need the MRC, which answers only after the recall or the metadata write-back queue. */
+  /**
+   * Suspended writes need the MRC, which answers only after the recall or the metadata write-back
+   * queue.
+   */
   boolean skipsSuspendedWrites() {
     return this == RECALL || this == PUBLISH;
   }

@@ -105,7 +105,8 @@ public final class WriteJournalRecovery {
       journals.add(found.journal());
       found.entries().stream()
           .collect(Collectors.groupingBy(WriteJournalEntry::inode))
-          .forEach((inode, group) -> files.computeIfAbsent(inode, i -> new FileEntries()).add(group));
+          .forEach(
+              (inode, group) -> files.computeIfAbsent(inode, i -> new FileEntries()).add(group));
     }
   }
 
@@ -127,7 +128,8 @@ public final class WriteJournalRecovery {
   /**
    * Sends the writes to a file that no other client can have seen without them: the MRC does not
    * know the file, or still reserves it for the dead process. To be called before that process's
-   * metadata write-back queue is flushed and its lease is ended. The first failure leaves the rest to {@link #adopt}.
+   * metadata write-back queue is flushed and its lease is ended. The first failure leaves the rest
+   * to {@link #adopt}.
    */
   public CompletionStage<?> sendProtected(long inode, Optional<PredecessorLease> lease) {
     List<WriteJournalEntry> entries = unsent(inode);
@@ -212,11 +214,16 @@ public final class WriteJournalRecovery {
             .addAcknowledged(entry.request(volume), memory.adopt(entry), DataWriteBack.NO_ATTEMPT);
       } else {
         sender.recordLoss(
-            memory.adopt(entry), Errno.EIO, "the mount's previous process could not write them to the OSDs");
+            memory.adopt(entry),
+            Errno.EIO,
+            "the mount's previous process could not write them to the OSDs");
       }
     }
     for (WriteJournalEntry entry : entries.outdated()) {
-      sender.recordLoss(memory.adopt(entry), Errno.EIO, "another mount wrote to the file before they could be replayed");
+      sender.recordLoss(
+          memory.adopt(entry),
+          Errno.EIO,
+          "another mount wrote to the file before they could be replayed");
     }
     if (!entries.unsent().isEmpty()) {
       sender.recover(entries.unsent().stream().map(memory::adopt).toList());

@@ -103,7 +103,8 @@ public final class WriteMemoryBudget {
       action.run();
       return;
     }
-    BlockedWrite blockedWrite = new BlockedWrite(writes, bytes, new AtomicBoolean(), mailbox, action);
+    BlockedWrite blockedWrite =
+        new BlockedWrite(writes, bytes, new AtomicBoolean(), mailbox, action);
     boolean waits;
     synchronized (this) {
       waits = !isStuck && !closed;

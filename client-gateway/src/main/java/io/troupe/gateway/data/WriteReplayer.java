@@ -183,7 +183,9 @@ public final class WriteReplayer {
         if (reply instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)) {
           truncateEpoch = Math.max(truncateEpoch, (int) t.end());
           UncommittedWrites uncommitted = open.content().uncommitted();
-          if (t.sequence() != 0 && !uncommitted.isEmpty() && uncommitted.needsReplay(osd, t.incarnation())) {
+          if (t.sequence() != 0
+              && !uncommitted.isEmpty()
+              && uncommitted.needsReplay(osd, t.incarnation())) {
             staleOsds.put(osd, t.incarnation());
           }
         }
@@ -254,10 +256,12 @@ public final class WriteReplayer {
       long incarnation, Optional<Result<Long>> lost, Optional<Result<Long>> failed) {
     ReplayOutcome and(Result<Long> writeResult) {
       return switch (writeResult) {
-        case Result.Ok<Long>(Long osdIncarnation) -> new ReplayOutcome(osdIncarnation, lost, failed);
+        case Result.Ok<Long>(Long osdIncarnation) ->
+            new ReplayOutcome(osdIncarnation, lost, failed);
         case Result.Failed<Long> f when f.errno() == Errno.EEXIST ->
             new ReplayOutcome(incarnation, Optional.of(writeResult), failed);
-        case Result.Failed<Long> f -> new ReplayOutcome(incarnation, lost, Optional.of(writeResult));
+        case Result.Failed<Long> f ->
+            new ReplayOutcome(incarnation, lost, Optional.of(writeResult));
       };
     }
 
@@ -275,7 +279,11 @@ public final class WriteReplayer {
             : open.content().uncommitted().takeForReplay(osd, before.incarnation(), MAX_IN_FLIGHT);
     if (lost.isEmpty()) {
       if (count > 0) {
-        LOG.info("file={} osd={} writes={} event=written-again detail=\"replayed unsynced writes after an OSD restart or failover\"", open.file(), osd, count);
+        LOG.info(
+            "file={} osd={} writes={} event=written-again detail=\"replayed unsynced writes after an OSD restart or failover\"",
+            open.file(),
+            osd,
+            count);
       }
       return CompletableFuture.completedFuture(before.result());
     }

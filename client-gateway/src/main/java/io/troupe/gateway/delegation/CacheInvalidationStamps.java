@@ -52,7 +52,8 @@ final class CacheInvalidationStamps {
   }
 
   boolean isUnchangedSince(long cacheKey, long stamp) {
-    boolean isOwn = isChanging(cacheKey) || changed[DelegationCacheKeys.slot(cacheKey, BITS)] > stamp;
+    boolean isOwn =
+        isChanging(cacheKey) || changed[DelegationCacheKeys.slot(cacheKey, BITS)] > stamp;
     return !isRecalledSince(cacheKey, stamp)
         && !(isOwn && rules.contains(DelegationClientSafetyRule.MIND_OWN_CHANGES));
   }

@@ -305,7 +305,8 @@ final class DelegationCache {
       }
     }
     if (change.change() instanceof BufferedMetadataChange.Make creation) {
-      DelegationCacheTable.Inode inode = initNewInode(change.attributes(), creation.parent(), stamp);
+      DelegationCacheTable.Inode inode =
+          initNewInode(change.attributes(), creation.parent(), stamp);
       inode.isClaimed = true;
       if (creation.xlocs().isPresent()) {
         markSoleWriter(inode);

@@ -260,7 +260,9 @@ public final class DelegationClient implements Delegations {
       held = cache.attributes(visibleAttributes.inode());
       remaining = remainingNanos(visibleAttributes.inode());
     }
-    return held.map(context.writes()::overlay).filter(visibleAttributes::equals).isPresent() ? remaining : 0;
+    return held.map(context.writes()::overlay).filter(visibleAttributes::equals).isPresent()
+        ? remaining
+        : 0;
   }
 
   @Override

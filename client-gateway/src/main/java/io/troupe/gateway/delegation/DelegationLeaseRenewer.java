@@ -231,7 +231,8 @@ final class DelegationLeaseRenewer {
 
   private void onRenewed(
       int partition, long requestNumber, DelegationLease grantedLease, long nanos, long millis) {
-    boolean recallsAll = grantedLease.recalls().stream().anyMatch(r -> r.cause() == Recall.Cause.ALL);
+    boolean recallsAll =
+        grantedLease.recalls().stream().anyMatch(r -> r.cause() == Recall.Cause.ALL);
     boolean isNewLease;
     synchronized (cache) {
       DelegationLeaseState lease = leaseOf(partition);
@@ -251,7 +252,8 @@ final class DelegationLeaseRenewer {
         lease.generation++;
       }
       lease.number = OptionalLong.of(grantedLease.number());
-      lease.untilNanos = nanos + TimeUnit.MILLISECONDS.toNanos(grantedLease.millis() - MARGIN_MILLIS);
+      lease.untilNanos =
+          nanos + TimeUnit.MILLISECONDS.toNanos(grantedLease.millis() - MARGIN_MILLIS);
       lease.untilMillis = millis + grantedLease.millis() - MARGIN_MILLIS;
     }
     if (isNewLease && !recallsAll) {

@@ -22,7 +22,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Predicts whether the MRC will authorize a buffered change under a key that maps users, with the
- * MRC's own rules. The mount knows neither ACLs nor unmapped owners, so it assumes the worst. It sends changes that might be denied synchronously, so that the gate can fail the call itself.
+ * MRC's own rules. The mount knows neither ACLs nor unmapped owners, so it assumes the worst. It
+ * sends changes that might be denied synchronously, so that the gate can fail the call itself.
  */
 record LocalPermissionChecker(DelegationCache cache, KeyPermissions grant, UserIdTranslator numbers)
     implements NamespaceChangeAuthorizer.InodeLookup {
@@ -57,7 +58,9 @@ record LocalPermissionChecker(DelegationCache cache, KeyPermissions grant, UserI
         held.flatMap(inode -> inode.creator)
             .filter(
                 creator ->
-                    numbers.ownerToClient(creator).equals(new Caller(clientView.uid(), clientView.gid())))
+                    numbers
+                        .ownerToClient(creator)
+                        .equals(new Caller(clientView.uid(), clientView.gid())))
             .orElseGet(
                 () ->
                     new Caller(
@@ -110,8 +113,10 @@ record LocalPermissionChecker(DelegationCache cache, KeyPermissions grant, UserI
   }
 
   /** Authorization may clear set-group-id, and a new owner may be shown by another number. */
-  private boolean hasSameVisibleEffect(VolumeCommand.Change requested, VolumeCommand.Change passed) {
-    if (requested instanceof VolumeCommand.MakeNode a && passed instanceof VolumeCommand.MakeNode p) {
+  private boolean hasSameVisibleEffect(
+      VolumeCommand.Change requested, VolumeCommand.Change passed) {
+    if (requested instanceof VolumeCommand.MakeNode a
+        && passed instanceof VolumeCommand.MakeNode p) {
       return a.mode() == p.mode();
     }
     if (requested instanceof VolumeCommand.SetAttributes a
@@ -130,12 +135,15 @@ record LocalPermissionChecker(DelegationCache cache, KeyPermissions grant, UserI
 
   /** The gate checks the path of an unmapped user separately, which the mount cannot predict. */
   @Override
-  public CompletionStage<Result<InodePermissions>> find(UserIdentity userIdentity, long inode, Name name) {
+  public CompletionStage<Result<InodePermissions>> find(
+      UserIdentity userIdentity, long inode, Name name) {
     return AsyncResults.then(
         protection(inode, Math.max(0, cache.target(inode, name))),
         found ->
             AsyncResults.okIf(
-                !userIdentity.isNobody() || userIdentity.owns(found.attributes()), found, Errno.EACCES));
+                !userIdentity.isNobody() || userIdentity.owns(found.attributes()),
+                found,
+                Errno.EACCES));
   }
 
   @Override

@@ -81,7 +81,13 @@ record DirectoryOperations(
     Supplier<CompletionStage<Result<Done>>> rename =
         () ->
             changes.rename(
-                parent, name, newParent, newName, mode, idempotency, () -> opener.flushCloses(parent));
+                parent,
+                name,
+                newParent,
+                newName,
+                mode,
+                idempotency,
+                () -> opener.flushCloses(parent));
     return mode.mayReplace() && calls.mayHaveUnsynced(mrc.syncsLater())
         ? syncBeforeReplace(parent, name, newParent, newName)
             .thenCompose(

@@ -128,7 +128,9 @@ record FileHandleOperations(
     }
     syncIfMemoryLow(open);
     return withoutPrivileges(
-        open, clearsPrivileges, () -> open.beforeChange(() -> content.append(open, source, idempotency)));
+        open,
+        clearsPrivileges,
+        () -> open.beforeChange(() -> content.append(open, source, idempotency)));
   }
 
   /**

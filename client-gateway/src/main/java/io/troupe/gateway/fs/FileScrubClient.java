@@ -58,12 +58,19 @@ record FileScrubClient(
             () -> isAlive.test(osd),
             remaining ->
                 cluster.askReplica(
-                    osd, file, r -> new ReplicaCommand.FindExtents(fromObject, r, true), remaining));
+                    osd,
+                    file,
+                    r -> new ReplicaCommand.FindExtents(fromObject, r, true),
+                    remaining));
     return then(
         answer,
         e -> {
           if (!e.checked()) {
-            return failed(Errno.EOPNOTSUPP, "OSD " + osd + " runs an earlier version of Troupe that cannot verify files; upgrade it");
+            return failed(
+                Errno.EOPNOTSUPP,
+                "OSD "
+                    + osd
+                    + " runs an earlier version of Troupe that cannot verify files; upgrade it");
           }
           CheckedContent all =
               total.and(new CheckedContent(e.bytes(), e.mended(), e.damaged(), e.notCompared()));

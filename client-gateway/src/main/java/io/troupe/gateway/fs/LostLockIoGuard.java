@@ -159,7 +159,9 @@ final class LostLockIoGuard {
                     renewed ->
                         leases.remainingNanos(inode) > 0
                             ? done()
-                            : failed(Errno.EAGAIN, "the lease on this client's file locks expired before its renewal arrived")));
+                            : failed(
+                                Errno.EAGAIN,
+                                "the lease on this client's file locks expired before its renewal arrived")));
   }
 
   /**

@@ -99,7 +99,9 @@ record MrcLockClient(
     Optional<PartitionServerIncarnation> incarnation =
         opener.openTracker().incarnation(partition(inode));
     if (incarnation.isEmpty() || opener.openTracker().hasStrayClose(partition(inode), inode)) {
-      return failed(Errno.EAGAIN, "cannot update locks until this client has registered its open files with the MRC again");
+      return failed(
+          Errno.EAGAIN,
+          "cannot update locks until this client has registered its open files with the MRC again");
     }
     CompletionStage<Result<FileLockReply>> reply =
         cluster.askVolume(

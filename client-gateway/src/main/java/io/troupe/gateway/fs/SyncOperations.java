@@ -32,7 +32,8 @@ record SyncOperations(
     LostLockIoGuard fence,
     WriteBackErrorReporter refusals) {
   CompletionStage<Result<Done>> syncFile(long handle, FlushDurabilityLevel level) {
-    IdempotencyRecord idempotency = mrc.mailbox().memo(); // the fence may continue in a later message
+    IdempotencyRecord idempotency =
+        mrc.mailbox().memo(); // the fence may continue in a later message
     return fence
         .guardHandle(handle, () -> calls.fsync(handle, level, idempotency))
         .thenApply(r -> refusals.fileSynced(handle, r));

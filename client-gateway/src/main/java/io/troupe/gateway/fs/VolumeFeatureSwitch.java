@@ -26,6 +26,7 @@ public final class VolumeFeatureSwitch {
   /** Returns the error for a request that older nodes would not answer. */
   static <T> CompletionStage<Result<T>> unsupportedByCluster() {
     return failed(
-        Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe; upgrade all nodes first");
+        Errno.EOPNOTSUPP,
+        "some of the registered nodes run an earlier version of Troupe; upgrade all nodes first");
   }
 }

@@ -474,8 +474,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         () ->
             name.equals(Name.NONE) && cluster.view().protocol() < ProtocolVersions.UNNAMED_FILES
                 ? failed(
-                    Errno.EOPNOTSUPP,
-                    "unnamed files (O_TMPFILE) require all nodes to be upgraded")
+                    Errno.EOPNOTSUPP, "unnamed files (O_TMPFILE) require all nodes to be upgraded")
                 : opened(
                     parts.opener.create(
                         parent, name, mode, caller, exclusive, truncate, gateway.memo())));
@@ -517,7 +516,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
     return onInode(
         inode,
-        () -> parts.fence.guardInode(inode, () -> parts.opener.truncate(inode, sizeBytes, idempotency)));
+        () ->
+            parts.fence.guardInode(
+                inode, () -> parts.opener.truncate(inode, sizeBytes, idempotency)));
   }
 
   // ---- file data
@@ -615,7 +616,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
           FileId id = new FileId(volume, file.inode());
           OpenInode open = parts.files.ofInode(file.inode());
           return open != null && open.content().hasBufferedWrites()
-              ? failed(Errno.EAGAIN, "the allocated size is unknown until the file's buffered writes reach the OSDs")
+              ? failed(
+                  Errno.EAGAIN,
+                  "the allocated size is unknown until the file's buffered writes reach the OSDs")
               : parts.space.allocatedBytes(id, file);
         });
   }

@@ -29,7 +29,8 @@ record VolumeLifecycle(VolumeComponents parts) {
       case SessionEvent.LocksWanted(FileId file) -> parts.locks.heard(file.inode());
       case SessionEvent.Recalled(PartitionId partition, Recall recall) ->
           parts.holder.recalled(partition, recall);
-      case SessionEvent.FileGone(FileId file) -> LOG.info("file={} event=gone cause=\"the volume of this open file was removed\"", file);
+      case SessionEvent.FileGone(FileId file) ->
+          LOG.info("file={} event=gone cause=\"the volume of this open file was removed\"", file);
     }
   }
 

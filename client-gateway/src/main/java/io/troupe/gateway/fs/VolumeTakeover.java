@@ -107,11 +107,12 @@ record VolumeTakeover(
   /** Reads the journals of dead processes, and sends their data before the names and sizes. */
   private CompletionStage<Result<Done>> recover(OptionalLong dead) {
     journals.ifPresent(store -> recovery.read(store.abandoned(dead)));
-    Map<Integer, CompletionStage<Optional<WriteJournalRecovery.PredecessorLease>>> predecessorLeases =
-        new HashMap<>();
+    Map<Integer, CompletionStage<Optional<WriteJournalRecovery.PredecessorLease>>>
+        predecessorLeases = new HashMap<>();
     for (long inode : recovery.inodes()) {
       var unused =
-          predecessorLeases.computeIfAbsent(PartitionId.numberOf(inode), p -> renewPredecessorLease(dead, p));
+          predecessorLeases.computeIfAbsent(
+              PartitionId.numberOf(inode), p -> renewPredecessorLease(dead, p));
     }
     return inBatches(
             recovery.inodes(),

@@ -141,7 +141,8 @@ final class VolumeUsageCollector {
   }
 
   private CompletionStage<Result<VolumeUsage>> usageOf(PartitionId partition) {
-    CompletionStage<Result<VolumeUsage>> pendingReply = mrc.read(partition, VolumeCommand.GetUsage::new);
+    CompletionStage<Result<VolumeUsage>> pendingReply =
+        mrc.read(partition, VolumeCommand.GetUsage::new);
     CompletableFuture<Result<VolumeUsage>> answer =
         pendingReply
             .thenApply(

@@ -40,8 +40,7 @@ record XattrOperations(
 
   CompletionStage<Result<Done>> set(long inode, Name name, byte[] value, XattrMode mode) {
     if (isAcl(name) && cluster.view().protocol() < ProtocolVersions.ACLS) {
-      return failed(
-          Errno.EOPNOTSUPP, "access control lists require all nodes to be upgraded");
+      return failed(Errno.EOPNOTSUPP, "access control lists require all nodes to be upgraded");
     }
     return once(inode, r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
   }

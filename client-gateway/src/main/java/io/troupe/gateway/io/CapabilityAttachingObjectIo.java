@@ -100,7 +100,8 @@ public record CapabilityAttachingObjectIo(
                 // The OSD cannot reach the MRC that signed the capability; another MRC may be
                 // master by now.
                 Optional<String> unchecked =
-                    presentResult instanceof Result.Failed<ObjectIoResult> f && f.errno() == Errno.EAGAIN
+                    presentResult instanceof Result.Failed<ObjectIoResult> f
+                            && f.errno() == Errno.EAGAIN
                         ? Optional.of(f.detail())
                         : Optional.empty();
                 if (isRefusal(presentResult) || unchecked.isPresent()) {

@@ -139,7 +139,8 @@ public final class HeldCapabilities {
                                 .<Result<CachedCapability>>map(Result::ok)
                                 .orElse(
                                     Result.failed(
-                                        Errno.EACCES, "a restricted key cannot write to the file while its setuid or setgid bit is set"));
+                                        Errno.EACCES,
+                                        "a restricted key cannot write to the file while its setuid or setgid bit is set"));
                         case Result.Failed<Optional<CachedCapability>> f -> f.as();
                       };
                   if (found instanceof Result.Failed<CachedCapability> f

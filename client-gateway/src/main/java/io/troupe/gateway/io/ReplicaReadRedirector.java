@@ -69,7 +69,8 @@ record ReplicaReadRedirector(Supplier<DirectoryView> view, ObjectStreamClient st
                     // The timeout applies twice: in the queue, and for the reply.
                     long remainingNanos = timeout.toNanos() - (System.nanoTime() - startNanos) / 2;
                     return master.ask(
-                        withReferral(request, step, about), Duration.ofNanos(Math.max(1, remainingNanos)));
+                        withReferral(request, step, about),
+                        Duration.ofNanos(Math.max(1, remainingNanos)));
                   };
               return ReadRedirect.decode(detail, request.lengthBytes())
                   .map(to -> follow(set, to, memory, fallback))

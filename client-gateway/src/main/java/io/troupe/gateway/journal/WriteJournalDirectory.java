@@ -90,7 +90,10 @@ public record WriteJournalDirectory(Path directory, VolumeId volume, long reserv
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (IOException | DirectoryIteratorException e) {
-      LOG.warn("directory={} event=journals-not-read cause=\"{}\" effect=\"buffered writes of earlier mounts may not be replayed\"", directory, e.toString());
+      LOG.warn(
+          "directory={} event=journals-not-read cause=\"{}\" effect=\"buffered writes of earlier mounts may not be replayed\"",
+          directory,
+          e.toString());
     }
     return found;
   }
@@ -122,7 +125,10 @@ public record WriteJournalDirectory(Path directory, VolumeId volume, long reserv
     } catch (NoSuchFileException | OverlappingFileLockException e) {
       return Optional.empty(); // another mount is recovering it
     } catch (IOException e) {
-      LOG.warn("file={} event=journal-not-read cause=\"{}\" effect=\"the buffered writes in this file are not replayed\"", path, e.toString());
+      LOG.warn(
+          "file={} event=journal-not-read cause=\"{}\" effect=\"the buffered writes in this file are not replayed\"",
+          path,
+          e.toString());
       return Optional.empty();
     }
   }

@@ -269,7 +269,8 @@ final class SharedFileLockState<W> {
       pendingUnlocks.clear();
     }
     List<FileLockRequest> lockRequests = new ArrayList<>(requests.size());
-    requests.forEach((number, w) -> lockRequests.add(new FileLockRequest(number, w.lock(), w.waits())));
+    requests.forEach(
+        (number, w) -> lockRequests.add(new FileLockRequest(number, w.lock(), w.waits())));
     return Optional.of(
         new Update(currentUpdate, frees, (frees ? held : reservedAtMrc).held(), lockRequests));
   }

@@ -59,7 +59,8 @@ final class InFlightChangeTracker {
       case VolumeCommand.BeginTruncate c ->
           throw new IllegalArgumentException("only a File entity may send " + c);
       case VolumeCommand.HandOver c ->
-          throw new IllegalArgumentException("a metadata write-back flush cannot be sent as an ordinary change: it would wait for itself");
+          throw new IllegalArgumentException(
+              "a metadata write-back flush cannot be sent as an ordinary change: it would wait for itself");
     }
     markSent();
     return attempt.heldBy(

@@ -227,8 +227,11 @@ public final class MetadataRpcClient {
         dependency instanceof WriteBackDependency.OnPartition && hasQuotas(partition)
             ? new WriteBackDependency.OnVolume()
             : dependency;
-    List<Integer> first = currentHolder.isPresent() ? on.partitions(currentHolder.get(), partition) : List.of();
-    return first.isEmpty() ? ask.get() : then(currentHolder.orElseThrow().handOver(first), flushed -> ask.get());
+    List<Integer> first =
+        currentHolder.isPresent() ? on.partitions(currentHolder.get(), partition) : List.of();
+    return first.isEmpty()
+        ? ask.get()
+        : then(currentHolder.orElseThrow().handOver(first), flushed -> ask.get());
   }
 
   private boolean hasQuotas(PartitionId partition) {
@@ -324,7 +327,8 @@ public final class MetadataRpcClient {
   private <T> CompletionStage<Result<T>> attempt(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
     Optional<DelegationClient> currentHolder = holder.get();
-    OptionalLong stamp = currentHolder.isPresent() ? currentHolder.get().asks(partition) : OptionalLong.empty();
+    OptionalLong stamp =
+        currentHolder.isPresent() ? currentHolder.get().asks(partition) : OptionalLong.empty();
     if (stamp.isEmpty()) {
       return cluster.askVolume(partition, command);
     }
@@ -469,12 +473,17 @@ public final class MetadataRpcClient {
       Optional<InFlightChangeTracker> held,
       Function<RequestAttemptContext, CompletionStage<Result<T>>> ask) {
     Optional<OperationId> before =
-        idempotency.before()
+        idempotency
+            .before()
             .filter(n -> !n.isDeferred())
             .map(n -> new OperationId(new UUID(n.a(), n.b()), (int) n.c(), n.d()));
     Optional<OperationId> allocatedId = before.or(changes::allocate);
     if (allocatedId.isEmpty()) {
-      return failed(Errno.EIO, "this client has reached its limit of " + OperationId.PLACES + " metadata changes in flight");
+      return failed(
+          Errno.EIO,
+          "this client has reached its limit of "
+              + OperationId.PLACES
+              + " metadata changes in flight");
     }
     OperationId id = allocatedId.get();
     idempotency.note(
@@ -497,7 +506,9 @@ public final class MetadataRpcClient {
                   Optional.of(durability.get()));
           held.ifPresent(h -> h.beforeAttempt(next));
           return ask.apply(
-              isWatched(partition.volume()) ? next.by(requester(idempotency.uid()), List.of()) : next);
+              isWatched(partition.volume())
+                  ? next.by(requester(idempotency.uid()), List.of())
+                  : next);
         };
     return retry
         .whileUnanswered(

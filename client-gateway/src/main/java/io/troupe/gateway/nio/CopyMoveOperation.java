@@ -83,7 +83,8 @@ final class CopyMoveOperation {
 
   /** Returns false, and does nothing, if source and target are the same file. */
   private boolean copy(Attributes from) throws IOException {
-    NioPathResolver.ResolvedPath resolvedTarget = target.fileSystem().operations().find(target, false);
+    NioPathResolver.ResolvedPath resolvedTarget =
+        target.fileSystem().operations().find(target, false);
     if (resolvedTarget.attributes().isEmpty()) {
       createCopy(from, target);
       return true;
@@ -98,7 +99,9 @@ final class CopyMoveOperation {
     TroupePath parent =
         TroupePath.absolute(
             target.fileSystem(),
-            resolvedTarget.realPath().subList(0, Math.max(0, resolvedTarget.realPath().size() - 1)));
+            resolvedTarget
+                .realPath()
+                .subList(0, Math.max(0, resolvedTarget.realPath().size() - 1)));
     TroupePath temporary = parent.child(Name.of(".troupe-copy-" + UUID.randomUUID()));
     createCopy(from, temporary);
     boolean done = false;

@@ -72,7 +72,8 @@ final class NamedAttributeAccessor {
       int colon = attributes.indexOf(':');
       String view = colon < 0 ? "basic" : attributes.substring(0, colon);
       if (!VIEWS.contains(view)) {
-        throw new UnsupportedOperationException("unsupported file attribute view " + view + "; use one of " + VIEWS);
+        throw new UnsupportedOperationException(
+            "unsupported file attribute view " + view + "; use one of " + VIEWS);
       }
       return new AttributeSpec(view, attributes.substring(colon + 1));
     }

@@ -29,7 +29,8 @@ record NioFileSystemOptions(
   static NioFileSystemOptions of(Map<String, ?> env) {
     for (String key : env.keySet()) {
       if (!KEYS.contains(key)) {
-        throw new IllegalArgumentException("unknown file system option '" + key + "'; use one of " + KEYS);
+        throw new IllegalArgumentException(
+            "unknown file system option '" + key + "'; use one of " + KEYS);
       }
     }
     return new NioFileSystemOptions(

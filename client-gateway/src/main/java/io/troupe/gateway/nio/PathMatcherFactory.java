@@ -24,7 +24,8 @@ final class PathMatcherFactory {
   static PathMatcher matcher(String syntaxAndPattern) {
     int colon = syntaxAndPattern.indexOf(':');
     if (colon <= 0) {
-      throw new IllegalArgumentException("expected glob:PATTERN or regex:PATTERN, not " + syntaxAndPattern);
+      throw new IllegalArgumentException(
+          "expected glob:PATTERN or regex:PATTERN, not " + syntaxAndPattern);
     }
     String syntax = syntaxAndPattern.substring(0, colon);
     String expression = syntaxAndPattern.substring(colon + 1);
@@ -34,7 +35,8 @@ final class PathMatcherFactory {
     } else if (syntax.equalsIgnoreCase("regex")) {
       pattern = Pattern.compile(expression);
     } else {
-      throw new UnsupportedOperationException("a pattern must start with glob: or regex:, not " + syntax + ":");
+      throw new UnsupportedOperationException(
+          "a pattern must start with glob: or regex:, not " + syntax + ":");
     }
     return path -> pattern.matcher(path.toString()).matches();
   }

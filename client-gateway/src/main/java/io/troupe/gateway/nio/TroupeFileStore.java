@@ -82,7 +82,8 @@ final class TroupeFileStore extends FileStore {
       case "totalSpace" -> getTotalSpace();
       case "usableSpace" -> getUsableSpace();
       case "unallocatedSpace" -> getUnallocatedSpace();
-      default -> throw new UnsupportedOperationException("unsupported file store attribute: " + attribute);
+      default ->
+          throw new UnsupportedOperationException("unsupported file store attribute: " + attribute);
     };
   }
 

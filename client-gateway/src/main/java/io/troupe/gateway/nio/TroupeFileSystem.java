@@ -226,7 +226,8 @@ final class TroupeFileSystem extends FileSystem {
 
   @Override
   public WatchService newWatchService() {
-    throw new UnsupportedOperationException("WatchService is not supported; use TroupeVolume.watch instead");
+    throw new UnsupportedOperationException(
+        "WatchService is not supported; use TroupeVolume.watch instead");
   }
 
   @Override

@@ -183,7 +183,8 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
   public InputStream newInputStream(Path path, OpenOption... options) throws IOException {
     NioOpenMode mode = NioOpenMode.of(new HashSet<>(List.of(options)));
     if (mode.write()) {
-      throw new UnsupportedOperationException("an input stream cannot be opened with WRITE or APPEND");
+      throw new UnsupportedOperationException(
+          "an input stream cannot be opened with WRITE or APPEND");
     }
     return new TroupeInputStream(channel(path, mode));
   }

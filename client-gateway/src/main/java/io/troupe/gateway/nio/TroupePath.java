@@ -77,7 +77,10 @@ final class TroupePath implements Path {
       return p;
     }
     throw new ProviderMismatchException(
-        "expected a troupe path, not a " + path.getFileSystem().provider().getScheme() + " path: " + path);
+        "expected a troupe path, not a "
+            + path.getFileSystem().provider().getScheme()
+            + " path: "
+            + path);
   }
 
   List<Name> names() {
@@ -157,7 +160,8 @@ final class TroupePath implements Path {
   public Path subpath(int begin, int end) {
     if (begin < 0 || end > names.size() || begin >= end) {
       throw new IllegalArgumentException(
-          "invalid subpath range %d to %d for a path with %d elements".formatted(begin, end, names.size()));
+          "invalid subpath range %d to %d for a path with %d elements"
+              .formatted(begin, end, names.size()));
     }
     return new TroupePath(fs, false, names.subList(begin, end));
   }
@@ -222,7 +226,8 @@ final class TroupePath implements Path {
   public Path relativize(Path other) {
     TroupePath to = of(other);
     if (to.absolute != absolute) {
-      throw new IllegalArgumentException("cannot relativize an absolute and a relative path: " + this + ", " + to);
+      throw new IllegalArgumentException(
+          "cannot relativize an absolute and a relative path: " + this + ", " + to);
     }
     if (isEmpty()) {
       return to;
@@ -275,7 +280,8 @@ final class TroupePath implements Path {
   @Override
   public WatchKey register(
       WatchService watcher, WatchEvent.Kind<?>[] events, WatchEvent.Modifier... modifiers) {
-    throw new UnsupportedOperationException("WatchService is not supported; use TroupeVolume.watch instead");
+    throw new UnsupportedOperationException(
+        "WatchService is not supported; use TroupeVolume.watch instead");
   }
 
   /** Compares bytewise, like the JDK's Unix paths. */

@@ -29,7 +29,8 @@ record VolumeUri(String address, String volume) {
         || !path.matches("/[^/]+(/.*)?")
         || uri.getRawQuery() != null
         || uri.getRawFragment() != null) {
-      throw new IllegalArgumentException("expected a URI of the form troupe://HOST:PORT/VOLUME/PATH, not " + uri);
+      throw new IllegalArgumentException(
+          "expected a URI of the form troupe://HOST:PORT/VOLUME/PATH, not " + uri);
     }
     int end = path.indexOf('/', 1);
     String volume = end < 0 ? path.substring(1) : path.substring(1, end);

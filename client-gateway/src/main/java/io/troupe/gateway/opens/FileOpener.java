@@ -153,9 +153,11 @@ public final class FileOpener implements WriteBackOpenTracker {
                           toHandle(file, since);
                       case CreateOutcome.AlreadyApplied(long inode) -> open(inode, false);
                       case CreateOutcome.NotBuffered _ when idempotency.before().isPresent() ->
-                          createResent(parent, name, mode, caller, exclusive, truncate, idempotency);
+                          createResent(
+                              parent, name, mode, caller, exclusive, truncate, idempotency);
                       case CreateOutcome.NotBuffered _ ->
-                          createAtMrc(parent, name, mode, caller, exclusive, truncate, idempotency, since);
+                          createAtMrc(
+                              parent, name, mode, caller, exclusive, truncate, idempotency, since);
                     }));
   }
 
@@ -225,7 +227,8 @@ public final class FileOpener implements WriteBackOpenTracker {
   public CompletionStage<Result<Attributes>> truncate(
       long inode, long sizeBytes, IdempotencyRecord idempotency) {
     return map(
-        truncateClient.truncate(new FileId(volume, inode), sizeBytes, idempotency), this::applyTruncate);
+        truncateClient.truncate(new FileId(volume, inode), sizeBytes, idempotency),
+        this::applyTruncate);
   }
 
   private Attributes applyTruncate(AttributesAndLayout d) {

@@ -166,7 +166,8 @@ public final class OpenCountReporter {
       OpenCountStateMachine.ClaimContext claimContext) {
     boolean granted = answer instanceof Result.Ok<Done>;
     boolean refused = answer instanceof Result.Failed<Done> f && f.errno() == Errno.ENOLCK;
-    return !(granted || refused) || stateOf(partition).onLockClaimReply(inode, granted, claimContext);
+    return !(granted || refused)
+        || stateOf(partition).onLockClaimReply(inode, granted, claimContext);
   }
 
   /** Whether all opens have been reported to the MRCs. */

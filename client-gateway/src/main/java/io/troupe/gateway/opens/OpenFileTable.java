@@ -85,8 +85,8 @@ public final class OpenFileTable {
    * detected the loss.
    *
    * @param clearsError whether this call clears the error for the handle
-   * @param idempotency the call's record; if the process dies before the reply, its successor reports the
-   *     loss
+   * @param idempotency the call's record; if the process dies before the reply, its successor
+   *     reports the loss
    */
   public Result<Done> withLosses(
       long handle, Result<Done> flushed, boolean clearsError, IdempotencyRecord idempotency) {
@@ -100,7 +100,8 @@ public final class OpenFileTable {
       handleState.reportedLosses = losses;
     }
     if (isUnreported) {
-      idempotency.afterwards(() -> mailbox.run(() -> lossesReported(handleState, losses, clearsError)));
+      idempotency.afterwards(
+          () -> mailbox.run(() -> lossesReported(handleState, losses, clearsError)));
     }
     return isUnreported && flushed instanceof Result.Ok<Done>
         ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + handleState.file.file())

@@ -36,7 +36,8 @@ record TruncateClient(
             WriteDrainReason.CHANGE,
             () -> {
               open.bypassJournal();
-              return truncate(file, sizeBytes, Optional.of(opens.session()), writtenBytes, idempotency);
+              return truncate(
+                  file, sizeBytes, Optional.of(opens.session()), writtenBytes, idempotency);
             })
         .whenComplete((result, failure) -> open.content().endTruncate());
   }

@@ -112,7 +112,9 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
               maxBytes(config),
               requests));
     } catch (IOException e) {
-      LOG.warn("event=no-direct-requests reason=\"{}\" effect=\"the request port for older clients is not open\"", e.getMessage());
+      LOG.warn(
+          "event=no-direct-requests reason=\"{}\" effect=\"the request port for older clients is not open\"",
+          e.getMessage());
       return Optional.empty();
     }
   }
@@ -205,10 +207,12 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
     }
   }
 
-  private void sendReply(Object reply, Optional<ClientRequestEnvelope> decodedRequest, Consumer<byte[]> to) {
+  private void sendReply(
+      Object reply, Optional<ClientRequestEnvelope> decodedRequest, Consumer<byte[]> to) {
     try {
       to.accept(
-          serializer.toBinary(new ClientReplyEnvelope(reply, decodedRequest.flatMap(this::servingNode))));
+          serializer.toBinary(
+              new ClientReplyEnvelope(reply, decodedRequest.flatMap(this::servingNode))));
     } catch (SerializationException e) {
       LOG.error("event=answer-not-sent", e);
     }

@@ -319,7 +319,8 @@ public final class ClientRequestRouter {
       CompletableFuture<byte[]> answer = link.ask(bytes, limit);
       awaited = answer;
       if (result.isDone()) { // the timer may have missed it
-        answer.completeExceptionally(new TimeoutException("no answer from the node before the timeout"));
+        answer.completeExceptionally(
+            new TimeoutException("no answer from the node before the timeout"));
       }
       return answer;
     }

@@ -128,7 +128,8 @@ public interface ClusterRpcClient {
           ? Optional.empty()
           : Optional.of(unreachable(Errno.ESTALE, "the volume was removed"));
     }
-    return unreachableReason(record.get().keepers()).map(reason -> unreachable(Errno.EAGAIN, reason));
+    return unreachableReason(record.get().keepers())
+        .map(reason -> unreachable(Errno.EAGAIN, reason));
   }
 
   /** Returns a reason if all members of a partition are known to be offline. */

@@ -90,11 +90,16 @@ final class LegacyArteryAdapter {
     if (closed) {
       throw new IOException("the client is closed");
     }
-    return running.stream().filter(g -> !g.isRetired()).findAny().orElseGet(() -> start(nodeAddress));
+    return running.stream()
+        .filter(g -> !g.isRetired())
+        .findAny()
+        .orElseGet(() -> start(nodeAddress));
   }
 
   private Generation start(String nodeAddress) {
-    LOG.info("node={} event=using-artery cause=\"the node does not accept the current client protocol; trying that of release 0.2\"", nodeAddress);
+    LOG.info(
+        "node={} event=using-artery cause=\"the node does not accept the current client protocol; trying that of release 0.2\"",
+        nodeAddress);
     Config config =
         ConfigFactory.parseMap(
                 Map.of(
@@ -115,7 +120,9 @@ final class LegacyArteryAdapter {
         system.systemActorOf(
             Behaviors.receiveMessage(
                 event -> {
-                  LOG.info("node={} event=does-not-listen-any-more cause=\"the node has quarantined this client, which will reconnect\"", event.remoteAddress());
+                  LOG.info(
+                      "node={} event=does-not-listen-any-more cause=\"the node has quarantined this client, which will reconnect\"",
+                      event.remoteAddress());
                   generation.retire();
                   return Behaviors.same();
                 }),

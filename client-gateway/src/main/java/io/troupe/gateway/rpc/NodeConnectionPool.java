@@ -185,7 +185,8 @@ final class NodeConnectionPool {
               if (failure == null) {
                 useAsGateway(connectedLink);
               } else if (!closed && !aliases.isEmpty() && !isUnreachable.getAndSet(true)) {
-                LOG.warn("gateway={} event=away cause=\"cannot connect to any node\"", seeds.describe());
+                LOG.warn(
+                    "gateway={} event=away cause=\"cannot connect to any node\"", seeds.describe());
               }
             })
         .thenApply(ConnectedLink::link);
@@ -222,7 +223,9 @@ final class NodeConnectionPool {
                       Optional<String> rejection = rejection(address, link.peer(), expectedNode);
                       if (rejection.isPresent() || isFound.getAndSet(true)) {
                         link.close();
-                        throw unreachable(address, rejection.orElse("a parallel connection attempt succeeded first"));
+                        throw unreachable(
+                            address,
+                            rejection.orElse("a parallel connection attempt succeeded first"));
                       }
                       return new ConnectedLink(address, link);
                     }));

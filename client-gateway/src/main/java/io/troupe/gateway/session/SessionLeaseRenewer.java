@@ -308,7 +308,9 @@ public final class SessionLeaseRenewer {
         send(p, files.subList(0, count), 0),
         reply -> {
           if (reply.lease().epoch() != first.lease().epoch()) {
-            return failed(Errno.EAGAIN, "the client's session epoch changed while its file locks were being verified");
+            return failed(
+                Errno.EAGAIN,
+                "the client's session epoch changed while its file locks were being verified");
           }
           reply.lease().lost().forEach(state.get()::revoked);
           return verify(p, first, files.subList(count, files.size()));

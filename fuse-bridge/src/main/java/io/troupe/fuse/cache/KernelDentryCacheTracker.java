@@ -141,7 +141,10 @@ public final class KernelDentryCacheTracker {
     cached.put(
         cacheKey,
         new CacheEntry(
-            directory, name, inode, now + Math.max(remainingNanos, nanos + KernelCache.SLACK_NANOS)));
+            directory,
+            name,
+            inode,
+            now + Math.max(remainingNanos, nanos + KernelCache.SLACK_NANOS)));
     return true;
   }
 
@@ -170,7 +173,8 @@ public final class KernelDentryCacheTracker {
       moved.ifPresent(entry -> directories.put(newDirectory, newName, entry.inode()));
       long remainingNanos = old.isPresent() ? until - System.nanoTime() : 0;
       if (remainingNanos <= 0
-          || (isTracked && delegations.validNanos(newDirectory, newName, inode) >= remainingNanos)) {
+          || (isTracked
+              && delegations.validNanos(newDirectory, newName, inode) >= remainingNanos)) {
         return DONE;
       }
       boolean expires = expiresNames.getAsBoolean();

@@ -77,7 +77,8 @@ final class FuseCreateHandler implements FuseOperation {
     return opened instanceof Result.Ok<OpenedFile>(OpenedFile file)
             && caller != ROOT
             && file.attributes().uid() != caller
-        ? fileOpenSupport.releaseAndFail(file, Errno.ESTALE, "the file was created concurrently by another user")
+        ? fileOpenSupport.releaseAndFail(
+            file, Errno.ESTALE, "the file was created concurrently by another user")
         : CompletableFuture.completedFuture(opened);
   }
 

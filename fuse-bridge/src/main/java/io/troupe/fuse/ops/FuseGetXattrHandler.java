@@ -49,7 +49,8 @@ final class FuseGetXattrHandler implements FuseOperation {
                   found ->
                       session
                           .removed()
-                          .withFallback(inode, found, removedInode -> Result.failed(Errno.ENODATA))),
+                          .withFallback(
+                              inode, found, removedInode -> Result.failed(Errno.ENODATA))),
           (request, value) -> FuseReplyWriter.xattr(request, value, capacity));
     }
   }

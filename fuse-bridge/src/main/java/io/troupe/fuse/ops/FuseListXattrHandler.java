@@ -25,7 +25,9 @@ final class FuseListXattrHandler implements FuseOperation {
             .listXattrs(inode)
             .thenApply(
                 found ->
-                    session.removed().withFallback(inode, found, removedInode -> Result.ok(List.of()))),
+                    session
+                        .removed()
+                        .withFallback(inode, found, removedInode -> Result.ok(List.of()))),
         (request, names) -> FuseReplyWriter.xattr(request, encodeNames(names, uid), capacity));
   }
 

@@ -82,7 +82,9 @@ final class FuseSetAttrHandler implements FuseOperation {
           .setAttributes(inode, change)
           .thenApply(
               changed ->
-                  session.removed().withFallback(inode, changed, removedInode -> change(removedInode, change)));
+                  session
+                      .removed()
+                      .withFallback(inode, changed, removedInode -> change(removedInode, change)));
     }
     // chown(2) with both ids -1 still clears setuid and setgid.
     return AsyncResults.then(session.fs().getAttributes(inode), a -> clearPrivileges(a, caller))

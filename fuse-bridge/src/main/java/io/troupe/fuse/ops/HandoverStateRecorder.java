@@ -103,7 +103,8 @@ final class HandoverStateRecorder {
       r.onReplied(pending::answered);
       idempotency = pending;
     }
-    ScopedValue.where(IdempotencyRecord.OF_CALL, idempotency.by(r.uid())).run(() -> operation.handle(r));
+    ScopedValue.where(IdempotencyRecord.OF_CALL, idempotency.by(r.uid()))
+        .run(() -> operation.handle(r));
   }
 
   private static boolean needsDeduplication(FuseRequest r) {

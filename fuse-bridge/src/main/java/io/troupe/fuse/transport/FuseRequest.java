@@ -236,7 +236,8 @@ public final class FuseRequest {
 
   /** Returns a handle for replying after the buffer has been reused. */
   public DeferredFuseReply deferReply() {
-    return new DeferredFuseReply(Objects.requireNonNull(channel, "cannot reply: this buffer holds no FUSE request"), unique);
+    return new DeferredFuseReply(
+        Objects.requireNonNull(channel, "cannot reply: this buffer holds no FUSE request"), unique);
   }
 
   /** Finishes a request that needs no reply, or whose reply is sent separately. */
@@ -322,7 +323,12 @@ public final class FuseRequest {
     FuseReplyHeader.write(memory, REPLY, bytes, error, unique);
     int r = c.send(memory.address() + REPLY, bytes, state);
     if (r < 0 && r != -ENOENT && r != -ENODEV && r != -ENOTCONN) {
-      LOG.error("the kernel rejected a FUSE reply: opcode={} inode={} bytes={} errno={}", opcode, nodeId, bytes, -r);
+      LOG.error(
+          "the kernel rejected a FUSE reply: opcode={} inode={} bytes={} errno={}",
+          opcode,
+          nodeId,
+          bytes,
+          -r);
     }
     whenReplied.run();
     pool.slowRequests().replied(opcode, nodeId(), -error, receivedNanos);

@@ -119,7 +119,10 @@ public final class FuseRequestPool implements AutoCloseable {
   public void close() {
     synchronized (this) {
       if (free.size() < active.size()) {
-        throw new IllegalStateException("cannot free the FUSE buffers: " + (active.size() - free.size()) + " requests are in flight");
+        throw new IllegalStateException(
+            "cannot free the FUSE buffers: "
+                + (active.size() - free.size())
+                + " requests are in flight");
       }
     }
     arena.close();

@@ -56,7 +56,8 @@ final class LeaseAcceptor {
     this.touched = now;
   }
 
-  Optional<LeaseMessage> prepare(NodeId from, LeaseMessage.Prepare m, boolean isSoleMember, long now) {
+  Optional<LeaseMessage> prepare(
+      NodeId from, LeaseMessage.Prepare m, boolean isSoleMember, long now) {
     if (isStaleView(m.view())) {
       return wrongView(m.ballot());
     }

@@ -79,7 +79,8 @@ final class LeaseProposer {
     this.quorum =
         rules.isEnabled(Rule.MAJORITY) ? members.size() / 2 + 1 : Math.max(1, members.size() / 2);
     if (!isMember(self, view)) {
-      throw new IllegalArgumentException("node " + self + " cannot hold lease " + cell + ": it is not a member of " + view);
+      throw new IllegalArgumentException(
+          "node " + self + " cannot hold lease " + cell + ": it is not a member of " + view);
     }
   }
 
@@ -356,17 +357,23 @@ final class LeaseProposer {
   private void failed(long now) {
     attempt++;
     if (attempt > timing.retries() && !autoRenew) {
-      refused("no majority of the nodes that vote on the lease answers", now + timing.maxLease() / 4, now);
+      refused(
+          "no majority of the nodes that vote on the lease answers",
+          now + timing.maxLease() / 4,
+          now);
       return;
     }
     if (replyPending && attempt > timing.retries()) {
       replyPending = false;
       effects.emit(
           new LeaseEvent.Refused(
-              cell, "no majority of the nodes that vote on the lease answers", now + timing.maxLease() / 4));
+              cell,
+              "no majority of the nodes that vote on the lease answers",
+              now + timing.maxLease() / 4));
     }
     // A holder has no competitor to back off from, and little time left.
-    long maxDelay = held != null ? timing.timeout() / 4 + 1 : timing.timeout() << Math.min(attempt, 3);
+    long maxDelay =
+        held != null ? timing.timeout() / 4 + 1 : timing.timeout() << Math.min(attempt, 3);
     nextTry = now + 1 + effects.random(Math.min(maxDelay, timing.maxLease() / 2));
   }
 

@@ -31,7 +31,10 @@ final class CheckpointRestorer {
       LsmTreeVersion version =
           loaded
               .version()
-              .orElseThrow(() -> new IOException("there is no store in the checkpoint directory to restore from"));
+              .orElseThrow(
+                  () ->
+                      new IOException(
+                          "there is no store in the checkpoint directory to restore from"));
       for (SstableMetadata table : version.all()) {
         verify(source, table);
       }

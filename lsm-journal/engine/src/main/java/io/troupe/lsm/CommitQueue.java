@@ -176,7 +176,9 @@ final class CommitQueue {
         return false;
       }
       long startNanos = System.nanoTime();
-      while (logLock.get() != HELD && queue.isEmpty() && System.nanoTime() - startNanos < SPIN_NANOS) {
+      while (logLock.get() != HELD
+          && queue.isEmpty()
+          && System.nanoTime() - startNanos < SPIN_NANOS) {
         if (logLock.compareAndSet(FREE, lockMode)) {
           return true;
         }

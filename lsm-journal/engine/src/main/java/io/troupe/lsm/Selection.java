@@ -55,7 +55,8 @@ public record Selection(List<Part> parts) {
    */
   public Selection and(Index index, KeyRange range) {
     if (parts.isEmpty()) {
-      throw new IllegalArgumentException("cannot add a key range: the selection already covers the whole store");
+      throw new IllegalArgumentException(
+          "cannot add a key range: the selection already covers the whole store");
     }
     List<Part> more = new ArrayList<>(parts);
     more.add(new Part(index, range));

@@ -92,10 +92,13 @@ final class SnapshotExporter implements Materialisation {
     } catch (IOException e) {
       failure =
           new StoreException(
-              StoreException.Kind.FAILED, "the copy of the store could not be written: " + e.getMessage(), e);
+              StoreException.Kind.FAILED,
+              "the copy of the store could not be written: " + e.getMessage(),
+              e);
     } catch (RuntimeException | Error e) {
       failure =
-          new StoreException(StoreException.Kind.FAILED, "the copy of the store was not finished: " + e, e);
+          new StoreException(
+              StoreException.Kind.FAILED, "the copy of the store was not finished: " + e, e);
     } finally {
       unpin.run();
       if (failure == null) {

@@ -31,7 +31,8 @@ final class SnapshotRegistry {
   /** Adds a reference to an already pinned sequence number. */
   synchronized void pinAgain(long sequence) {
     if (!pinned.containsKey(sequence)) {
-      throw new IllegalStateException("sequence number " + sequence + " is no longer pinned by an open snapshot");
+      throw new IllegalStateException(
+          "sequence number " + sequence + " is no longer pinned by an open snapshot");
     }
     add(sequence);
   }

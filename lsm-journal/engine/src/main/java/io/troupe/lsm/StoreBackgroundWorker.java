@@ -36,7 +36,8 @@ final class StoreBackgroundWorker {
     this.thread = new Thread(this::run, name);
     this.thread.setDaemon(true);
     this.thread.setUncaughtExceptionHandler(
-        (t, e) -> failed.accept(new IOException("background thread " + name + " terminated: " + e, e)));
+        (t, e) ->
+            failed.accept(new IOException("background thread " + name + " terminated: " + e, e)));
   }
 
   void start() {

@@ -72,7 +72,8 @@ public record StoreOptions(
         || syncIntervalNanos < 1
         || walRetainBytes < 0
         || memoryBytes < 0) {
-      throw new IllegalArgumentException("the sizes and intervals in the store options must be positive");
+      throw new IllegalArgumentException(
+          "the sizes and intervals in the store options must be positive");
     }
     if (compactionThreads < 1) {
       throw new IllegalArgumentException(

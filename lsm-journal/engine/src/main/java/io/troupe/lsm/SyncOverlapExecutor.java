@@ -86,7 +86,8 @@ final class SyncOverlapExecutor {
     Throwable failed = failure;
     if (failed != null) {
       failure = null;
-      throw new IllegalStateException("a task that ran during a log sync failed on " + thread, failed);
+      throw new IllegalStateException(
+          "a task that ran during a log sync failed on " + thread, failed);
     }
   }
 

@@ -137,7 +137,9 @@ public final class WriteBatch {
         kind = LsmEntryType.PUT; // only a key's last operation in a batch takes effect
       } else if (operation.valueLength() != CounterCodec.BYTES) {
         throw new IllegalArgumentException(
-            "cannot increment a key to which this batch writes " + operation.valueLength() + " bytes: a counter has 8 bytes");
+            "cannot increment a key to which this batch writes "
+                + operation.valueLength()
+                + " bytes: a counter has 8 bytes");
       } else {
         var memory = MemorySegment.ofArray(encoded);
         CounterCodec.put(
@@ -196,7 +198,8 @@ public final class WriteBatch {
         case LsmEntryType.MERGE ->
             visitor.add(index, key, CounterCodec.at(MemorySegment.ofArray(value), 0));
         case WriteBatchCodec.DELETE_RANGE -> visitor.deleteRange(index, key, value);
-        default -> throw new IllegalStateException("operation of unknown kind " + operations.kind());
+        default ->
+            throw new IllegalStateException("operation of unknown kind " + operations.kind());
       }
     }
   }

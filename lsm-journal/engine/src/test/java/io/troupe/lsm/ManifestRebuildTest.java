@@ -135,7 +135,9 @@ class ManifestRebuildTest {
     assertThat(sum(disk, "c")).isEqualTo(5);
     assertThat(read("m")).isEqualTo("one");
     assertThat(read("z")).isEqualTo("two");
-    assertThat(report.losses()).extracting(Loss::what).anyMatch(what -> what.contains("both the inputs and the outputs"));
+    assertThat(report.losses())
+        .extracting(Loss::what)
+        .anyMatch(what -> what.contains("both the inputs and the outputs"));
   }
 
   /** The second failure occurs before the interrupted repair is rerun. */

@@ -173,7 +173,8 @@ class RetainedLogTest {
       disk.rename(WalReplay.fileName(1), WalReplay.fileName(2));
       long first = WalSalvageScanner.read(disk, 3).frames().getFirst().first();
       try (LogTail tail = engine.tail(first - 1, true, () -> {})) {
-        assertThatThrownBy(tail::poll).hasMessageContaining("header, which has log segment number 1");
+        assertThatThrownBy(tail::poll)
+            .hasMessageContaining("header, which has log segment number 1");
       }
     }
   }

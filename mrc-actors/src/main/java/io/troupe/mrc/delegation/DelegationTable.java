@@ -318,7 +318,10 @@ public final class DelegationTable {
         Math.max(MIN_PER_HOLDER, Math.min(holder.maxDelegations, MAX_DELEGATIONS / holders.size()));
     while (holder.cacheKeys.size() > limit) {
       int recallCount = Math.min(MAX_RECALLED, limit / 4);
-      revoke(holder, Recall.Cause.ROOM, holder.cacheKeys.keySet().stream().limit(recallCount).toList());
+      revoke(
+          holder,
+          Recall.Cause.ROOM,
+          holder.cacheKeys.keySet().stream().limit(recallCount).toList());
     }
   }
 
@@ -621,7 +624,9 @@ public final class DelegationTable {
         }
       }
     }
-    others.forEach((h, changedKeys) -> revoke(h, Recall.Cause.CHANGED, changedKeys.stream().distinct().toList()));
+    others.forEach(
+        (h, changedKeys) ->
+            revoke(h, Recall.Cause.CHANGED, changedKeys.stream().distinct().toList()));
     List<PendingRecall> all = new ArrayList<>();
     for (PendingRecall r : index.recalls(cacheKeys)) {
       r.isOutdated = true;

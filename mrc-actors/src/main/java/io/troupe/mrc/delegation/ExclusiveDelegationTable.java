@@ -136,7 +136,9 @@ public final class ExclusiveDelegationTable {
 
   private Optional<Claimant> absentOwner(long inode) {
     List<Claimant> subset = absentByChunk.get(inode >>> CHUNK_SHIFT);
-    return subset == null ? Optional.empty() : subset.stream().filter(c -> c.has(inode)).findFirst();
+    return subset == null
+        ? Optional.empty()
+        : subset.stream().filter(c -> c.has(inode)).findFirst();
   }
 
   // ---- claiming and releasing

@@ -312,7 +312,8 @@ public final class FileEntity {
                       .thenApply(
                           result -> {
                             answer.accept(result);
-                            return Result.failed(Errno.EAGAIN, "this operation does not open the file");
+                            return Result.failed(
+                                Errno.EAGAIN, "this operation does not open the file");
                           }),
               context.getSystem().ignoreRef()));
     }

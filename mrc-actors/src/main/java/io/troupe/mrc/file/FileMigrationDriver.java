@@ -102,7 +102,8 @@ record FileMigrationDriver(
   private CompletionStage<Result<ReplicasStatus>> migrateTo(PlacementGoal goal) {
     if (dirViewCache.view().protocol() < ProtocolVersions.MOVES) {
       return failed(
-          Errno.EOPNOTSUPP, "some nodes run an earlier version of Troupe; upgrade them to migrate data");
+          Errno.EOPNOTSUPP,
+          "some nodes run an earlier version of Troupe; upgrade them to migrate data");
     }
     return file.describe()
         .thenCompose(

@@ -130,7 +130,8 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
   }
 
   private CompletionStage<Result<Attributes>> end(PendingTruncate truncation) {
-    return askVolume(r -> new VolumeCommand.EndTruncate(file.inode(), truncation.truncateEpoch(), r));
+    return askVolume(
+        r -> new VolumeCommand.EndTruncate(file.inode(), truncation.truncateEpoch(), r));
   }
 
   private CompletionStage<Result<AttributesAndLayout>> commitTruncate(
@@ -160,7 +161,9 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
   private CompletionStage<Result<AttributesAndLayout>> tryFinish(
       Result<AttributesAndLayout> described) {
     return finishIfPending(described)
-        .thenApply(truncation -> truncation instanceof Result.Ok<AttributesAndLayout> ? truncation : described);
+        .thenApply(
+            truncation ->
+                truncation instanceof Result.Ok<AttributesAndLayout> ? truncation : described);
   }
 
   private CompletionStage<Result<AttributesAndLayout>> finishIfPending(
@@ -184,7 +187,8 @@ record TruncateProtocol(FileId file, Peers peers, Duration timeout) {
                 osd,
                 file,
                 (ActorRef<Result<Done>> r) ->
-                    new ReplicaCommand.Truncate(truncation.truncateEpoch(), truncation.sizeBytes(), replica, r),
+                    new ReplicaCommand.Truncate(
+                        truncation.truncateEpoch(), truncation.sizeBytes(), replica, r),
                 timeout.dividedBy(STEPS));
         answers.add(
             answer

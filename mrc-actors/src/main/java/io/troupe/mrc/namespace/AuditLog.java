@@ -100,7 +100,8 @@ final class AuditLog {
   static AuditEntry decode(byte[] value) {
     ByteBuffer in = ByteBuffer.wrap(value);
     if (in.get() != FORMAT) {
-      throw new IllegalStateException("an entry of the audit log has unsupported format " + value[0]);
+      throw new IllegalStateException(
+          "an entry of the audit log has unsupported format " + value[0]);
     }
     FileTime at = new FileTime(in.getLong(), in.getInt());
     String client = name(in).toString();

@@ -72,7 +72,8 @@ final class ChangeFeedCodec {
   static Span span(byte[] value) {
     ByteBuffer in = ByteBuffer.wrap(value);
     if (in.get() != SPAN) {
-      throw new IllegalStateException("the change feed's header has unsupported format " + value[0]);
+      throw new IllegalStateException(
+          "the change feed's header has unsupported format " + value[0]);
     }
     return new Span(in.getLong(), in.getLong(), in.getLong(), in.getLong());
   }
@@ -93,7 +94,8 @@ final class ChangeFeedCodec {
         yield new Notice.Entry(
             time, inode, name, from, to, (flags & MAY_HAVE_NAMES) != 0, (flags & DIRECTORY) != 0);
       }
-      default -> throw new IllegalStateException("a change feed entry has unsupported format " + kind);
+      default ->
+          throw new IllegalStateException("a change feed entry has unsupported format " + kind);
     };
   }
 }

@@ -43,7 +43,8 @@ public record CommitDecision(List<PreparedParticipant> participants) {
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("a transaction's commit record has unsupported format " + format);
+      throw new IllegalStateException(
+          "a transaction's commit record has unsupported format " + format);
     }
     int count = Short.toUnsignedInt(in.getShort());
     List<PreparedParticipant> participants = new ArrayList<>(count);

@@ -25,7 +25,8 @@ record CrossSubtreeHardLinks(PartitionTableWriter tree, UncommittedRecordOverlay
   Result<Done> count(long top, List<SubtreeHardLinkCount> counts) {
     if (counts.size() > VolumeCommand.MAX_ENCLOSED) {
       return Result.failed(
-          Errno.EINVAL, "a request cannot have more than " + VolumeCommand.MAX_ENCLOSED + " hard link counts");
+          Errno.EINVAL,
+          "a request cannot have more than " + VolumeCommand.MAX_ENCLOSED + " hard link counts");
     }
     for (SubtreeHardLinkCount count : counts) {
       tree.inode(count.inode())

@@ -74,7 +74,8 @@ public final class DirtyFileSizeRecords {
   private static Mark decode(long inode, byte[] value) {
     ByteBuffer in = ByteBuffer.wrap(value);
     if (in.get() != FORMAT) {
-      throw new IllegalStateException("the record of an unreported file size has unsupported format " + value[0]);
+      throw new IllegalStateException(
+          "the record of an unreported file size has unsupported format " + value[0]);
     }
     return new Mark(inode, in.getLong(), FileTime.ofNanos(in.getLong()));
   }

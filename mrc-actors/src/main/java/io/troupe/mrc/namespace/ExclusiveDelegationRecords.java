@@ -72,7 +72,8 @@ public final class ExclusiveDelegationRecords {
 
   private static long decode(byte[] value) {
     if (value[0] != FORMAT) {
-      throw new IllegalStateException("an exclusive delegation record has unsupported format " + value[0]);
+      throw new IllegalStateException(
+          "an exclusive delegation record has unsupported format " + value[0]);
     }
     return ByteBuffer.wrap(value).getLong(1);
   }

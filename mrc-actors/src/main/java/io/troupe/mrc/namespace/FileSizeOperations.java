@@ -30,7 +30,12 @@ record FileSizeOperations(PartitionTableWriter tables, FileTime now) {
     }
     if (epoch > a.truncateEpoch()) {
       // The records were rolled back, and the client must learn that this size is not stored.
-      return Result.failed(Errno.EIO, "the size is not stored: a metadata rollback lost truncate number " + epoch + " of inode " + inode);
+      return Result.failed(
+          Errno.EIO,
+          "the size is not stored: a metadata rollback lost truncate number "
+              + epoch
+              + " of inode "
+              + inode);
     }
     if (epoch != a.truncateEpoch()) {
       // A later truncate has superseded this write.

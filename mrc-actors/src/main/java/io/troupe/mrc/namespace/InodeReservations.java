@@ -94,7 +94,11 @@ final class InodeReservations {
     }
     store(
         new ReservedRange(
-            granted.first() + granted.places().size() - 1, second, previous, grant, granted.places()));
+            granted.first() + granted.places().size() - 1,
+            second,
+            previous,
+            grant,
+            granted.places()));
   }
 
   /** Returns a number's data location; empty if the number is used or belongs to another key. */
@@ -169,7 +173,8 @@ final class InodeReservations {
   private static ReservedRange decode(byte[] key, byte[] value) {
     ByteBuffer in = ByteBuffer.wrap(value);
     if (in.get() != FORMAT) {
-      throw new IllegalStateException("an inode number reservation has unsupported format " + value[0]);
+      throw new IllegalStateException(
+          "an inode number reservation has unsupported format " + value[0]);
     }
     long second = in.getLong();
     long previous = in.getLong();

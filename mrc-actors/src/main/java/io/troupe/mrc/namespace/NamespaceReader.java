@@ -421,7 +421,8 @@ public final class NamespaceReader {
   static <T> Result<T> failure(Result<?> r) {
     return switch (r) {
       case Result.Failed<?> f -> f.as();
-      case Result.Ok<?> ok -> throw new IllegalStateException("expected a failed result, but got " + ok);
+      case Result.Ok<?> ok ->
+          throw new IllegalStateException("expected a failed result, but got " + ok);
     };
   }
 

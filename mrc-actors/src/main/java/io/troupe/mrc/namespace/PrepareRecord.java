@@ -76,7 +76,8 @@ record PrepareRecord(long ticket, long createdInode, List<ParticipantOperation> 
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("a transaction's prepare record has unsupported format " + format);
+      throw new IllegalStateException(
+          "a transaction's prepare record has unsupported format " + format);
     }
     long ticket = in.getLong();
     long createdInode = in.getLong();
@@ -118,7 +119,9 @@ record PrepareRecord(long ticket, long createdInode, List<ParticipantOperation> 
       case UNLINK -> new ParticipantOperation.Unlink(in.getLong());
       case REMOVE_DIRECTORY -> new ParticipantOperation.RemoveDirectory(in.getLong());
       case MOVE -> new ParticipantOperation.Move(in.getLong(), in.getLong());
-      default -> throw new IllegalStateException("a transaction's prepare record has unknown operation " + kind);
+      default ->
+          throw new IllegalStateException(
+              "a transaction's prepare record has unknown operation " + kind);
     };
   }
 

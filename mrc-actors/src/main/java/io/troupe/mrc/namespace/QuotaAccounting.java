@@ -136,7 +136,8 @@ public final class QuotaAccounting {
     if (wasPreallocated && !staysPreallocated) {
       overlay.delete(NamespaceTable.QUOTA, records.preallocatedKey(inode));
     }
-    before.ifPresent(a -> use(a, new Amount(-charged, -1), -reservedBeyond(charged, previousVouchers)));
+    before.ifPresent(
+        a -> use(a, new Amount(-charged, -1), -reservedBeyond(charged, previousVouchers)));
     if (after.isPresent()) {
       long bytes = staysPreallocated ? charged : amountOf(after.get()).bytes();
       use(after.get(), new Amount(bytes, 1), reservedBeyond(bytes, left));
@@ -209,7 +210,10 @@ public final class QuotaAccounting {
         vouchers.stream().filter(v -> v.maxSizeBytes() > file.sizeBytes()).toList();
     if (!now.equals(previousVouchers)) {
       long charged = records.chargedBytes(file);
-      use(file, Amount.NONE, reservedBeyond(charged, now) - reservedBeyond(charged, previousVouchers));
+      use(
+          file,
+          Amount.NONE,
+          reservedBeyond(charged, now) - reservedBeyond(charged, previousVouchers));
       put(file.inode(), now);
     }
   }

@@ -47,7 +47,9 @@ public final class QuotaAllowanceIssuer {
     if (c.number() <= 0
         || !wanted.atLeast(Amount.NONE).atMost(MAX_AMOUNT).equals(wanted)
         || c.scope().trees().size() > Attributes.MAX_TREES) {
-      return Result.failed(Errno.EINVAL, "invalid request to reserve quota: number " + c.number() + ", amount " + wanted);
+      return Result.failed(
+          Errno.EINVAL,
+          "invalid request to reserve quota: number " + c.number() + ", amount " + wanted);
     }
     List<Allowance> held = quotaAccounting.records().allowances(c.holder());
     if (held.stream().anyMatch(a -> a.number() == c.number())) {

@@ -50,7 +50,12 @@ public final class QuotaVoucherIssuer {
     Attributes file = r.attributes();
     if (!file.isRegular() || maxSizeBytes < 0 || maxSizeBytes > Attributes.MAX_SIZE_BYTES) {
       return Result.failed(
-          Errno.EINVAL, "cannot reserve " + maxSizeBytes + " bytes of quota for inode " + file.inode() + ": not a regular file, or an invalid size");
+          Errno.EINVAL,
+          "cannot reserve "
+              + maxSizeBytes
+              + " bytes of quota for inode "
+              + file.inode()
+              + ": not a regular file, or an invalid size");
     }
     Optional<Result.Failed<Done>> quotaError = quotaAccounting.checkGrowth(file, maxSizeBytes);
     return quotaError.isPresent() ? quotaError.get().as() : Result.ok(file);
@@ -85,7 +90,8 @@ public final class QuotaVoucherIssuer {
     return replace(file, writer, reach)
         ? Result.ok(new WriteQuotaVoucher(file.truncateEpoch(), Math.max(reach, file.sizeBytes())))
         : Result.failed(
-            Errno.EAGAIN, "the request to reserve quota is outdated, or the file has too many writers");
+            Errno.EAGAIN,
+            "the request to reserve quota is outdated, or the file has too many writers");
   }
 
   /** Records a voucher that a mount has drawn from its allowance. */
@@ -94,7 +100,10 @@ public final class QuotaVoucherIssuer {
         tables.inode(c.writer().inode()).map(InodeRecord::attributes).filter(Attributes::isRegular);
     if (file.isEmpty() || c.reachBytes() < 0 || c.reachBytes() > Attributes.MAX_SIZE_BYTES) {
       return Result.failed(
-          Errno.EINVAL, "cannot reserve quota for inode " + c.writer().inode() + ": not a regular file, or an invalid size");
+          Errno.EINVAL,
+          "cannot reserve quota for inode "
+              + c.writer().inode()
+              + ": not a regular file, or an invalid size");
     }
     Amount more =
         Amount.ofBytes(Math.max(0, c.reachBytes() - quotaAccounting.coveredBytes(file.get())));

@@ -35,6 +35,7 @@ public final class RenameChecks {
    */
   public static <T> Result<T> crossSubtreeError() {
     return Result.failed(
-        Errno.EXDEV, "cannot rename or link into or out of a directory with its own quota or access key");
+        Errno.EXDEV,
+        "cannot rename or link into or out of a directory with its own quota or access key");
   }
 }

@@ -42,7 +42,8 @@ public final class ReplicaLocationCodec {
   public static ReplicaLocationList decode(ByteBuffer in) {
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("a file's replica location record has unsupported format " + format);
+      throw new IllegalStateException(
+          "a file's replica location record has unsupported format " + format);
     }
     int version = in.getInt();
     int count = Byte.toUnsignedInt(in.get());

@@ -33,7 +33,9 @@ record SubtreeInodeTagger(PartitionTableWriter tables) {
     if (outside.stream().anyMatch(r -> r.attributes().trees().size() >= Attributes.MAX_TREES)) {
       return Result.failed(
           Errno.E2BIG,
-          "at most " + Attributes.MAX_TREES + " directories with a quota or an access key can be nested");
+          "at most "
+              + Attributes.MAX_TREES
+              + " directories with a quota or an access key can be nested");
     }
     for (InodeRecord r : outside) {
       Attributes a = r.attributes();

@@ -33,7 +33,8 @@ record TwoPhaseCommitRecords(
       TransactionId id, List<ParticipantOperation> operations, long ticket) {
     Optional<PrepareRecord> existing = tables.prepareRecord(id);
     if (existing.isPresent()) {
-      return Result.ok(new PrepareVote.Ready(existing.get().ticket(), existing.get().createdInode()));
+      return Result.ok(
+          new PrepareVote.Ready(existing.get().ticket(), existing.get().createdInode()));
     }
     if (!tables.isLive()) {
       return Result.failed(Errno.ENOENT, "no partition " + tables.partition);
@@ -243,7 +244,8 @@ record TwoPhaseCommitRecords(
     if (existing.isEmpty()) {
       boolean entered = tables.addEntry(e.directory(), e.name(), e.to());
       if (!entered) {
-        throw new IllegalStateException("too many name hash collisions to commit the prepared directory entry " + e);
+        throw new IllegalStateException(
+            "too many name hash collisions to commit the prepared directory entry " + e);
       }
     } else if (e.to() == 0) {
       tables.remove(e.directory(), existing.get());

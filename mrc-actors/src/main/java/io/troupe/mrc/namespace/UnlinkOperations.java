@@ -140,7 +140,8 @@ final class UnlinkOperations {
     InodeRecord decremented = r.linked(-1, now);
     long inode = r.attributes().inode();
     if (decremented.attributes().nlink() > 0) {
-      InodeRecord left = directory == 0 ? decremented.inDirectory(0) : decremented.renamed(directory, 0);
+      InodeRecord left =
+          directory == 0 ? decremented.inDirectory(0) : decremented.renamed(directory, 0);
       tables.put(tables.boundaryLinks().changed(left, trees, -1));
     } else if (r.attributes().isRegular()) {
       int flags = tables.flags(inode);
@@ -148,7 +149,10 @@ final class UnlinkOperations {
           || mayBeOpen.test(inode)
           || (flags & FileUsageFlags.ENTITY_COUNTS_OPENS) != 0) {
         // The File entity decides when to delete it. Until then the gate needs its last directory.
-        tables.put(r.parent() == 0 && tables.recordsParents() ? decremented.inDirectory(directory) : decremented);
+        tables.put(
+            r.parent() == 0 && tables.recordsParents()
+                ? decremented.inDirectory(directory)
+                : decremented);
         tables.markOrphan(inode);
         unlinked.add(inode);
       } else {

@@ -64,7 +64,8 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   }
 
   @Override
-  public CompletionStage<Result<InodePermissions>> find(UserIdentity identity, long inode, Name name) {
+  public CompletionStage<Result<InodePermissions>> find(
+      UserIdentity identity, long inode, Name name) {
     return seesAll || reachable.contains(inode)
         ? protection(Optional.of(identity), inode, name)
         : AsyncResults.denied("the client's key does not grant access to inode " + inode);
@@ -82,7 +83,8 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
         NamespaceReader.existing(partitionTableReader, inode)
             .map(
                 r ->
-                    identity.filter(w -> w.owns(r.attributes())).isPresent() && name.equals(Name.NONE)
+                    identity.filter(w -> w.owns(r.attributes())).isPresent()
+                            && name.equals(Name.NONE)
                         ? new InodePermissions(
                             r.attributes(), NO_ACL, r.onlyDirectory(), 0, r.xlocs())
                         : NamespaceReader.protection(partitionTableReader, r, name)));

@@ -158,7 +158,12 @@ final class WriteBackBatchReplay {
 
   private boolean mutate(BufferedMetadataChange.Mutation change) {
     if (change instanceof BufferedMetadataChange.Make c && !pipeline.mayUseNumber(c)) {
-      finish(c, pipeline.refuse(c, Errno.EEXIST, "inode " + c.inode() + " is not reserved for this client's new files"));
+      finish(
+          c,
+          pipeline.refuse(
+              c,
+              Errno.EEXIST,
+              "inode " + c.inode() + " is not reserved for this client's new files"));
       return true;
     }
     Step step = run(change);
@@ -177,10 +182,14 @@ final class WriteBackBatchReplay {
 
   private Step run(BufferedMetadataChange.Mutation change) {
     if (refusal.isPresent()) {
-      return pipeline.refuse(change, Errno.EIO, "the MRC has rejected this mount's buffered metadata changes");
+      return pipeline.refuse(
+          change, Errno.EIO, "the MRC has rejected this mount's buffered metadata changes");
     }
     if (isRestricted && !isPlausible(change.at())) {
-      return pipeline.refuse(change, Errno.EINVAL, "the change has an implausible timestamp; check the client's clock");
+      return pipeline.refuse(
+          change,
+          Errno.EINVAL,
+          "the change has an implausible timestamp; check the client's clock");
     }
     for (ExpectedEntry expectedEntry : expectedEntries(change)) {
       if (!isCurrent(expectedEntry)) {

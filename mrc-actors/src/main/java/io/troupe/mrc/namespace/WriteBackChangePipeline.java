@@ -150,7 +150,8 @@ final class WriteBackChangePipeline {
           VolumeCommand.SetXattr _,
           VolumeCommand.RemoveXattr _,
           VolumeCommand.Retire _ ->
-          throw new IllegalArgumentException("metadata write-back does not support the operation " + change);
+          throw new IllegalArgumentException(
+              "metadata write-back does not support the operation " + change);
     };
   }
 

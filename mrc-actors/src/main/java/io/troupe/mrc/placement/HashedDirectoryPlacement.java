@@ -18,7 +18,10 @@ public record HashedDirectoryPlacement(int partitions, int levels) implements Di
   public HashedDirectoryPlacement {
     if (partitions < 1 || levels < 0 || levels > MAX_LEVELS) {
       throw new IllegalArgumentException(
-          "the directory levels to spread over partitions must be 0 to " + MAX_LEVELS + ", not " + levels);
+          "the directory levels to spread over partitions must be 0 to "
+              + MAX_LEVELS
+              + ", not "
+              + levels);
     }
   }
 

@@ -164,7 +164,9 @@ public final class RelaxedReadInterceptor
         result -> {
           boolean isHeld = result instanceof Result.Failed<?> f && f.errno() == Errno.EBUSY;
           if (isHeld) {
-            relaxed.refuse(Errno.EAGAIN, "partition " + partition + " is busy with a cross-partition transaction");
+            relaxed.refuse(
+                Errno.EAGAIN,
+                "partition " + partition + " is busy with a cross-partition transaction");
           }
           return isHeld;
         };

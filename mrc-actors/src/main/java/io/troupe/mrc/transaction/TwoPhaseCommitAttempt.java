@@ -239,7 +239,8 @@ final class TwoPhaseCommitAttempt {
     } else if (at == FileId.ROOT_INODE) {
       checkCycles(checkIndex + 1);
     } else if (steps == 0) {
-      abort(Errno.ESTALE, "the rename's check for directory cycles did not reach the root directory");
+      abort(
+          Errno.ESTALE, "the rename's check for directory cycles did not reach the root directory");
     } else {
       peers.walkAncestors(
           id,

@@ -322,7 +322,9 @@ final class ClientSessionTable implements LockSessionTracker {
           then.accept(
               wanted.equals(s.locked.get(inode)) && epoch == epoch(actor)
                   ? result
-                  : Result.failed(Errno.EAGAIN, "the client's session changed while the request was in progress"));
+                  : Result.failed(
+                      Errno.EAGAIN,
+                      "the client's session changed while the request was in progress"));
         });
   }
 

@@ -94,7 +94,8 @@ final class DelegationHandler implements DelegationTable.DelegationEffects {
         "partition={} holder={} event=mount-evicted cause=\"{}\"",
         partition,
         Long.toHexString(holder),
-        "the mount did not flush within troupe.mrc.eviction-timeout, and another client" + " needs its files");
+        "the mount did not flush within troupe.mrc.eviction-timeout, and another client"
+            + " needs its files");
   }
 
   /** Starts a batch if the claims have changed. Every batch carries their records along. */

@@ -134,7 +134,10 @@ final class FileLockCoordinator {
     } else if (mayBeLocked(inode)
         && (!isLocked(inode) || (isDurable(session) && hasClaim(inode, session)))) {
       answer.accept(
-          Result.failed(Errno.EAGAIN, "lock recovery is in progress: another client may still reclaim locks on file " + inode));
+          Result.failed(
+              Errno.EAGAIN,
+              "lock recovery is in progress: another client may still reclaim locks on file "
+                  + inode));
     } else if (openCounts.opens(inode, session) == 0) {
       answer.accept(notOpen(inode));
     } else if (sessions.revokeOverdue(inode, otherClaimants(inode, session))) {

@@ -338,7 +338,8 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
       Result<CreateFileReply> result,
       Executor recalled) {
     Optional<OperationId> id = attempt.map(RequestAttemptContext::operation);
-    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply newlyCreated) && newlyCreated.created()) {
+    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply newlyCreated)
+        && newlyCreated.created()) {
       grace.fileCreated(newlyCreated.file().attributes().inode());
     }
     if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply created)
@@ -399,7 +400,8 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
    * Counts the opens of a committed backlog, even beyond the limit. Write-back then pauses until
    * there is capacity.
    */
-  void backlogCommitted(VolumeCommand.HandOver c, Optional<OperationId> id, Set<Long> newlyCreated) {
+  void backlogCommitted(
+      VolumeCommand.HandOver c, Optional<OperationId> id, Set<Long> newlyCreated) {
     newlyCreated.forEach(grace::fileCreated);
     boolean isFirst = !c.opens().isEmpty() && retryDeduplicator.tryCountOpen(id);
     for (long inode : c.opens()) {
@@ -567,7 +569,9 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
         CompletionStage<Result<Done>> reply =
             context.askFile(inode, r -> new FileCommand.Reopened(session, entityOpens, r));
         return reply.exceptionally(
-            e -> Result.failed(Errno.EAGAIN, "the MRC's actor for file " + inode + " does not answer"));
+            e ->
+                Result.failed(
+                    Errno.EAGAIN, "the MRC's actor for file " + inode + " does not answer"));
       }
     }
     return CompletableFuture.completedFuture(Result.ok(Done.DONE));

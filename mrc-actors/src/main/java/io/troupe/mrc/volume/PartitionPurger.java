@@ -53,7 +53,9 @@ final class PartitionPurger {
       } else if (!namespace.garbage(0, 1).isEmpty()) {
         // The reaper still deletes objects; the DIR asks again.
         reaper.tell(new DeletedFileReaper.Rescan());
-        replyToAll(Result.failed(Errno.EAGAIN, "the volume's objects are still being deleted from the OSDs"));
+        replyToAll(
+            Result.failed(
+                Errno.EAGAIN, "the volume's objects are still being deleted from the OSDs"));
       } else {
         changes.accept(
             QueuedMetadataChange.<Done>reclaiming(

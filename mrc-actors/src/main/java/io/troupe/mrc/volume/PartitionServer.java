@@ -425,7 +425,8 @@ final class PartitionServer {
                 c.replyTo()::tell));
       }
       case VolumeCommand.Destroy c ->
-          throw new IllegalArgumentException("internal error: only the volume's actor can handle " + c);
+          throw new IllegalArgumentException(
+              "internal error: only the volume's actor can handle " + c);
     }
   }
 

@@ -212,7 +212,10 @@ final class QuotaRebalancer implements MetadataChangeBatcher.QuotaSource {
 
   void lend(VolumeCommand.Borrow c) {
     Consumer<QuotaGrantReply.Verdict> failed =
-        verdict -> c.refuse(Errno.EAGAIN, "the transfer of unused quota between partitions could not be committed");
+        verdict ->
+            c.refuse(
+                Errno.EAGAIN,
+                "the transfer of unused quota between partitions could not be committed");
     Consumer<QuotaGrantReply.Verdict> afterAll =
         otherwise ->
             commit(

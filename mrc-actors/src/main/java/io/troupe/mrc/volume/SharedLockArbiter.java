@@ -150,7 +150,9 @@ final class SharedLockArbiter {
       long previousSequence,
       long clientId) {
     if (c.held().size() > MAX_HELD || c.wishes().size() > VolumeCommand.MAX_LOCKS) {
-      return Result.failed(Errno.ENOLCK, "the client has too many locks on the file: more than " + VolumeCommand.MAX_LOCKS);
+      return Result.failed(
+          Errno.ENOLCK,
+          "the client has too many locks on the file: more than " + VolumeCommand.MAX_LOCKS);
     }
     SharedFile known = files.get(c.inode());
     ClientLockState existing = known == null ? null : known.clients.get(c.session());

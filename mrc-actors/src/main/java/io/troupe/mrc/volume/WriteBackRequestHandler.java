@@ -79,7 +79,8 @@ final class WriteBackRequestHandler {
         delegations.claim(c.holder(), c.number(), possible).stream()
             .map(inode -> namespace.attributes(inode).orThrow())
             .toList();
-    c.replyTo().tell(Result.ok(new ExclusiveDelegationGrant(grantedInodes, FileTime.of(clock.instant()))));
+    c.replyTo()
+        .tell(Result.ok(new ExclusiveDelegationGrant(grantedInodes, FileTime.of(clock.instant()))));
     delegationHandler.saveClaims(); // the holder does not wait for this commit
   }
 

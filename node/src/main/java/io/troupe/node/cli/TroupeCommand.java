@@ -125,7 +125,8 @@ public final class TroupeCommand implements Runnable, CommonOptions.Provider {
       try {
         return parse.apply(text);
       } catch (NumberFormatException e) {
-        String problem = text.matches("-?[0-9]+") ? "out of range" : "not a whole number such as 1000";
+        String problem =
+            text.matches("-?[0-9]+") ? "out of range" : "not a whole number such as 1000";
         throw new TypeConversionException("'" + text + "' is " + problem);
       }
     };

@@ -117,7 +117,9 @@ final class SettingsSchema {
             "key={}{} event=ignored-setting hint=\"give the full name, such as {}\"",
             key,
             where(value, source),
-            suggestions.isEmpty() ? ROOT + "." + first + ".NAME" : String.join(" or ", suggestions));
+            suggestions.isEmpty()
+                ? ROOT + "." + first + ".NAME"
+                : String.join(" or ", suggestions));
       }
     }
   }

@@ -101,7 +101,8 @@ public enum SettingsSection {
     try {
       LOG.debug("part={} settings={}", this, parse(config));
     } catch (IllegalArgumentException | ArithmeticException | ConfigException e) {
-      String reason = e instanceof ArithmeticException ? "too large" : String.valueOf(e.getMessage());
+      String reason =
+          e instanceof ArithmeticException ? "too large" : String.valueOf(e.getMessage());
       List<String> relevantOverrides = relevantOverrides(config, reason);
       // Only overrides are reported here. A component reports a missing setting when it needs it.
       if (!relevantOverrides.isEmpty()) {

@@ -57,7 +57,8 @@ final class BytecodeTypeConverter {
       case LONG -> CD_Long;
       case FLOAT -> CD_Float;
       case DOUBLE -> CD_Double;
-      case REFERENCE, VOID -> throw new IllegalArgumentException(primitive + " has no wrapper class to box it in");
+      case REFERENCE, VOID ->
+          throw new IllegalArgumentException(primitive + " has no wrapper class to box it in");
     };
   }
 }

@@ -166,7 +166,8 @@ public final class CaRequestHandler {
     unusedTokens.values().removeIf(this::isExpired);
     if (unusedTokens.size() >= MAX_UNUSED_TOKENS) {
       throw new IllegalArgumentException(
-          MAX_UNUSED_TOKENS + " join tokens are unused: use some of them, or wait until they expire");
+          MAX_UNUSED_TOKENS
+              + " join tokens are unused: use some of them, or wait until they expire");
     }
     JoinToken token =
         JoinToken.generate(at.seed(), at.port(), authority, roles, clock.instant().plus(valid));

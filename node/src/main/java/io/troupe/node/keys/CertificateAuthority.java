@@ -107,7 +107,8 @@ public record CertificateAuthority(TlsCredentials tlsCredentials) {
   private static X509Certificate sign(X509v3CertificateBuilder draft, PrivateKey signingKey) {
     try {
       return new JcaX509CertificateConverter()
-          .getCertificate(draft.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signingKey)));
+          .getCertificate(
+              draft.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signingKey)));
     } catch (CertificateException | OperatorCreationException e) {
       throw new IllegalStateException("cannot sign a certificate", e);
     }

@@ -180,7 +180,8 @@ public final class LoginRequestHandler {
     List<X509Certificate> chain =
         loginKeyIssuer.certify(
             user, account, request.uid(), request.gid(), request.key(), clock.instant());
-    int omittedGroups = Math.max(0, LoginKeyPolicy.groups(account).size() - LoginKeyPolicy.MAX_GROUPS);
+    int omittedGroups =
+        Math.max(0, LoginKeyPolicy.groups(account).size() - LoginKeyPolicy.MAX_GROUPS);
     LOG.info(
         "from={} by={} event=logged-in name={} uid={} until={}{}",
         from.getHostAddress(),

@@ -206,7 +206,10 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   private void store(Supplier<StoreStats> stats) {
-    counter("troupe_store_commits_total", "Write batches committed to the node's LSM store.", () -> stats.get().commits());
+    counter(
+        "troupe_store_commits_total",
+        "Write batches committed to the node's LSM store.",
+        () -> stats.get().commits());
     counter("troupe_store_syncs_total", "Syncs of the write-ahead log.", () -> stats.get().syncs());
     counter(
         "troupe_store_log_bytes_total",
@@ -224,7 +227,10 @@ public final class MetricsServer implements AutoCloseable {
         "troupe_store_stall_seconds_total",
         "Time for which commits were stalled by flushes and compactions.",
         () -> stats.get().stallNanos() / 1e9);
-    gauge("troupe_store_table_bytes", "Size of the LSM store's sorted tables (SSTables).", () -> stats.get().tableBytes());
+    gauge(
+        "troupe_store_table_bytes",
+        "Size of the LSM store's sorted tables (SSTables).",
+        () -> stats.get().tableBytes());
     gauge(
         "troupe_store_pending_compaction_bytes",
         "Bytes to compact until every level is within its target size.",

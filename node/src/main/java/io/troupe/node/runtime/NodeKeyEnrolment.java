@@ -237,7 +237,8 @@ final class NodeKeyEnrolment {
     }
     previous.ifPresent(h -> roles.addAll(h.roles()));
     CertificateSubject certificateSubject =
-        previous.map(h -> new CertificateSubject(h.name(), roles, h.id()))
+        previous
+            .map(h -> new CertificateSubject(h.name(), roles, h.id()))
             .orElseGet(() -> CertificateSubject.withNewId(node.toString(), roles));
     TlsCredentials tlsCredentials = issuer.issue(certificateSubject, Instant.now(), lifetime());
     keyFile.write(tlsCredentials);

@@ -258,7 +258,9 @@ public final class NodeRuntime implements AutoCloseable {
     CompletableFuture<Optional<String>> ended = new CompletableFuture<>();
     StoreHealthMonitor store =
         new StoreHealthMonitor(
-            LsmStores.get(system).store(), data.lsm(), reason -> ended.complete(Optional.of(reason)));
+            LsmStores.get(system).store(),
+            data.lsm(),
+            reason -> ended.complete(Optional.of(reason)));
     DirServiceRole directory = new DirServiceRole(system);
     List<HostedEntitySpec<?>> hostings = new ArrayList<>();
     if (options.roles().contains(Role.DIR)) {

@@ -106,7 +106,8 @@ final class ServerSideCopier implements AutoCloseable {
     volumes.keySet().removeIf(known -> view.volume(known).isEmpty());
     Optional<VolumeRecord> volume = view.volume(id).filter(v -> !closed);
     if (volume.isEmpty()) {
-      throw new FsException(Errno.ESTALE, "volume " + id + " is unknown to this node, or the node is stopping");
+      throw new FsException(
+          Errno.ESTALE, "volume " + id + " is unknown to this node, or the node is stopping");
     }
     if (client.isEmpty()) {
       client = Optional.of(TroupeClient.inProcess(system, entities, CLIENT_SETTINGS));

@@ -238,7 +238,8 @@ final class ConfigurationLoaderTest {
   @CsvSource({"25, 60, 60", "50, 25, 50", "50, 60, 60"})
   void inOneFileTheNewNameWinsUnlessItHasTheDefault(int oldValue, int newValue, int expected)
       throws IOException {
-    String text = "troupe.osd { heal-share = %d, heal-time-percent = %d }".formatted(oldValue, newValue);
+    String text =
+        "troupe.osd { heal-share = %d, heal-time-percent = %d }".formatted(oldValue, newValue);
 
     Config config = load(Optional.of(file(text)), Map.of());
 

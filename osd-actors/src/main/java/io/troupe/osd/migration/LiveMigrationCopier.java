@@ -275,7 +275,8 @@ final class LiveMigrationCopier {
     inFlight.remove(object);
     cursorTransfers -= change.isEmpty() ? 1 : 0;
     switch (result) {
-      case Result.Ok<Long>(Long by) when hasRestarted(by) -> owner.restart("the target OSD restarted");
+      case Result.Ok<Long>(Long by) when hasRestarted(by) ->
+          owner.restart("the target OSD restarted");
       case Result.Ok<Long> _ when change.isPresent() -> {
         queue.acknowledge(change.get());
         stalledMillis = 0;
@@ -303,7 +304,8 @@ final class LiveMigrationCopier {
         queue.acknowledgeTruncate();
         stalledMillis = 0;
       }
-      case Result.Ok<Long>(Long by) when hasRestarted(by) -> owner.restart("the target OSD restarted");
+      case Result.Ok<Long>(Long by) when hasRestarted(by) ->
+          owner.restart("the target OSD restarted");
       case Result.Ok<Long> _ -> {
         hasSynced = true;
         if (syncCoversAll) {

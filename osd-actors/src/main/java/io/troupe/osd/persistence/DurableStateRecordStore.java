@@ -193,7 +193,8 @@ final class DurableStateRecordStore implements IndexRecordStore {
 
           @Override
           public void add(Index index, byte[] key, long delta) {
-            throw new IllegalArgumentException("the object index does not support counter increments");
+            throw new IllegalArgumentException(
+                "the object index does not support counter increments");
           }
         });
     return changes;

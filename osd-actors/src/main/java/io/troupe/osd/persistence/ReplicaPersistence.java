@@ -70,7 +70,10 @@ public final class ReplicaPersistence {
   private Optional<CommitRoute> routeOf(String id) {
     return id.startsWith(SET_PREFIX)
         ? Optional.ofNullable(routes.get(id))
-            .or(() -> Optional.of(GroupCommitRoute.closed("this node does not serve the object store " + id)))
+            .or(
+                () ->
+                    Optional.of(
+                        GroupCommitRoute.closed("this node does not serve the object store " + id)))
         : Optional.empty();
   }
 

@@ -138,7 +138,9 @@ public final class MigrationClient {
     }
     int length = task.request().lengthBytes();
     if (!forwardedBytes.tryAcquire(length)) {
-      task.responder().failed(Errno.EBUSY, "too many reads of migrated files are being forwarded to other OSDs");
+      task.responder()
+          .failed(
+              Errno.EBUSY, "too many reads of migrated files are being forwarded to other OSDs");
       return;
     }
     Arena arena = Arena.ofShared();
@@ -292,7 +294,9 @@ public final class MigrationClient {
     return switch (migrationRequest) {
       case MigrationRequest.PrepareTarget q when isInReplayGrace(migrationContext) ->
           CompletableFuture.completedFuture(
-              Result.failed(Errno.EBUSY, "the migration must wait: clients may still resend writes that the OSD lost"));
+              Result.failed(
+                  Errno.EBUSY,
+                  "the migration must wait: clients may still resend writes that the OSD lost"));
       case MigrationRequest.PrepareTarget q ->
           isDecommissioned(q.to())
               ? CompletableFuture.completedFuture(
@@ -318,7 +322,11 @@ public final class MigrationClient {
               file,
               r ->
                   new ReplicaCommand.Keep(
-                      q.number(), q.truncateEpoch(), q.places(), q.formerOsdsIncluding(localOsd), r),
+                      q.number(),
+                      q.truncateEpoch(),
+                      q.places(),
+                      q.formerOsdsIncluding(localOsd),
+                      r),
               MigrationClient::done);
       case MigrationRequest.Discard q ->
           isDecommissioned(q.to())
@@ -376,7 +384,8 @@ public final class MigrationClient {
             view ->
                 view.volume(file.volume()).isEmpty()
                     ? Result.<Long>failed(Errno.ENOENT, "volume " + file.volume() + " is gone")
-                    : Result.<Long>failed(Errno.EAGAIN, "this OSD does not know the newly created volume yet"))
+                    : Result.<Long>failed(
+                        Errno.EAGAIN, "this OSD does not know the newly created volume yet"))
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "the DIR does not answer"));
   }
 
@@ -384,7 +393,10 @@ public final class MigrationClient {
   void check(OsdId to, FileId file, ReplicaCommand.FindExtents remoteCall) {
     var unused =
         this.<ReplicaExtents, ReplicaExtents>ask(
-                to, file, r -> new ReplicaCommand.FindExtents(remoteCall.fromObject(), r, true), e -> e)
+                to,
+                file,
+                r -> new ReplicaCommand.FindExtents(remoteCall.fromObject(), r, true),
+                e -> e)
             .thenAccept(remoteCall.replyTo()::tell);
   }
 
@@ -402,16 +414,20 @@ public final class MigrationClient {
       case ReplicaRequest.Describe d -> forward(to, file, d, ReplicaCommand.Describe::new);
       case ReplicaRequest.FindExtents f ->
           forward(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r));
-      case ReplicaRequest.Sync s -> throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
+      case ReplicaRequest.Sync s ->
+          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.SyncOfFormerOsd _, ReplicaRequest.GetSyncedEnd _ ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
-      case ReplicaRequest.Delete d -> throw new IllegalArgumentException("this request must also run on the source OSD");
-      case ReplicaRequest.Move m -> throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
+      case ReplicaRequest.Delete d ->
+          throw new IllegalArgumentException("this request must also run on the source OSD");
+      case ReplicaRequest.Move m ->
+          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.PrepareTarget r ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.TakeOwnership k ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
-      case ReplicaRequest.Discard d -> throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
+      case ReplicaRequest.Discard d ->
+          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
     }
   }
 

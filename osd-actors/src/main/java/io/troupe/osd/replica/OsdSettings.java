@@ -52,7 +52,8 @@ public record OsdSettings(
     }
     if (segmentBytes < MIN_SEGMENT_BYTES || segmentBytes % 4096 != 0) {
       throw new IllegalArgumentException(
-          "troupe.osd.segment-size must be a multiple of 4 KiB and at least 1 MiB, not " + segmentBytes);
+          "troupe.osd.segment-size must be a multiple of 4 KiB and at least 1 MiB, not "
+              + segmentBytes);
     }
     if (blockMapCacheBytes < MIN_BLOCK_MAP_CACHE_BYTES
         || blockMapCacheBytes > Runtime.getRuntime().maxMemory() / 2) {

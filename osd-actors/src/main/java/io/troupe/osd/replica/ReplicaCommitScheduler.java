@@ -413,7 +413,9 @@ final class ReplicaCommitScheduler {
       busyTries = 0;
     }
     String detail =
-        lacksQuorum(refusal) ? "too few replicas answer" : "the OSD's write-ahead log is overloaded";
+        lacksQuorum(refusal)
+            ? "too few replicas answer"
+            : "the OSD's write-ahead log is overloaded";
     switch (done) {
       case Commit.Sync s when retriesExhausted -> refuse(s, Errno.EBUSY, detail);
       case Commit.Sync s -> {

@@ -260,7 +260,8 @@ public final class ReplicaEntity {
           core.submit(new ReplicaRequest.SyncOfFormerOsd(s.former(), s.replyTo()::tell));
       case ReplicaCommand.GetSyncedEnd g ->
           core.submit(new ReplicaRequest.GetSyncedEnd(g.replyTo()::tell));
-      case ReplicaCommand.CheckCopy c -> refuse(c, Errno.EINVAL, "a request for a segment replica was sent to a regular file");
+      case ReplicaCommand.CheckCopy c ->
+          refuse(c, Errno.EINVAL, "a request for a segment replica was sent to a regular file");
       case ReplicaCommand.Discard d ->
           core.submit(new ReplicaRequest.Discard(d.number(), d.from(), d.replyTo()::tell));
       case CopyRead r -> core.copyRead();

@@ -254,7 +254,8 @@ final class LocalReplicaRegistry {
       try {
         while (membership(set).records.position() < request.position()) {
           if (deadline.hasExpired()) {
-            return Result.failed(Errno.EBUSY, "this replica's object index has not caught up with the master");
+            return Result.failed(
+                Errno.EBUSY, "this replica's object index has not caught up with the master");
           }
           LockSupport.parkNanos(CATCH_UP.toNanos() / 400);
         }

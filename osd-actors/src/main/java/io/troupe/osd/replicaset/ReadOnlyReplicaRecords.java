@@ -35,7 +35,8 @@ record ReadOnlyReplicaRecords(int set, ReplicationGroupStore store, ReplicationG
     try (Snapshot now = store.snapshot()) {
       if (GroupMemberStorage.applied(store, group, now).isEmpty()) {
         throw new StoreException(
-            StoreException.Kind.OVERLOADED, "the index of replica set " + set + " is being replaced by a snapshot");
+            StoreException.Kind.OVERLOADED,
+            "the index of replica set " + set + " is being replaced by a snapshot");
       }
       return reading.apply(now);
     }
@@ -68,6 +69,7 @@ record ReadOnlyReplicaRecords(int set, ReplicationGroupStore store, ReplicationG
 
   @Override
   public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
-    throw new UnsupportedOperationException("only the master can write the index of replica set " + set);
+    throw new UnsupportedOperationException(
+        "only the master can write the index of replica set " + set);
   }
 }

@@ -81,7 +81,8 @@ final class RecoverySourceSelector {
     @Override
     public CompletionStage<Void> read(int segment, long offset, MemorySegment into) {
       return CompletableFuture.failedFuture(
-          new FsException(Errno.EBUSY, "the DIR does not list OSD " + node + " in the replica set"));
+          new FsException(
+              Errno.EBUSY, "the DIR does not list OSD " + node + " in the replica set"));
     }
 
     @Override

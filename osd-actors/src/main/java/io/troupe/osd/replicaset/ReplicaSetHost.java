@@ -95,7 +95,10 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
 
   private final Map<Integer, ReplicaSetMaster> served = new ConcurrentHashMap<>();
 
-  /** The closed masters of sets that another member is about to take over. They still know which members are complete. */
+  /**
+   * The closed masters of sets that another member is about to take over. They still know which
+   * members are complete.
+   */
   private final Map<Integer, ReplicaSetMaster> handingOver = new ConcurrentHashMap<>();
 
   /** Held while a set's store is opened or closed. Other tasks retry later. */

@@ -117,7 +117,8 @@ final class ReplicatedRecordStore implements IndexRecordStore, RetryingLogPropos
         .retryEpoch(used, PAUSE)
         .exceptionallyCompose(
             ended ->
-                CompletableFuture.failedFuture(new NotReplicaSetMasterException("replica set " + set)));
+                CompletableFuture.failedFuture(
+                    new NotReplicaSetMasterException("replica set " + set)));
   }
 
   @Override

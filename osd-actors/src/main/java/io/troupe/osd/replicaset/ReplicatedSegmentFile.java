@@ -346,7 +346,8 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
       }
       if (!syncQuorumTracker
           .mayBeMajority()) { // every answer that is still awaited has a timeout of its own
-        failIfOverdue(syncQuorumTracker, ++attempts, Duration.ofNanos(disk.member().now() - startedAt));
+        failIfOverdue(
+            syncQuorumTracker, ++attempts, Duration.ofNanos(disk.member().now() - startedAt));
       }
     }
   }

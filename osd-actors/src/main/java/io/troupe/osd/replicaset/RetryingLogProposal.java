@@ -86,7 +86,9 @@ final class RetryingLogProposal {
     return switch (p.kind()) {
       case NO_SPACE -> Optional.of(new StoreException(StoreException.Kind.NO_SPACE, why, p));
       case OVERLOADED -> Optional.of(new StoreException(StoreException.Kind.OVERLOADED, why, p));
-      case TOO_LARGE -> throw new IllegalStateException("an index update is too large for the replica set's log", p);
+      case TOO_LARGE ->
+          throw new IllegalStateException(
+              "an index update is too large for the replica set's log", p);
       case NOT_MASTER, UNKNOWN, REFUSED, ENDED -> Optional.empty();
     };
   }

@@ -174,7 +174,8 @@ final class SegmentReplicaEntity {
 
   private Behavior<ReplicaCommand> receive(ReplicaCommand command) {
     if (disk.isRetired()) {
-      ReplicaEntity.refuse(command, Errno.EBUSY, "this OSD's membership of the replica set has ended");
+      ReplicaEntity.refuse(
+          command, Errno.EBUSY, "this OSD's membership of the replica set has ended");
       return Behaviors.stopped();
     }
     if (command instanceof ObjectIoTask t
@@ -265,7 +266,8 @@ final class SegmentReplicaEntity {
       Optional<ReplicaWatermark> seen = ReplicaWatermark.decode(both);
       Optional<ReplicaWatermark> marked = ReplicaWatermark.decode(both);
       if (seen.isEmpty() || marked.isEmpty()) {
-        task.responder().failed(Errno.EINVAL, "malformed update of the replica's recovery watermark");
+        task.responder()
+            .failed(Errno.EINVAL, "malformed update of the replica's recovery watermark");
         return;
       }
       ReplicaWatermark.advance(disk, seen.get(), marked.get());
@@ -297,7 +299,8 @@ final class SegmentReplicaEntity {
   }
 
   private static void refuse(ReplicaCommand command) {
-    ReplicaEntity.refuse(command, Errno.EINVAL, "a request for a regular file was sent to a segment replica");
+    ReplicaEntity.refuse(
+        command, Errno.EINVAL, "a request for a regular file was sent to a segment replica");
   }
 
   /** Returns the file, which exists after the first write or sync. */
@@ -317,7 +320,8 @@ final class SegmentReplicaEntity {
       return;
     }
     if (!memberCallbacks.acceptsRedirect(reader.about(), r.lengthBytes())) {
-      task.responder().failed(Errno.EBUSY, "this OSD is too busy; read from the replica set's master");
+      task.responder()
+          .failed(Errno.EBUSY, "this OSD is too busy; read from the replica set's master");
       return;
     }
     memberCallbacks.recordActivity();

@@ -126,7 +126,8 @@ public final class StorageHealthMonitor {
     if (now - badSince.orElse(now) < FAULT_AFTER.toNanos()) {
       return Optional.empty();
     }
-    String symptom = state == State.STALLED ? "does not respond" : "fails (" + error.orElse("") + ")";
+    String symptom =
+        state == State.STALLED ? "does not respond" : "fails (" + error.orElse("") + ")";
     return Optional.of("its data disk " + symptom + "; repair the disk and restart the node");
   }
 }

@@ -173,7 +173,8 @@ final class StreamReplicaSetClient implements ReplicaSetClient {
             part(kind, member, segment, offset + first, memory.asSlice(first)),
             (one, other) -> {
               if (!one.equals(other)) {
-                throw new FsException(Errno.EBUSY, "the replica has restarted and may have lost unsynced writes");
+                throw new FsException(
+                    Errno.EBUSY, "the replica has restarted and may have lost unsynced writes");
               }
               return one;
             });
@@ -277,7 +278,8 @@ final class StreamReplicaSetClient implements ReplicaSetClient {
             .orElseThrow(
                 () ->
                     new StoreException(
-                        StoreException.Kind.OVERLOADED, "the DIR does not list replica set " + set));
+                        StoreException.Kind.OVERLOADED,
+                        "the DIR does not list replica set " + set));
     return listed.keepers().keepers().stream()
         .filter(n -> !n.equals(dirViewCache.self()) && !listed.witnesses().contains(n))
         .map(

@@ -56,7 +56,8 @@ final class UnsyncedBlockResender {
           long end = (below - base) * BLOCK;
           for (long at = (from - base) * BLOCK; at < end; at += ReplicationBufferPool.BYTES) {
             if (!isStillNeeded.getAsBoolean()) {
-              throw new IOException("resending was cancelled: the sync no longer needs this replica");
+              throw new IOException(
+                  "resending was cancelled: the sync no longer needs this replica");
             }
             send(
                 member,

@@ -367,7 +367,8 @@ final class BlockMap {
 
   void set(int block, long location, int checksum) {
     if (block >= MAX_BLOCKS) {
-      throw new IllegalArgumentException("block " + block + " is out of range for an object of at most 1 MiB");
+      throw new IllegalArgumentException(
+          "block " + block + " is out of range for an object of at most 1 MiB");
     }
     growTo(block + 1);
     dropInline(block);

@@ -99,7 +99,8 @@ record IndexLossRecord(
     ByteBuffer in = ByteBuffer.wrap(value);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("the record of lost index entries has unsupported format " + format);
+      throw new IllegalStateException(
+          "the record of lost index entries has unsupported format " + format);
     }
     Kind kind = Kind.of(in.get());
     int segments = in.getInt();

@@ -14,6 +14,8 @@ public final class NotReplicaSetMasterException extends IOException {
   }
 
   public NotReplicaSetMasterException(String content, Throwable cause) {
-    super(content + " has failed over, or is failing over, to another OSD: " + cause.getMessage(), cause);
+    super(
+        content + " has failed over, or is failing over, to another OSD: " + cause.getMessage(),
+        cause);
   }
 }

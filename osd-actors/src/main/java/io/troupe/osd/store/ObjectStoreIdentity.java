@@ -251,7 +251,8 @@ final class ObjectStoreIdentity {
     ByteBuffer in = ByteBuffer.wrap(record);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("the object store's identity record has unsupported format " + format);
+      throw new IllegalStateException(
+          "the object store's identity record has unsupported format " + format);
     }
     store = new UUID(in.getLong(), in.getLong());
     replaced = new UUID(in.getLong(), in.getLong());

@@ -47,7 +47,8 @@ record ObjectStoreSuperblock(
     }
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IOException("the file \"" + NOTE + "\" beside the segments has unsupported format " + format);
+      throw new IOException(
+          "the file \"" + NOTE + "\" beside the segments has unsupported format " + format);
     }
     UUID store = new UUID(in.getLong(), in.getLong());
     UUID replaced = new UUID(in.getLong(), in.getLong());

@@ -42,7 +42,8 @@ public record ReplicaSetCheckpoint(long settled, long bytes, Map<NodeId, Long> r
     ByteBuffer in = ByteBuffer.wrap(record);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("the checkpoint of a replica set has unsupported format " + format);
+      throw new IllegalStateException(
+          "the checkpoint of a replica set has unsupported format " + format);
     }
     long settled = in.getLong();
     long bytes = in.getLong();

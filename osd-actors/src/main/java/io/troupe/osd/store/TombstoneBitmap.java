@@ -70,7 +70,8 @@ record TombstoneBitmap(long lastSecond, BitSet inodes) {
           last, BitSet.valueOf(Arrays.copyOfRange(value, HEADER_BYTES, value.length)));
     }
     if (format != LIST) {
-      throw new IllegalStateException("a tombstone record of deleted files has unsupported format " + format);
+      throw new IllegalStateException(
+          "a tombstone record of deleted files has unsupported format " + format);
     }
     BitSet inodes = new BitSet();
     while (in.hasRemaining()) {

@@ -41,7 +41,8 @@ final class CatalogMembershipUpdates {
       return Result.failed(Errno.ENOENT, "no partition " + name);
     }
     if (volume.get().state() != VolumeRecord.State.ACTIVE) {
-      return Result.failed(Errno.EAGAIN, "volume " + volumeName + " is not active: it is being created or removed");
+      return Result.failed(
+          Errno.EAGAIN, "volume " + volumeName + " is not active: it is being created or removed");
     }
     return changed(state, "partition " + name, Role.MRC, partition.get(), change, online)
         .map(changed -> changed.map(p -> state.with(volume.get().with(number, p))));

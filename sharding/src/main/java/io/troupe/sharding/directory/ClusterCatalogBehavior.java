@@ -281,7 +281,8 @@ final class ClusterCatalogBehavior
           .persist(changed.get())
           .thenReply(beat.replyTo(), next -> core.changesSince(next, beat.known(), time.instant()));
     }
-    if (heartbeatResult instanceof Result.Failed<Optional<ClusterCatalogState>>(Errno errno, String detail)) {
+    if (heartbeatResult
+        instanceof Result.Failed<Optional<ClusterCatalogState>>(Errno errno, String detail)) {
       context
           .getLog()
           .warn("node={} event=not-registered detail={}", beat.service().node(), detail);
@@ -371,7 +372,8 @@ final class ClusterCatalogBehavior
   private Result<VolumeRecord> noSpace() {
     return leadership.group().isHandingOverForSpace()
         ? Result.failed(
-            Errno.EAGAIN, "a node with free disk space is about to take over the cluster registry (DIR); try again")
+            Errno.EAGAIN,
+            "a node with free disk space is about to take over the cluster registry (DIR); try again")
         : Result.failed(
             Errno.ENOSPC,
             "the disk of the node that serves the DIR is nearly full, or the disks of most"
@@ -402,7 +404,8 @@ final class ClusterCatalogBehavior
       return Effect()
           .reply(
               command.replyTo(),
-              Result.failed(Errno.EAGAIN, "too many volume removals are in progress; try again later"));
+              Result.failed(
+                  Errno.EAGAIN, "too many volume removals are in progress; try again later"));
     }
     if (alreadyRemoving) {
       removers.add(removing.id(), command.replyTo());

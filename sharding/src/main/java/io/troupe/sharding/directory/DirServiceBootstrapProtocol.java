@@ -76,10 +76,13 @@ final class DirServiceBootstrapProtocol {
     if (conflicting.isPresent()) {
       return follow(localList, conflicting.get());
     }
-    return localList.isPresent() ? agree(localList.get(), present) : bootstrap(present, mayBootstrap);
+    return localList.isPresent()
+        ? agree(localList.get(), present)
+        : bootstrap(present, mayBootstrap);
   }
 
-  private Action follow(Optional<DirServiceMemberList> localList, DirServiceMemberList conflicting) {
+  private Action follow(
+      Optional<DirServiceMemberList> localList, DirServiceMemberList conflicting) {
     if (localList.isPresent() && (!conflicting.formed() || isAlone(localList.get()))) {
       return new Action.Refuse(
           "the DIR of this cluster is on the nodes %s, but this node belongs to another DIR on %s"
@@ -88,7 +91,8 @@ final class DirServiceBootstrapProtocol {
     if (conflicting.formed()) {
       DirServiceMemberList others = DirServiceMemberList.formedWithout(conflicting.nodes(), self);
       return others.nodes().isEmpty()
-          ? new Action.Refuse("this node was the only DIR member and has lost its DIR state (the registry of nodes and volumes)")
+          ? new Action.Refuse(
+              "this node was the only DIR member and has lost its DIR state (the registry of nodes and volumes)")
           : new Action.Write(others);
     }
     return conflicting.nodes().contains(self)

@@ -70,19 +70,24 @@ public final class DirServiceEntity {
   static void refuse(DirServiceCommand command) {
     String reason = "this node is not the active master of the cluster registry (DIR)";
     switch (command) {
-      case DirServiceCommand.CreateVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
-      case DirServiceCommand.RemoveVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.CreateVolume c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.RemoveVolume c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ChangePartition c ->
           c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
-      case DirServiceCommand.GetPartitions c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
-      case DirServiceCommand.ChangeKeepers c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.GetPartitions c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.ChangeKeepers c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.GiveUpNode c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.DrainOsd c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.GetKeepers c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.MakeSets c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ChangeDurability c ->
           c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
-      case DirServiceCommand.ChangeFeature c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.ChangeFeature c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ReportPartitions c -> {}
       case DirServiceCommand.Heartbeat c -> {}
       case DirServiceCommand.GetNews c -> {}

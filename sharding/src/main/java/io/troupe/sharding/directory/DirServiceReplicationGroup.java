@@ -65,7 +65,8 @@ public final class DirServiceReplicationGroup {
   public CompletionStage<Done> participate(
       NodeId self, ReplicationGroupHost replicationGroupHost, Runnable onServing) {
     if (group.isSole()) {
-      throw new IllegalStateException("cannot join the DIR's replicated log: the DIR is configured with one replica");
+      throw new IllegalStateException(
+          "cannot join the DIR's replicated log: the DIR is configured with one replica");
     }
     Config config = system.settings().config().getConfig("troupe.directory");
     Store store = LsmStores.get(system).store();

@@ -135,10 +135,14 @@ final class DirServiceStateMachine {
     boolean registered = state.services().stream().anyMatch(s -> s.node().equals(service.node()));
     if (!registered && state.services().size() >= limits.maxServices()) {
       return Result.failed(
-          Errno.EAGAIN, "the cluster registry (DIR) has its maximum of " + limits.maxServices() + " nodes already");
+          Errno.EAGAIN,
+          "the cluster registry (DIR) has its maximum of "
+              + limits.maxServices()
+              + " nodes already");
     }
     if (!registered && isFull(state.with(service))) {
-      return Result.failed(Errno.EAGAIN, "the cluster registry (DIR) is full; remove unused volumes");
+      return Result.failed(
+          Errno.EAGAIN, "the cluster registry (DIR) is full; remove unused volumes");
     }
     LastHeartbeat last = heartbeats.get(service.node());
     Instant since =
@@ -278,7 +282,8 @@ final class DirServiceStateMachine {
   }
 
   private boolean isOnlineFor(ServiceRecord online, Duration minDuration, Instant now) {
-    return !now.isBefore(Objects.requireNonNull(heartbeats.get(online.node())).since().plus(minDuration));
+    return !now.isBefore(
+        Objects.requireNonNull(heartbeats.get(online.node())).since().plus(minDuration));
   }
 
   /** The online OSDs, with the free space from their last heartbeats. */
@@ -312,7 +317,8 @@ final class DirServiceStateMachine {
       return Result.failed(Errno.ENOENT, "no node " + node);
     }
     if (status(found.get(), now).online()) {
-      return Result.failed(Errno.EBUSY, "node " + node + " is online; only an offline node can be decommissioned");
+      return Result.failed(
+          Errno.EBUSY, "node " + node + " is online; only an offline node can be decommissioned");
     }
     heartbeats.remove(node);
     aheadMillis.remove(node);
@@ -494,7 +500,8 @@ final class DirServiceStateMachine {
     }
     if (isBusy(state)) {
       return Result.failed(
-          Errno.EAGAIN, MAX_PENDING_VOLUMES + " volumes are already being created or removed; try again later");
+          Errno.EAGAIN,
+          MAX_PENDING_VOLUMES + " volumes are already being created or removed; try again later");
     }
     // The same check as in file placement: a volume in which no file can be created is useless.
     int width = policy.striping().width();
@@ -582,7 +589,8 @@ final class DirServiceStateMachine {
    * Completes the creation or removal that was requested for the given record. Empty if the
    * volume's state has changed since: a late reply to Initialize says nothing about Destroy.
    */
-  Optional<ClusterCatalogState> completeTransition(ClusterCatalogState state, VolumeRecord requested) {
+  Optional<ClusterCatalogState> completeTransition(
+      ClusterCatalogState state, VolumeRecord requested) {
     return state
         .volume(requested.id())
         .filter(v -> v.state() == requested.state())

@@ -61,7 +61,9 @@ public final class DuplicateCatalogGuard {
                   .formatted(peerReplicas, m.address().hostPort()));
         }
         throw new IllegalStateException(
-            "node " + m.address().hostPort() + " has role dir already; a cluster has exactly one such node unless troupe.directory.replicas is 3 or more");
+            "node "
+                + m.address().hostPort()
+                + " has role dir already; a cluster has exactly one such node unless troupe.directory.replicas is 3 or more");
       }
       joined |= other && m.isOlderThan(cluster.selfMember());
     }

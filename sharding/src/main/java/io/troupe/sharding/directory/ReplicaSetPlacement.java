@@ -226,7 +226,9 @@ final class ReplicaSetPlacement {
     List<NodeId> wanted = new ArrayList<>(set.replicas());
     wanted.remove(lost);
     List<ServiceRecord> left =
-        targets.stream().filter(s -> !set.storesBlocks(s.node()) && !needsReplacement.test(s.node())).toList();
+        targets.stream()
+            .filter(s -> !set.storesBlocks(s.node()) && !needsReplacement.test(s.node()))
+            .toList();
     if (left.isEmpty()) {
       return Optional.empty();
     }

@@ -59,7 +59,9 @@ final class VolumeLifecycleRequester {
               timers.startSingleTimer(
                   Result.failed(
                       Errno.ETIMEDOUT,
-                      "the volume's metadata partition did not answer within " + REPLY_TIMEOUT.toSeconds() + " s"),
+                      "the volume's metadata partition did not answer within "
+                          + REPLY_TIMEOUT.toSeconds()
+                          + " s"),
                   REPLY_TIMEOUT);
               return Behaviors.receiveMessage(
                   result -> {

@@ -74,7 +74,9 @@ final class WitnessPlacement {
       Optional<ServiceRecord> best = best(set, state.services(), eligible, load);
       Optional<NodeId> next = best.map(ServiceRecord::node);
       boolean isVacant =
-          set.witness().filter(n -> !needsReplacement.test(n) && !state.draining().contains(n)).isEmpty();
+          set.witness()
+              .filter(n -> !needsReplacement.test(n) && !state.draining().contains(n))
+              .isEmpty();
       boolean isFaulty =
           ReplicaSetPlacement.records(state.services(), set.witness().stream().toList()).stream()
               .anyMatch(witness -> witness.storageFault().isPresent());

@@ -192,10 +192,13 @@ final class NodeEvictionActor {
     ClusterViewCache dirViewCache = ClusterViewCache.get(context.getSystem());
     List<NodeId> dirMembers = dirViewCache.dirMembers();
     if (rule.isEvictedBy(
-        evictor, peers(cluster, dirViewCache, new HashMap<>()), dirMemberCount(cluster, dirMembers))) {
+        evictor,
+        peers(cluster, dirViewCache, new HashMap<>()),
+        dirMemberCount(cluster, dirMembers))) {
       context
           .getLog()
-          .error("event=taken-out by={}; this node was evicted and is stopping", evictor.hostPort());
+          .error(
+              "event=taken-out by={}; this node was evicted and is stopping", evictor.hostPort());
       cluster.down(cluster.selfAddress());
     }
   }

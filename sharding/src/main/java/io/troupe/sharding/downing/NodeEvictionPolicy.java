@@ -129,7 +129,8 @@ final class NodeEvictionPolicy {
    * then isolated or about to stop.
    */
   boolean isEvictedBy(Address evictor, Collection<Peer> peers, int dirMemberCount) {
-    boolean isDirMember = peers.stream().anyMatch(p -> p.isDirMember() && p.address().equals(evictor));
+    boolean isDirMember =
+        peers.stream().anyMatch(p -> p.isDirMember() && p.address().equals(evictor));
     Set<Address> others = reachableDirMembers(peers);
     others.remove(evictor);
     return isDirMember && (dirMemberCount == 1 || others.size() <= dirMemberCount / 2);

@@ -426,7 +426,10 @@ final class GroupMemberActor {
     if (a == null || !proposal.epoch().equals(lease.mastership().epoch())) {
       done.completeExceptionally(
           new IllegalStateException(
-              spec.id() + " is not served under epoch " + proposal.epoch().number() + " here: this node is not its master in that epoch"));
+              spec.id()
+                  + " is not served under epoch "
+                  + proposal.epoch().number()
+                  + " here: this node is not its master in that epoch"));
       return;
     }
     try {

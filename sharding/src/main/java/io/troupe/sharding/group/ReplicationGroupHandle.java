@@ -154,7 +154,8 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
         proposal ->
             proposal
                 .done()
-                .completeExceptionally(new IllegalStateException("this node has left the replication group " + id)));
+                .completeExceptionally(
+                    new IllegalStateException("this node has left the replication group " + id)));
   }
 
   @Override

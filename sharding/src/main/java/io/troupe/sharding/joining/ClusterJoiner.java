@@ -146,7 +146,8 @@ public final class ClusterJoiner {
           cluster.joinSeedNodes(contactPoints.stream().map(NodeAddresses::address).toList());
         }
       }
-      case ClusterJoinPolicy.Action.Refuse(String reason) -> throw new IllegalStateException(reason);
+      case ClusterJoinPolicy.Action.Refuse(String reason) ->
+          throw new IllegalStateException(reason);
       case ClusterJoinPolicy.Action.KeepProbing(String waitReason) -> {
         stage.set(clusterJoinPolicy.stage());
         startupWaitReason.set(waitReason);

@@ -169,7 +169,10 @@ public final class DirectPeerLinkPool implements AutoCloseable {
       blocking.execute(
           () ->
               connect(
-                  inviter, peerLinkState, new InetSocketAddress(host, invitation.port()), invitation));
+                  inviter,
+                  peerLinkState,
+                  new InetSocketAddress(host, invitation.port()),
+                  invitation));
     }
   }
 

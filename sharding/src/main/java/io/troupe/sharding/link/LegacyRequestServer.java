@@ -64,7 +64,9 @@ public final class LegacyRequestServer implements AutoCloseable {
         untrusted.isPresent()
             ? handler.forUntrustedClient(untrusted.get(), link::push)
             : Optional.of(handler);
-    return link.admit(greeting, found.orElseThrow(() -> new IOException("this node does not accept untrusted clients")));
+    return link.admit(
+        greeting,
+        found.orElseThrow(() -> new IOException("this node does not accept untrusted clients")));
   }
 
   /** A client's first message. It names the node, since another may have taken the port. */

@@ -90,7 +90,8 @@ final class LengthPrefixedFrameCodec {
     }
     int length = buffer.getInt(buffer.position());
     if (length < 0 || length > maxBytes) {
-      throw new IOException("invalid message length of " + length + " bytes; the limit is " + maxBytes);
+      throw new IOException(
+          "invalid message length of " + length + " bytes; the limit is " + maxBytes);
     }
     if (buffer.remaining() < LENGTH_BYTES + length) {
       return LENGTH_BYTES + length;

@@ -47,7 +47,8 @@ public final class CaMessageCodec {
     DataInputStream in = new DataInputStream(new BufferedInputStream(from));
     int count = in.readInt();
     if (count < 1 || count > maxFields) {
-      throw new IOException(count + " is not a valid number of fields in a certificate authority message");
+      throw new IOException(
+          count + " is not a valid number of fields in a certificate authority message");
     }
     List<String> fields = new ArrayList<>();
     while (fields.size() < count) {

@@ -144,7 +144,9 @@ public final class CapabilitySigner {
 
   private CompletableFuture<Result<byte[]>> fetch(KeyId id) {
     Result<byte[]> timeout =
-        Result.failed(Errno.ETIMEDOUT, "cannot verify the capability: the metadata server (MRC) that signed it does not answer");
+        Result.failed(
+            Errno.ETIMEDOUT,
+            "cannot verify the capability: the metadata server (MRC) that signed it does not answer");
     return others
         .to(id.signer())
         .map(

@@ -34,7 +34,8 @@ import java.util.stream.Stream;
 public final class LocalNodeKeyLocator {
   /**
    * The setting in which a DIR node publishes the address of its certificate authority. This is the
-   * alias of {@code troupe.tls.ca-address}, because older releases read and write pointer files too.
+   * alias of {@code troupe.tls.ca-address}, because older releases read and write pointer files
+   * too.
    */
   public static final String CA_ADDRESS_KEY = "troupe.tls.office";
 

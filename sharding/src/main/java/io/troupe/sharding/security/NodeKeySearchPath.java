@@ -38,7 +38,9 @@ final class NodeKeySearchPath {
       return Path.of(config.getString(KEY));
     }
     Path defaultDirectory = nodes(xdg().orElseGet(NodeKeySearchPath::home));
-    return canBeWritten(defaultDirectory) ? defaultDirectory : temporary(tmp(), true).orElse(defaultDirectory);
+    return canBeWritten(defaultDirectory)
+        ? defaultDirectory
+        : temporary(tmp(), true).orElse(defaultDirectory);
   }
 
   /**

@@ -87,7 +87,8 @@ public final class TlsHandshakeProbe {
       }
       boolean connected = plain.isConnected();
       return switch (e) {
-        case UnknownHostException u -> new Outcome.NoResponse("the host name cannot be resolved", false);
+        case UnknownHostException u ->
+            new Outcome.NoResponse("the host name cannot be resolved", false);
         case ConnectException c -> new Outcome.NoResponse("no process listens there", false);
         case SocketTimeoutException t when connected ->
             new Outcome.NoResponse("is not a Troupe node, or hangs", true);

@@ -166,7 +166,8 @@ public final class CompactionPicker {
         }
       }
       if (!coveredTables.isEmpty()) {
-        return Optional.of(new CompactionPlan(Kind.DROP, index, level, level, coveredTables, List.of()));
+        return Optional.of(
+            new CompactionPlan(Kind.DROP, index, level, level, coveredTables, List.of()));
       }
     }
     return Optional.empty();

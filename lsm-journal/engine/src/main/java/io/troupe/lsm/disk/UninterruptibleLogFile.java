@@ -235,6 +235,8 @@ final class UninterruptibleLogFile implements DiskFile {
   }
 
   private static Error impossible(Throwable e) {
-    return e instanceof Error error ? error : new AssertionError("unexpected exception from a native system call", e);
+    return e instanceof Error error
+        ? error
+        : new AssertionError("unexpected exception from a native system call", e);
   }
 }

@@ -77,7 +77,8 @@ public final class FragmentedRangeTombstones {
 
   /** Returns the union of several sets. */
   public static FragmentedRangeTombstones union(List<FragmentedRangeTombstones> lists) {
-    List<FragmentedRangeTombstones> nonEmpty = lists.stream().filter(list -> !list.isEmpty()).toList();
+    List<FragmentedRangeTombstones> nonEmpty =
+        lists.stream().filter(list -> !list.isEmpty()).toList();
     if (nonEmpty.size() < 2) {
       return nonEmpty.isEmpty() ? NONE : nonEmpty.getFirst();
     }

@@ -257,7 +257,8 @@ public final class BlockCache implements AutoCloseable {
     private void free(SstableBlock block) {
       block.release();
       if (!block.drop()) {
-        throw new IllegalStateException("a block was pinned before it was added to the block cache");
+        throw new IllegalStateException(
+            "a block was pinned before it was added to the block cache");
       }
       owners[block.firstUnit] = null;
       used -= units(block);

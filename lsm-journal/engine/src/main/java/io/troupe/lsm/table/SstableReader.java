@@ -68,14 +68,18 @@ final class SstableReader {
       long size = file.size();
       long footerAt = size - TableFormat.FOOTER_BYTES;
       if (footerAt < 0) {
-        throw new CorruptionException(name, 0, "the file is too short for a table: it has only " + size + " bytes");
+        throw new CorruptionException(
+            name, 0, "the file is too short for a table: it has only " + size + " bytes");
       }
       TableFormat.Footer footer =
           TableFormat.decodeFooter(
               name, footerAt, read(name, file, footerAt, TableFormat.FOOTER_BYTES));
       if (footer.fileNumber() != number) {
         throw new CorruptionException(
-            name, footerAt + 8, "the file name does not match the footer, which has table number " + footer.fileNumber());
+            name,
+            footerAt + 8,
+            "the file name does not match the footer, which has table number "
+                + footer.fileNumber());
       }
       var codec = new TableSectionCodec();
       FencePointerIndex fence =

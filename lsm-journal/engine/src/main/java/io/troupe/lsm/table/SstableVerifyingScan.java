@@ -131,14 +131,17 @@ public final class SstableVerifyingScan {
     long size = file.size();
     sectionsEnd = size - TableFormat.FOOTER_BYTES;
     if (sectionsEnd < 0) {
-      throw new CorruptionException(name, 0, "the file is too short for a table: it has only " + size + " bytes");
+      throw new CorruptionException(
+          name, 0, "the file is too short for a table: it has only " + size + " bytes");
     }
     ByteBuffer bytes = ByteBuffer.allocate(TableFormat.FOOTER_BYTES);
     file.read(sectionsEnd, bytes);
     TableFormat.Footer footer = TableFormat.decodeFooter(name, sectionsEnd, bytes.flip());
     if (footer.fileNumber() != number) {
       throw new CorruptionException(
-          name, sectionsEnd + 8, "the file name does not match the footer, which has table number " + footer.fileNumber());
+          name,
+          sectionsEnd + 8,
+          "the file name does not match the footer, which has table number " + footer.fileNumber());
     }
     return footer;
   }
@@ -163,7 +166,9 @@ public final class SstableVerifyingScan {
     filter(file, fence.filterOffset(part), fence.filterLength(part), hashes);
     expect(fence.indexOffset(part), fence.indexLength(part));
     if (Arrays.compareUnsigned(last, through) > 0) {
-      visitor.broken(fence.indexOffset(part), "an index block has keys above its upper bound in the top-level index");
+      visitor.broken(
+          fence.indexOffset(part),
+          "an index block has keys above its upper bound in the top-level index");
     }
     return through;
   }
@@ -185,7 +190,8 @@ public final class SstableVerifyingScan {
       try {
         entries(block(file, offset, length), offset, hashes);
         if (InternalKeyOrder.compare(last, lastSequence, separator, index.sequence()) > 0) {
-          visitor.broken(offset, "a data block has entries above its upper bound in the index block");
+          visitor.broken(
+              offset, "a data block has entries above its upper bound in the index block");
         }
       } catch (CorruptionException e) {
         visitor.broken(e.offset(), e.what());

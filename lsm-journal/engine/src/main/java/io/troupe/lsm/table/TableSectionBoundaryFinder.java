@@ -45,7 +45,8 @@ final class TableSectionBoundaryFinder {
       }
       int stored = end - from - TableFormat.TRAILER_BYTES;
       int body = bytes.getInt(end - TableFormat.TRAILER_BYTES);
-      boolean isPlausible = compression == 0 ? body == stored : body > stored && body < MAX_BODY_BYTES;
+      boolean isPlausible =
+          compression == 0 ? body == stored : body > stored && body < MAX_BODY_BYTES;
       if (isPlausible) {
         remainingBudget -= stored;
         if (verifies(bytes.duplicate().position(from).limit(end), offset)) {

@@ -83,7 +83,8 @@ final class TableSectionCodec {
     int from = bytes.position();
     int end = bytes.limit() - TableFormat.CRC_BYTES;
     if (end - from < TableFormat.TRAILER_BYTES - TableFormat.CRC_BYTES) {
-      throw new CorruptionException(file, offset, "a table section is too short: " + bytes.remaining() + " bytes");
+      throw new CorruptionException(
+          file, offset, "a table section is too short: " + bytes.remaining() + " bytes");
     }
     crc.reset();
     crc.update(bytes.limit(end));
@@ -93,7 +94,8 @@ final class TableSectionCodec {
     }
     int length = bytes.getInt(end - 5);
     if (length < 0) {
-      throw new CorruptionException(file, offset, "a table section has an invalid length of " + length + " bytes");
+      throw new CorruptionException(
+          file, offset, "a table section has an invalid length of " + length + " bytes");
     }
     return length;
   }
@@ -107,7 +109,8 @@ final class TableSectionCodec {
     MemorySegment stored = MemorySegment.ofBuffer(bytes).asSlice(0, storedBytes);
     if (compression == Compression.NONE) {
       if (storedBytes != body.byteSize()) {
-        throw new CorruptionException(file, offset, "an uncompressed table section has the wrong length");
+        throw new CorruptionException(
+            file, offset, "an uncompressed table section has the wrong length");
       }
       body.copyFrom(stored);
       return;
@@ -119,7 +122,8 @@ final class TableSectionCodec {
       throw new CorruptionException(file, offset, "a table section cannot be decompressed: " + e);
     }
     if (length != body.byteSize()) {
-      throw new CorruptionException(file, offset, "a table section decompresses to the wrong length of " + length + " bytes");
+      throw new CorruptionException(
+          file, offset, "a table section decompresses to the wrong length of " + length + " bytes");
     }
   }
 

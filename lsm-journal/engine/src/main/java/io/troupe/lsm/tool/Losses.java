@@ -71,7 +71,8 @@ public final class Losses {
 
   /** Returns the loss that stands in for a corrupt list, whose entries are unknown. */
   static Loss unreadable() {
-    return Loss.of(FILE, 0, "the list of earlier losses is unreadable, so any key may have been lost");
+    return Loss.of(
+        FILE, 0, "the list of earlier losses is unreadable, so any key may have been lost");
   }
 
   /**
@@ -161,7 +162,8 @@ public final class Losses {
   private static List<Entry> decode(ByteBuffer bytes) throws IOException {
     try {
       if (bytes.getInt() != MAGIC) {
-        throw new CorruptionException(FILE, 0, "the list of losses from earlier repairs has an invalid header");
+        throw new CorruptionException(
+            FILE, 0, "the list of losses from earlier repairs has an invalid header");
       }
       int version = bytes.getInt();
       if (version != VERSION) {
@@ -172,11 +174,13 @@ public final class Losses {
       byte[] body = new byte[Math.clamp(length, 0, bytes.remaining())];
       bytes.get(body);
       if (body.length != length || checksum(body) != checksum) {
-        throw new CorruptionException(FILE, 0, "the list of losses from earlier repairs fails its checksum");
+        throw new CorruptionException(
+            FILE, 0, "the list of losses from earlier repairs fails its checksum");
       }
       return decode(new DataInputStream(new ByteArrayInputStream(body)));
     } catch (BufferUnderflowException e) {
-      throw new CorruptionException(FILE, 0, "the list of losses from earlier repairs is truncated");
+      throw new CorruptionException(
+          FILE, 0, "the list of losses from earlier repairs is truncated");
     }
   }
 

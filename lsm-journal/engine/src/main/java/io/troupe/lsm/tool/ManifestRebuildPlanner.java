@@ -234,7 +234,8 @@ final class ManifestRebuildPlanner {
       boolean isDisjoint = overlapping.size() == 1;
       for (SstableMetadata table : overlapping) {
         if (broken.contains(table.number())) {
-          rewrites.add(new StoreRepairPlan.Rewrite(table.number(), index, isDisjoint ? LAST_LEVEL : -1));
+          rewrites.add(
+              new StoreRepairPlan.Rewrite(table.number(), index, isDisjoint ? LAST_LEVEL : -1));
         } else if (isDisjoint) {
           retained.add(new VersionEdit.Added(LAST_LEVEL, table));
         } else {

@@ -20,10 +20,10 @@ import java.util.OptionalInt;
  */
 final class SalvagedTableCollector implements TableSalvage.Visitor {
 
-  private static final String RESURRECTION_WARNING =
-      "; older versions of these keys may reappear";
+  private static final String RESURRECTION_WARNING = "; older versions of these keys may reappear";
 
-  static final String RANGES_LOST = "range tombstones are unreadable; the keys that they deleted may reappear";
+  static final String RANGES_LOST =
+      "range tombstones are unreadable; the keys that they deleted may reappear";
 
   private final long number;
   private final Optional<TableWriter> writer;

@@ -70,7 +70,9 @@ final class ManifestFormat {
     }
     if (bytes.getInt(4) != VERSION) {
       throw new CorruptionException(
-          file, 4, "format version " + bytes.getInt(4) + ", but this release reads only version " + VERSION);
+          file,
+          4,
+          "format version " + bytes.getInt(4) + ", but this release reads only version " + VERSION);
     }
     if (bytes.getInt(16) != crc(bytes, 0, 16)) {
       throw new CorruptionException(file, 16, "the checksum does not match");
@@ -136,7 +138,12 @@ final class ManifestFormat {
     int length = lengthOfAnyVersion(bytes, offset, manifest, number);
     if (length > 0 && bytes.getInt(offset + 4) != VERSION) {
       throw new CorruptionException(
-          file, offset + 4, "format version " + bytes.getInt(offset + 4) + ", but this release reads only version " + VERSION);
+          file,
+          offset + 4,
+          "format version "
+              + bytes.getInt(offset + 4)
+              + ", but this release reads only version "
+              + VERSION);
     }
     return length;
   }

@@ -253,7 +253,8 @@ public final class ManifestLog implements Closeable {
     }
     for (int at = offset; at + ManifestFormat.EDIT_HEADER_BYTES <= bytes.limit(); at += 8) {
       if (ManifestFormat.lengthAt(name, bytes, at, number, -1) > 0) {
-        throw new CorruptionException(name, offset, "an edit in the middle of the manifest is corrupt");
+        throw new CorruptionException(
+            name, offset, "an edit in the middle of the manifest is corrupt");
       }
     }
     return version;

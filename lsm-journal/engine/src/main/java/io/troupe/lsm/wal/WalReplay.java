@@ -150,7 +150,10 @@ public final class WalReplay {
         WalFormat.SegmentHeader header = reader.open(name, file);
         if (header.number() != number) {
           throw new CorruptionException(
-              name, 16, "the file name does not match the header, which has log segment number " + header.number());
+              name,
+              16,
+              "the file name does not match the header, which has log segment number "
+                  + header.number());
         }
         WalFormat.Visitor visitor = visit.in(number);
         int offset = WalFormat.SEGMENT_HEADER_BYTES;

@@ -50,7 +50,10 @@ public final class WalSalvageScanner {
     WalFormat.SegmentHeader header = WalFormat.decodeHeader(name, bytes, bytes.limit());
     if (header.number() != segment) {
       throw new CorruptionException(
-          name, 16, "the file name does not match the header, which has log segment number " + header.number());
+          name,
+          16,
+          "the file name does not match the header, which has log segment number "
+              + header.number());
     }
     return scan(bytes, header.salt());
   }

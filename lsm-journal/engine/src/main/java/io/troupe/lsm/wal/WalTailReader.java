@@ -205,7 +205,11 @@ public final class WalTailReader implements Closeable {
       read(WalFormat.SEGMENT_HEADER_BYTES);
       WalFormat.SegmentHeader header = WalFormat.decodeHeader(name, buffer, opened.size());
       if (header.number() != segment) {
-        throw new CorruptionException(name, 16, "the file name does not match the header, which has log segment number " + header.number());
+        throw new CorruptionException(
+            name,
+            16,
+            "the file name does not match the header, which has log segment number "
+                + header.number());
       }
       salt = header.salt();
       offset = WalFormat.SEGMENT_HEADER_BYTES;

@@ -111,7 +111,8 @@ public final class WalWriter implements AutoCloseable {
   public void append(ByteBuffer frame, long lastSequence) throws IOException {
     int bytes = frame.remaining();
     if (position + bytes > end) {
-      throw new IllegalStateException("a frame of " + bytes + " bytes does not fit in the log segment");
+      throw new IllegalStateException(
+          "a frame of " + bytes + " bytes does not fit in the log segment");
     }
     try {
       segment.file().write(position, frame);

@@ -53,7 +53,8 @@ public final class ForcedQuorumRecovery {
         .log()
         .installed(
             batch,
-            new LogPositionWithMembership(new LogPosition(epoch, last.index() + INDEX_GAP), soleVoter),
+            new LogPositionWithMembership(
+                new LogPosition(epoch, last.index() + INDEX_GAP), soleVoter),
             false);
     member.log().promise(batch, epoch);
     member.log().member(batch, successor);

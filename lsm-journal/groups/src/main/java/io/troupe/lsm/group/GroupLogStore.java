@@ -249,7 +249,8 @@ final class GroupLogStore {
       LogPositionWithMembership base =
           now.get(state, stateKey(BASE))
               .map(GroupMetadataFormat::position)
-              .orElseThrow(() -> new IllegalStateException(group + " was not created in this store"));
+              .orElseThrow(
+                  () -> new IllegalStateException(group + " was not created in this store"));
       long promised =
           now.get(state, stateKey(PROMISE)).map(GroupMetadataFormat::promise).orElse(0L);
       Optional<LogPositionWithMembership> applied =
@@ -273,7 +274,8 @@ final class GroupLogStore {
     }
   }
 
-  private LogEpochIndex loadEpochIndex(Reader now, LogPositionWithMembership base, LogSizeTracker sizes) {
+  private LogEpochIndex loadEpochIndex(
+      Reader now, LogPositionWithMembership base, LogSizeTracker sizes) {
     var logSummary = new LogEpochIndex(base.position(), base.membership());
     try (Cursor cursor = now.cursor(log, KeyRange.between(logKey(base.index() + 1), endOfLog()))) {
       while (cursor.next()) {
@@ -285,7 +287,8 @@ final class GroupLogStore {
         sizes.add(index, cursor.valueSegment().byteSize());
       }
     } catch (IllegalArgumentException e) {
-      throw new StoreException(StoreException.Kind.CORRUPT, group + ": the replicated log is inconsistent", e);
+      throw new StoreException(
+          StoreException.Kind.CORRUPT, group + ": the replicated log is inconsistent", e);
     }
     return logSummary;
   }

@@ -24,7 +24,8 @@ public record GroupRanges(List<Owned> ranges) {
   public GroupRanges {
     ranges = List.copyOf(ranges);
     if (ranges.isEmpty() || ranges.size() > MAX_RANGES) {
-      throw new IllegalArgumentException("a replication group cannot own " + ranges.size() + " key ranges");
+      throw new IllegalArgumentException(
+          "a replication group cannot own " + ranges.size() + " key ranges");
     }
     for (Owned owned : ranges) {
       if (owned.index().startsWith(GroupLogStore.RESERVED)) {

@@ -22,7 +22,8 @@ final class LogEntryCache {
   /** Adds the next entry. */
   void add(ReplicatedLogEntry entry) {
     if (!entries.isEmpty() && entries.lastKey() != entry.index() - 1) {
-      throw new IllegalStateException("log entry " + entry.index() + " does not directly follow entry " + entries.lastKey());
+      throw new IllegalStateException(
+          "log entry " + entry.index() + " does not directly follow entry " + entries.lastKey());
     }
     entries.put(entry.index(), entry);
     bytes += LogEntryFormat.bytes(entry);

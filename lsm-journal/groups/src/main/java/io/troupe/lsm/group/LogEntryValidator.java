@@ -39,7 +39,8 @@ final class LogEntryValidator {
 
   private void check(long epoch, LogPosition after, List<ReplicatedLogEntry> entries) {
     if (after.index() < 0 || after.epoch() < 0) {
-      throw new MalformedGroupDataException("a peer sent log entries after the invalid position " + after);
+      throw new MalformedGroupDataException(
+          "a peer sent log entries after the invalid position " + after);
     }
     LogPosition last = after;
     for (ReplicatedLogEntry entry : entries) {
@@ -52,7 +53,8 @@ final class LogEntryValidator {
       }
       if (entry.content() instanceof ReplicatedLogEntry.Batch(byte[] bytes)) {
         if (bytes.length > ReplicationGroupSettings.MAX_CONTENT_BYTES) {
-          throw new MalformedGroupDataException("a peer sent an oversized log entry of " + bytes.length + " bytes");
+          throw new MalformedGroupDataException(
+              "a peer sent an oversized log entry of " + bytes.length + " bytes");
         }
         PortableBatchCodec.check(bytes, ranges);
       }

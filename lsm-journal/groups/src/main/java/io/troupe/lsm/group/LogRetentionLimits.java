@@ -8,7 +8,8 @@ public record LogRetentionLimits(long entries, long bytes) {
 
   public LogRetentionLimits {
     if (entries < 1 || bytes < 1) {
-      throw new IllegalArgumentException("the retention limits of a replicated log must be positive");
+      throw new IllegalArgumentException(
+          "the retention limits of a replicated log must be positive");
     }
   }
 }

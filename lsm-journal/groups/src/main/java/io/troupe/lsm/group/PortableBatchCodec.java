@@ -78,7 +78,8 @@ final class PortableBatchCodec {
     for (int left = checkedByteReader.length(); left > 0; left--) {
       int number = checkedByteReader.u16();
       if (number >= names.size()) {
-        throw checkedByteReader.malformed("out-of-range index number " + number + " of " + names.size());
+        throw checkedByteReader.malformed(
+            "out-of-range index number " + number + " of " + names.size());
       }
       operation(checkedByteReader, names.get(number), indices.get(number), ranges, visitor);
     }
@@ -137,7 +138,8 @@ final class PortableBatchCodec {
     byte[] key = checkedByteReader.bytes(keyLength);
     if (kind == DELETE_RANGE) {
       if (valueLength < 1 || valueLength > WriteBatch.MAX_KEY_BYTES) {
-        throw checkedByteReader.malformed("a range's end key has an invalid length of " + valueLength + " bytes");
+        throw checkedByteReader.malformed(
+            "a range's end key has an invalid length of " + valueLength + " bytes");
       }
       byte[] to = checkedByteReader.bytes(valueLength);
       if (Arrays.compareUnsigned(key, to) >= 0 || !ranges.owns(name, key, to)) {
@@ -159,7 +161,8 @@ final class PortableBatchCodec {
       }
       case ADD -> {
         if (valueLength != Long.BYTES) {
-          throw checkedByteReader.malformed("a counter increment has an invalid length of " + valueLength + " bytes");
+          throw checkedByteReader.malformed(
+              "a counter increment has an invalid length of " + valueLength + " bytes");
         }
         visitor.add(index, key, checkedByteReader.i64());
       }
@@ -185,7 +188,8 @@ final class PortableBatchCodec {
       for (Index index : indices) {
         byte[] name = index.name().getBytes(StandardCharsets.UTF_8);
         if (name.length > MAX_NAME_BYTES) {
-          throw new IllegalArgumentException("invalid index name length of " + name.length + " bytes");
+          throw new IllegalArgumentException(
+              "invalid index name length of " + name.length + " bytes");
         }
         out.writeByte(name.length);
         out.write(name);

@@ -453,7 +453,8 @@ public final class ReplicationGroupMember implements AutoCloseable {
 
   private CompletionStage<Long> propose(ReplicatedLogEntry.Content content, long bytes) {
     if (thread.isStopped()) {
-      return refused(ProposalException.Kind.ENDED, "this member of the replication group has stopped");
+      return refused(
+          ProposalException.Kind.ENDED, "this member of the replication group has stopped");
     }
     if (!isServing()) {
       return refused(ProposalException.Kind.NOT_MASTER, settings.self() + " is not the master");
@@ -579,7 +580,9 @@ public final class ReplicationGroupMember implements AutoCloseable {
     thread.stop();
     sender.close();
     pendingProposalTable.failAll(
-        new ProposalException(ProposalException.Kind.UNKNOWN, "this member of the replication group has stopped: " + why));
+        new ProposalException(
+            ProposalException.Kind.UNKNOWN,
+            "this member of the replication group has stopped: " + why));
     masterServingState.end();
   }
 }

@@ -45,7 +45,8 @@ public record ReplicationGroupSettings(
         || unwrittenBytes < 1
         || messageBytes < 1
         || messageBytes > MESSAGE_BYTES) {
-      throw new IllegalArgumentException("the limits in the settings of a replication group must be positive");
+      throw new IllegalArgumentException(
+          "the limits in the settings of a replication group must be positive");
     }
   }
 

@@ -66,7 +66,8 @@ final class SerialBatchCommitter {
    */
   void commit(WriteBatch batch, Durability durability, Runnable then) {
     if (!isIdle()) {
-      throw new IllegalStateException("cannot commit a batch before the previous commit has finished");
+      throw new IllegalStateException(
+          "cannot commit a batch before the previous commit has finished");
     }
     refusals = 0;
     retryCancelled = false;

@@ -53,7 +53,8 @@ final class SnapshotChunkFormat {
     while (checkedByteReader.remaining() > 0) {
       int range = checkedByteReader.u16();
       if (range >= ranges.ranges().size()) {
-        throw checkedByteReader.malformed("invalid key range number " + range + " of " + ranges.ranges().size());
+        throw checkedByteReader.malformed(
+            "invalid key range number " + range + " of " + ranges.ranges().size());
       }
       int keyLength = checkedByteReader.u16();
       int valueLength = checkedByteReader.length();

@@ -122,7 +122,9 @@ final class SnapshotInstaller {
       inputs.accept(new ReplicatedLogInput.Compacted(at.index()));
     } else {
       throw new IllegalStateException(
-          "the installed snapshot ends at committed entry " + at.position() + ", which the log lacks");
+          "the installed snapshot ends at committed entry "
+              + at.position()
+              + ", which the log lacks");
     }
     complete(then);
   }

@@ -100,11 +100,13 @@ public final class LogEpochIndex {
   /** Adds the next entry. */
   public void append(ReplicatedLogEntry entry) {
     if (entry.index() != last + 1) {
-      throw new IllegalArgumentException("log entry " + entry.index() + " does not directly follow entry " + last);
+      throw new IllegalArgumentException(
+          "log entry " + entry.index() + " does not directly follow entry " + last);
     }
     long epoch = last == base.index() ? base.epoch() : runs.getLast().epoch();
     if (entry.epoch() < epoch) {
-      throw new IllegalArgumentException("a log entry of epoch " + entry.epoch() + " cannot follow one of epoch " + epoch);
+      throw new IllegalArgumentException(
+          "a log entry of epoch " + entry.epoch() + " cannot follow one of epoch " + epoch);
     }
     if (runs.isEmpty() || runs.getLast().epoch() != entry.epoch()) {
       runs.add(new EpochRun(entry.index(), entry.epoch()));

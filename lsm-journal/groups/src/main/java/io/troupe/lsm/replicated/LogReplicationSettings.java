@@ -12,7 +12,8 @@ public record LogReplicationSettings(long retryNanos, int window) {
 
   public LogReplicationSettings {
     if (retryNanos < 1 || window < 1) {
-      throw new IllegalArgumentException("the retry interval and send window of log replication must be positive");
+      throw new IllegalArgumentException(
+          "the retry interval and send window of log replication must be positive");
     }
   }
 

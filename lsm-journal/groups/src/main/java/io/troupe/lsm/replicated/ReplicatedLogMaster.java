@@ -359,7 +359,8 @@ final class ReplicatedLogMaster {
       if (!known
           && matchIndex(voter).orElse(0L) + state.settings.window()
               < state.logSummary.lastIndex()) {
-        return Optional.of(voter + " lags behind: it must catch up as a learner before it can vote");
+        return Optional.of(
+            voter + " lags behind: it must catch up as a learner before it can vote");
       }
     }
     return Optional.empty();

@@ -70,7 +70,8 @@ final class LogEpochIndexTest {
   void gapsAndOlderEpochsAreRefused() {
     append(5);
 
-    assertThatThrownBy(() -> append(4)).hasMessageContaining("epoch 4 cannot follow one of epoch 5");
+    assertThatThrownBy(() -> append(4))
+        .hasMessageContaining("epoch 4 cannot follow one of epoch 5");
     assertThatThrownBy(
             () -> logSummary.append(new ReplicatedLogEntry(5, 3, new ReplicatedLogEntry.Barrier())))
         .hasMessageContaining("entry 3 does not directly follow entry 1");

@@ -26,7 +26,8 @@ public interface CommitRoute {
    */
   default CompletionStage<Long> commit(WriteBatch batch, long epoch) {
     return CompletableFuture.failedFuture(
-        new UnsupportedOperationException("this CommitRoute does not support writes that are fenced by an epoch"));
+        new UnsupportedOperationException(
+            "this CommitRoute does not support writes that are fenced by an epoch"));
   }
 
   /**

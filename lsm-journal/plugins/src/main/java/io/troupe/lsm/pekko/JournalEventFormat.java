@@ -112,7 +112,8 @@ final class JournalEventFormat {
     ByteBuffer in = ByteBuffer.wrap(record);
     byte format = in.get();
     if (format != FORMAT) {
-      throw new IllegalStateException("event " + id + "/" + sequenceNr + " has unsupported format " + format);
+      throw new IllegalStateException(
+          "event " + id + "/" + sequenceNr + " has unsupported format " + format);
     }
     return in;
   }

@@ -115,7 +115,12 @@ final class JournalEventStorage {
       // event.
       return CompletableFuture.failedFuture(
           new IllegalStateException(
-              "another writer has written " + id + " up to " + before + "; refused the event with sequence number " + lowest));
+              "another writer has written "
+                  + id
+                  + " up to "
+                  + before
+                  + "; refused the event with sequence number "
+                  + lowest));
     }
     long highest = writes.getLast().highestSequenceNr();
     Runnable notifyQueries = () -> notifyQueries(id, writes);

@@ -82,7 +82,8 @@ final class QueryOffsetSequencer {
     next += ordinals;
     Pending pendingCommit = new Pending(next - 1, whenVisible);
     pending.add(pendingCommit);
-    return commit.whenComplete((sequence, failure) -> onCommitCompleted(pendingCommit, failure == null));
+    return commit.whenComplete(
+        (sequence, failure) -> onCommitCompleted(pendingCommit, failure == null));
   }
 
   /** Commits a batch that deletes ordinals. Accepted even when the disk is nearly full. */

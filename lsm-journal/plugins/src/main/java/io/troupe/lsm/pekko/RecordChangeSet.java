@@ -54,7 +54,8 @@ final class RecordChangeSet {
       reclaims |= recorded.reclaims();
       for (RecordChange c : recorded.changes()) {
         if (c.key().length == 0 || c.key().length > WriteBatch.MAX_KEY_BYTES) {
-          throw new IllegalArgumentException("invalid key length of " + c.key().length + " bytes in index " + c.index());
+          throw new IllegalArgumentException(
+              "invalid key length of " + c.key().length + " bytes in index " + c.index());
         }
         if (c.value().isPresent() && c.value().get().length > WriteBatch.MAX_VALUE_BYTES) {
           throw new IllegalArgumentException(

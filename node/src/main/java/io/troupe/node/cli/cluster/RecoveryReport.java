@@ -32,7 +32,8 @@ record RecoveryReport(
 
   List<String> plan() {
     if (findings.isEmpty()) {
-      return List.of("Nothing to recover: every replication group has a majority without these nodes.");
+      return List.of(
+          "Nothing to recover: every replication group has a majority without these nodes.");
     }
     List<String> lines = new ArrayList<>(List.of("Lost nodes:"));
     lost.forEach((node, address) -> lines.add("  " + node + "  " + address));

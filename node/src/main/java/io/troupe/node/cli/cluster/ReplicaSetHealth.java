@@ -164,7 +164,8 @@ final class ReplicaSetHealth {
   /** A new master reports every replica at 0 %, its own too, until it has checked them. */
   private boolean isUnchecked(OsdSet set) {
     PartitionStatus status = statusBySet.get(set.number());
-    return status != null && status.members().stream().allMatch(m -> m.isWitness() || m.percent() == 0);
+    return status != null
+        && status.members().stream().allMatch(m -> m.isWitness() || m.percent() == 0);
   }
 
   private String backfillSummary() {
@@ -177,7 +178,9 @@ final class ReplicaSetHealth {
             .filter(s -> !isUnchecked(s))
             .flatMap(
                 s ->
-                    backfilling(s).stream().min(Comparator.comparingInt(MemberStatus::percent)).stream()
+                    backfilling(s).stream()
+                        .min(Comparator.comparingInt(MemberStatus::percent))
+                        .stream()
                         .map(m -> "set %d at %d %%".formatted(s.number(), m.percent())))
             .collect(Collectors.joining(", "));
     if (!backfilling.isEmpty()) {

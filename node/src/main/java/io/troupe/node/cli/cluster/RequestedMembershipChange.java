@@ -31,7 +31,8 @@ record RequestedMembershipChange(PartitionChange change, Predicate<MembershipSta
   static RequestedMembershipChange replace(DirectoryView view, String old, String replacement) {
     return new RequestedMembershipChange(
         new PartitionChange.Replace(
-            PartitionName.resolveLostNode(view, old), PartitionName.resolveRunningNode(view, replacement)),
+            PartitionName.resolveLostNode(view, old),
+            PartitionName.resolveRunningNode(view, replacement)),
         MembershipStatus::isComplete);
   }
 }

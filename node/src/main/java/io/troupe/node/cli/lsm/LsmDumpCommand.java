@@ -21,7 +21,10 @@ final class LsmDumpCommand implements Callable<Integer> {
   @Mixin
   private LsmCommand.StoreDirectoryArgument directory = new LsmCommand.StoreDirectoryArgument();
 
-  @Option(names = "--index", paramLabel = "NAME", description = "print only this index (column family)")
+  @Option(
+      names = "--index",
+      paramLabel = "NAME",
+      description = "print only this index (column family)")
   private String index = "";
 
   @Option(
@@ -35,7 +38,9 @@ final class LsmDumpCommand implements Callable<Integer> {
       description = "print the write-ahead log (default: the log and the tables)")
   private boolean log;
 
-  @Option(names = "--tables", description = "print the sorted tables (default: the log and the tables)")
+  @Option(
+      names = "--tables",
+      description = "print the sorted tables (default: the log and the tables)")
   private boolean tables;
 
   @Option(names = "--limit", paramLabel = "N", description = "print at most N entries")

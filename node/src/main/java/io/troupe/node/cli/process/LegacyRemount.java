@@ -75,7 +75,9 @@ final class LegacyRemount {
       int uid = ProcessInfo.of(ProcessHandle.current()).uid();
       // Never run a command that another user has chosen.
       if (child.uid() != uid || ProcessInfo.of(server).uid() != uid) {
-        System.err.println(ERROR_PREFIX + "the mount belongs to another user, so its settings are not checked before the restart");
+        System.err.println(
+            ERROR_PREFIX
+                + "the mount belongs to another user, so its settings are not checked before the restart");
         return Optional.empty();
       }
       if (Stream.of(child.environment().getOrDefault("PATH", "").split(":", -1))

@@ -260,7 +260,8 @@ public final class MountCommand implements Callable<Integer> {
     VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
     Path writeBackDirectory = Path.of(config.getString("troupe.stream.directory"));
     fs.keepBacklogsIn(
-        troupe.client().shelf(fs.volume(), writeBackDirectory), config.getBoolean("troupe.fuse.metadata-write-back"));
+        troupe.client().shelf(fs.volume(), writeBackDirectory),
+        config.getBoolean("troupe.fuse.metadata-write-back"));
     fs.keepWritesIn(
         troupe.client().journals(fs.volume(), writeBackDirectory),
         config.getBoolean("troupe.fuse.write-back"));
@@ -302,7 +303,8 @@ public final class MountCommand implements Callable<Integer> {
     Optional<String> obstacle =
         MountTakeoverSettings.obstacle(new MountSelfAccessGuard(mountPoint), command(), config);
     if (takeOver && obstacle.isPresent()) {
-      System.err.println("troupe: this mount cannot be recovered if its process crashes: " + obstacle.get());
+      System.err.println(
+          "troupe: this mount cannot be recovered if its process crashes: " + obstacle.get());
     }
     return FuseMount.mount(
         fs,

@@ -89,7 +89,11 @@ final class MountTakeoverSettings {
             Stream.of(System.getProperty("java.class.path").split(":", -1)))
         .filter(path -> mount.contains(Path.of(path)))
         .findFirst()
-        .map(path -> "restarting the mount process needs " + path + ", which is below the mount point; move it");
+        .map(
+            path ->
+                "restarting the mount process needs "
+                    + path
+                    + ", which is below the mount point; move it");
   }
 
   /**

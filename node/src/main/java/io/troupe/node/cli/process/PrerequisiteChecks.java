@@ -120,7 +120,10 @@ final class PrerequisiteChecks {
     }
     String subject = "data directory " + directory;
     if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
-      require(false, subject, existing + (Files.isDirectory(existing) ? " is not writable" : " is a file"));
+      require(
+          false,
+          subject,
+          existing + (Files.isDirectory(existing) ? " is not writable" : " is a file"));
       return;
     }
     FileStore disk = Files.getFileStore(existing);

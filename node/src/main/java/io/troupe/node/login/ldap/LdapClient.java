@@ -190,7 +190,8 @@ final class LdapClient {
     settings.setProperty("java.naming.ldap.version", "3");
     settings.setProperty("com.sun.jndi.ldap.connect.timeout", Integer.toString(TIMEOUT_MILLIS));
     settings.setProperty("com.sun.jndi.ldap.read.timeout", Integer.toString(TIMEOUT_MILLIS));
-    settings.setProperty(Context.SECURITY_AUTHENTICATION, credentials.isPresent() ? "simple" : "none");
+    settings.setProperty(
+        Context.SECURITY_AUTHENTICATION, credentials.isPresent() ? "simple" : "none");
     if (credentials.isPresent()) {
       settings.setProperty(Context.SECURITY_PRINCIPAL, credentials.get().dn());
       settings.setProperty(Context.SECURITY_CREDENTIALS, credentials.get().password());

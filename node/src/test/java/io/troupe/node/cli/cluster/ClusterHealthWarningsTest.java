@@ -225,17 +225,29 @@ class ClusterHealthWarningsTest {
 
   @Test
   void listsABackfillingSetOnceWithItsSlowestMember() {
-    assertThat(warningsAtPercent(100, 70, 20)).singleElement().asString().endsWith("backfill is running (set 1 at 20 %)");
+    assertThat(warningsAtPercent(100, 70, 20))
+        .singleElement()
+        .asString()
+        .endsWith("backfill is running (set 1 at 20 %)");
   }
 
   @Test
   void reportsNoBackfillBeforeTheMasterHasCheckedTheReplicas() {
-    assertThat(warningsAtPercent(0, 0, 0)).singleElement().asString().contains("have not checked the replicas yet").doesNotContain("backfill");
+    assertThat(warningsAtPercent(0, 0, 0))
+        .singleElement()
+        .asString()
+        .contains("have not checked the replicas yet")
+        .doesNotContain("backfill");
   }
 
   private static List<String> warningsAtPercent(int first, int second, int third) {
-    List<MemberStatus> members = List.of(new MemberStatus(node(1), true, first), new MemberStatus(node(2), true, second), new MemberStatus(node(3), true, third));
-    return of(List.of(osd(1, "a", ""), osd(2, "b", ""), osd(3, "c", "")),
+    List<MemberStatus> members =
+        List.of(
+            new MemberStatus(node(1), true, first),
+            new MemberStatus(node(2), true, second),
+            new MemberStatus(node(3), true, third));
+    return of(
+        List.of(osd(1, "a", ""), osd(2, "b", ""), osd(3, "c", "")),
         new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3)))),
         new PartitionStatus(OsdSet.log(1), node(1), 1, 1, members));
   }

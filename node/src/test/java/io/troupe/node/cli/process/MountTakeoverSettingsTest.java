@@ -42,7 +42,10 @@ final class MountTakeoverSettingsTest {
     Path launcher = mount.root().resolve("bin/troupe");
 
     assertThat(obstacle(launcher))
-        .hasValue("restarting the mount process needs " + launcher + ", which is below the mount point; move it");
+        .hasValue(
+            "restarting the mount process needs "
+                + launcher
+                + ", which is below the mount point; move it");
   }
 
   @Test

@@ -207,7 +207,9 @@ public final class LsmReadJournal
             log.event(id, sequenceNr)
                 .flatMap(e -> eventEnvelopeFactory.<E>typed(e).stream().findFirst())
                 .orElseThrow(
-                    () -> new NoSuchElementException("the journal has no event " + id + "/" + sequenceNr)));
+                    () ->
+                        new NoSuchElementException(
+                            "the journal has no event " + id + "/" + sequenceNr)));
   }
 
   private <T> CompletionStage<T> read(Supplier<T> read) {
