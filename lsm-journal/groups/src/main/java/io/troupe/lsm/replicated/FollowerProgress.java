@@ -23,6 +23,12 @@ final class FollowerProgress {
   /** Whether the follower last reported free space. */
   boolean hasSpace = true;
 
+  /**
+   * Whether the follower has acknowledged nothing new since it was offered a snapshot. It would
+   * reject all entries, and each rejection would restart sending, so it gets only probes.
+   */
+  boolean awaitsSnapshot;
+
   /** The index after which sending started, used while the follower's position is unknown. */
   private long start;
 
@@ -63,6 +69,7 @@ final class FollowerProgress {
   }
 
   void matched(long index) {
+    awaitsSnapshot &= index <= match;
     match = Math.max(match, index);
     next = Math.max(next, match + 1);
   }

@@ -202,7 +202,11 @@ final class ReplicatedLogMaster {
           if (now - progress.lastActivityAt >= state.settings.retryNanos()) {
             if (progress.match < state.logSummary.lastIndex()) {
               progress.rewind();
-              if (progress.next <= state.logSummary.lastIndex() && canShipTo(progress)) {
+              LogPosition base = state.logSummary.base();
+              if (progress.awaitsSnapshot && progress.next > base.index()) {
+                progress.lastActivityAt = now;
+                shipTo(member, base, base.index());
+              } else if (progress.next <= state.logSummary.lastIndex() && canShipTo(progress)) {
                 ship(member, progress, now);
               } else {
                 // The follower's snapshot should have reached the end of the log, but it may have
@@ -390,11 +394,12 @@ final class ReplicatedLogMaster {
     if (progress.next <= base) {
       progress.lastActivityAt = now;
       progress.startAfter(base);
+      progress.awaitsSnapshot = true;
       state.effect(new ReplicatedLogAction.ShipSnapshot(to, epoch));
       return;
     }
     long upTo = Math.min(state.logSummary.lastIndex(), progress.limit(state.settings.window()));
-    if (progress.next <= upTo) {
+    if (progress.next <= upTo && !progress.awaitsSnapshot) {
       long after = progress.next - 1;
       progress.lastActivityAt = now;
       progress.next = upTo + 1;

@@ -87,6 +87,27 @@ final class ReplicatedLogMasterTest {
         .containsExactly(new ReplicatedLogAction.ShipSnapshot(OTHER, EPOCH));
   }
 
+  /** A follower answers each rejected append with an acknowledgement and a mismatch. */
+  @Test
+  void followerGetsOnlyProbesUntilItHasItsSnapshot() {
+    dropAll();
+    LogPosition base = new LogPosition(EPOCH, 3);
+    master.onMismatch(OTHER, 0, now);
+
+    master.onPropose(new ReplicatedLogEntry.Batch(new byte[0]), now);
+    master.onMismatch(OTHER, 0, now);
+    master.onAppended(OTHER, new LogReplicationMessage.Appended(EPOCH, 0, 0, true), now);
+
+    assertThat(state.takeEffects()).noneMatch(ReplicatedLogAction.Ship.class::isInstance);
+    assertThat(tick())
+        .containsExactly(new ReplicatedLogAction.Ship(OTHER, EPOCH, base, 3, 3, false));
+
+    master.onAppended(OTHER, new LogReplicationMessage.Appended(EPOCH, 3, 3, true), now);
+
+    assertThat(state.takeEffects())
+        .containsExactly(new ReplicatedLogAction.Ship(OTHER, EPOCH, base, 4, 3, false));
+  }
+
   @Test
   void lostEntriesDoNotCountTowardsCommit() {
     master.onAppended(OTHER, new LogReplicationMessage.Appended(EPOCH, 1, 0, true), now);
