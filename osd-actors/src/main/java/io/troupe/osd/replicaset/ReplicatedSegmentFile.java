@@ -424,9 +424,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
       NodeId member, UnsyncedWriteTracker taken, SyncQuorumTracker syncQuorumTracker) {
     try {
       syncQuorumTracker.recordReply(
-          member,
-          disk.resender()
-              .resendTo(member, id, local, taken.written(), () -> !syncQuorumTracker.isMajority()));
+          member, disk.resender().resendTo(member, id, local, taken.written(), syncQuorumTracker));
     } catch (IOException e) {
       LOG.debug("segment={} member={} event=not-synced cause={}", name(), member, e.getMessage());
       if (e.getCause() instanceof NoSpaceException

@@ -2,14 +2,19 @@ package io.troupe.osd.replicaset;
 
 import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.id.NodeId;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the members that have completed a sync. This node always counts as one of them.
@@ -25,6 +30,7 @@ final class SyncQuorumTracker {
 
   private List<ReplicaSetClient.Member> members;
   private final Map<NodeId, SyncReply> replies = new HashMap<>();
+  private @Nullable CompletableFuture<?> resendReply;
 
   SyncQuorumTracker(List<ReplicaSetClient.Member> members) {
     this.members = members;
@@ -43,6 +49,7 @@ final class SyncQuorumTracker {
   synchronized void recordReply(NodeId member, boolean has) {
     if (replies.get(member) != SyncReply.HAS) {
       replies.put(member, has ? SyncReply.HAS : SyncReply.LACKS);
+      cancelResendIfMajority();
       notifyAll();
     }
   }
@@ -62,9 +69,12 @@ final class SyncQuorumTracker {
     return replies.toString();
   }
 
-  /** Returns the members that need a resend. */
+  /** Returns the voters that need a resend, the reachable ones first. */
   synchronized List<NodeId> lacking() {
-    return others().stream()
+    return members.stream()
+        .filter(ReplicaSetClient.Member::isVoter)
+        .sorted(Comparator.comparing(m -> !m.isReachable()))
+        .map(ReplicaSetClient.Member::node)
         .filter(m -> replies.get(m) == SyncReply.LACKS || replies.get(m) == SyncReply.FULL)
         .toList();
   }
@@ -115,6 +125,20 @@ final class SyncQuorumTracker {
    */
   boolean awaitAll(Duration limit) {
     return await(this::haveAllReplied, limit);
+  }
+
+  /** Returns the reply to a resend, which fails early once other members form a majority. */
+  synchronized <T> CompletionStage<T> unlessMajority(CompletionStage<T> reply) {
+    CompletableFuture<T> cancellable = reply.toCompletableFuture().copy();
+    resendReply = cancellable;
+    cancelResendIfMajority();
+    return cancellable;
+  }
+
+  private void cancelResendIfMajority() {
+    if (resendReply != null && isMajority()) {
+      resendReply.completeExceptionally(new IOException("other replicas have completed the sync"));
+    }
   }
 
   void sleep(Duration time) {

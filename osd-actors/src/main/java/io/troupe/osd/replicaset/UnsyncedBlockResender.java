@@ -11,7 +11,6 @@ import java.util.HashSet;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 
 /**
  * Repeats the writes of a sync that lacks a quorum. No index refers to these blocks yet, so a
@@ -38,7 +37,7 @@ final class UnsyncedBlockResender {
   /**
    * Sends locations of one segment, and syncs them.
    *
-   * @param isStillNeeded asked before each MiB
+   * @param quorum cancels the resend once other members form a majority
    * @return whether all of them are durable on the member
    */
   synchronized boolean resendTo(
@@ -46,7 +45,7 @@ final class UnsyncedBlockResender {
       int segment,
       SegmentFileHandle local,
       LongRangeSet locations,
-      BooleanSupplier isStillNeeded)
+      SyncQuorumTracker quorum)
       throws IOException {
     inFlight.clear();
     incarnations.clear();
@@ -55,7 +54,7 @@ final class UnsyncedBlockResender {
         (from, below) -> {
           long end = (below - base) * BLOCK;
           for (long at = (from - base) * BLOCK; at < end; at += ReplicationBufferPool.BYTES) {
-            if (!isStillNeeded.getAsBoolean()) {
+            if (quorum.isMajority()) {
               throw new IOException(
                   "resending was cancelled: the sync no longer needs this replica");
             }
@@ -63,12 +62,13 @@ final class UnsyncedBlockResender {
                 member,
                 segment,
                 at,
-                read(local, at, (int) Math.min(ReplicationBufferPool.BYTES, end - at)));
+                read(local, at, (int) Math.min(ReplicationBufferPool.BYTES, end - at)),
+                quorum);
           }
         });
-    awaitUntil(0);
+    awaitUntil(0, quorum);
     if (!incarnations.isEmpty()) {
-      incarnations.add(ReplicatedSegmentFile.await(replicaSetClient.sync(member, segment)));
+      incarnations.add(await(replicaSetClient.sync(member, segment), quorum));
     }
     return incarnations.size() <= 1;
   }
@@ -82,7 +82,8 @@ final class UnsyncedBlockResender {
   }
 
   /** Skips zeros: they were freed, or read the same where nothing was written. */
-  private void send(NodeId member, int segment, long offset, MemorySegment bytes)
+  private void send(
+      NodeId member, int segment, long offset, MemorySegment bytes, SyncQuorumTracker quorum)
       throws IOException {
     for (long at = 0; at < bytes.byteSize(); at += BLOCK) {
       long first = at;
@@ -90,7 +91,7 @@ final class UnsyncedBlockResender {
         at += BLOCK;
       }
       if (at > first) {
-        awaitUntil(WINDOW - 1);
+        awaitUntil(WINDOW - 1, quorum);
         ReplicationBufferPool.SharedBuffer sharedBuffer =
             replicationBufferPool.copy(bytes.asSlice(first, at - first), 1);
         inFlight.add(
@@ -103,9 +104,14 @@ final class UnsyncedBlockResender {
     }
   }
 
-  private void awaitUntil(int left) throws IOException {
+  private void awaitUntil(int left, SyncQuorumTracker quorum) throws IOException {
     while (inFlight.size() > left) {
-      incarnations.add(ReplicatedSegmentFile.await(inFlight.remove()));
+      incarnations.add(await(inFlight.remove(), quorum));
     }
+  }
+
+  private static long await(CompletionStage<Long> reply, SyncQuorumTracker quorum)
+      throws IOException {
+    return ReplicatedSegmentFile.await(quorum.unlessMajority(reply));
   }
 }

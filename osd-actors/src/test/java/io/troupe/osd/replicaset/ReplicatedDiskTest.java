@@ -111,6 +111,26 @@ class ReplicatedDiskTest {
   }
 
   @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a join ignores interrupts
+  void syncDoesNotWaitForAHangingResendOnceOthersFormAMajority() throws IOException {
+    fakeMembers.fails = Optional.of(B);
+    file.write(0, ByteBuffer.allocate(BLOCK).put(0, (byte) 1)); // a resend skips zeros
+    fakeMembers.syncReplyOfC = new CompletableFuture<>();
+    onPause =
+        () -> {
+          nanos += 10 * PAUSE.toNanos();
+          fakeMembers.fails = Optional.empty();
+          fakeMembers.writeReply = new CompletableFuture<>();
+          fakeMembers.onWrite = () -> fakeMembers.syncReplyOfC.complete(1L);
+        };
+
+    file.force();
+
+    assertThat(fakeMembers.writes.get(B)).hasSize(2);
+    assertThat(isComplete(B)).isFalse();
+  }
+
+  @Test
   void resendsNothingIfOtherMembersFormAMajority() throws IOException {
     fakeMembers.fails = Optional.of(B);
     file.write(0, ByteBuffer.allocate(BLOCK).put(0, (byte) 1)); // a resend skips zeros
@@ -193,7 +213,9 @@ class ReplicatedDiskTest {
     LongRangeSet all = new LongRangeSet();
     all.add(1L << 32, (1L << 32) + 8);
 
-    assertThat(disk.resender().resendTo(B, 1, file, all, () -> true)).isTrue();
+    assertThat(
+            disk.resender().resendTo(B, 1, file, all, new SyncQuorumTracker(fakeMembers.members())))
+        .isTrue();
 
     assertThat(fakeMembers.writes.get(B)).containsExactly("0+4096", "24576+8192");
   }
@@ -205,7 +227,10 @@ class ReplicatedDiskTest {
     all.add(1L << 32, (1L << 32) + ReplicationBufferPool.BYTES / BLOCK);
 
     for (NodeId node : List.of(B, C, B)) {
-      assertThat(disk.resender().resendTo(node, 1, local, all, () -> true)).isTrue();
+      assertThat(
+              disk.resender()
+                  .resendTo(node, 1, local, all, new SyncQuorumTracker(fakeMembers.members())))
+          .isTrue();
     }
 
     // The last read is visible in the earlier buffers only if they share its memory.
@@ -314,6 +339,7 @@ class ReplicatedDiskTest {
     CompletableFuture<Long> writeReply = CompletableFuture.completedFuture(1L);
     CompletableFuture<Long> syncReplyOfC = CompletableFuture.completedFuture(1L);
 
+    Runnable onWrite = () -> {};
     Optional<NodeId> fails = Optional.empty();
     Optional<NodeId> breaks = Optional.empty();
 
@@ -351,6 +377,7 @@ class ReplicatedDiskTest {
         throw new IllegalStateException("the view has changed");
       }
       writes.computeIfAbsent(m, n -> new ArrayList<>()).add(offset + "+" + bytes.byteSize());
+      onWrite.run();
       return fails.filter(m::equals).isPresent()
           ? CompletableFuture.failedFuture(new IOException("no answer"))
           : writeReply;
