@@ -32,6 +32,9 @@ final class FollowerProgress {
   /** The index after which sending started, used while the follower's position is unknown. */
   private long start;
 
+  private long lastMismatchIndex = -1;
+  private long lastMismatchAt;
+
   FollowerProgress(long after, long now) {
     this.lastActivityAt = now;
     this.lastReplyAt = now;
@@ -66,6 +69,19 @@ final class FollowerProgress {
       committed = Math.min(committed, index);
       awaitingSince = now;
     }
+  }
+
+  /**
+   * Records a mismatch, and returns false if it repeats a recent one. After one lost append, the
+   * follower rejects all others in flight, and one retransmission answers them all.
+   */
+  boolean recordMismatch(long tryAfter, long now, long retryNanos) {
+    if (tryAfter == lastMismatchIndex && tryAfter >= match && now - lastMismatchAt < retryNanos) {
+      return false;
+    }
+    lastMismatchIndex = tryAfter;
+    lastMismatchAt = now;
+    return true;
   }
 
   void matched(long index) {

@@ -182,7 +182,9 @@ final class ReplicatedLogMaster {
 
   void onMismatch(GroupMemberId from, long tryAfter, long now) {
     FollowerProgress progress = followers.get(from);
-    if (progress != null && tryAfter + 1 < progress.next) {
+    if (progress != null
+        && tryAfter + 1 < progress.next
+        && progress.recordMismatch(tryAfter, now, state.settings.retryNanos())) {
       progress.lowerMatch(tryAfter, now);
       progress.startAfter(tryAfter);
       if (progress.hasSpace) {

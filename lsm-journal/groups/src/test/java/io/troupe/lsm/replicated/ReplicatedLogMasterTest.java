@@ -109,6 +109,24 @@ final class ReplicatedLogMasterTest {
   }
 
   @Test
+  void aLostAppendIsRetransmittedOncePerRetryInterval() {
+    dropAll();
+    for (int i = 0; i < 3; i++) {
+      master.onPropose(new ReplicatedLogEntry.Batch(new byte[0]), now);
+    }
+    state.takeEffects();
+    var retransmission =
+        new ReplicatedLogAction.Ship(OTHER, EPOCH, new LogPosition(EPOCH, 3), 6, 3, false);
+
+    master.onMismatch(OTHER, 3, now);
+    master.onMismatch(OTHER, 3, now + RETRY - 1);
+    assertThat(state.takeEffects()).containsExactly(retransmission);
+
+    master.onMismatch(OTHER, 3, now + RETRY);
+    assertThat(state.takeEffects()).containsExactly(retransmission);
+  }
+
+  @Test
   void lostEntriesDoNotCountTowardsCommit() {
     master.onAppended(OTHER, new LogReplicationMessage.Appended(EPOCH, 1, 0, true), now);
     persistAll();
