@@ -24,7 +24,12 @@ import java.util.TreeMap;
  * | format 1 (u8) | incarnation (i64) | highest rank whose position is unknown (i64) |
  * | spans (u8)    | each: first rank (i64) | last committed rank (i64) |
  * | ranges (i16)  | each: begin (i64) | end (i64) | lowest, highest rank (i64, i64) | kind (u8) |
+ * | truncates (u8) | each: position (i64) | rank (i64) |
  * </pre>
+ *
+ * <p>The last row is omitted if there are no truncates. Release 0.2 ignores that row and drops it
+ * at its next commit, which can only cause a replay to be refused. The row has no format number of
+ * its own, because 0.2 refuses all replays after it reads an unknown number.
  *
  * <p>The positions of the newest writes are kept for {@link #RETENTION_SECONDS} after the file is
  * opened, since clients replay as soon as they learn of a loss. Not thread-safe; does no I/O.
@@ -36,13 +41,13 @@ final class WriteSequenceTracker {
   /** Even a mostly idle client checks the file every few seconds. */
   static final long RETENTION_SECONDS = 600;
 
-  /** Limits the state in a commit to about 1 KiB. */
+  /** Limits the ranges in a commit to about 1 KiB. */
   private static final int MAX_PERSISTED_RANGES = 32;
 
   /** Allows about 17 KiB during a replay, because the replayed writes may be lost again. */
   private static final int MAX_PERSISTED_RANGES_IN_REPLAY = 512;
 
-  /** Only reached by a file that is truncated to ever larger sizes. */
+  /** Only reached by a file that is truncated to ever larger sizes. About 0.5 KiB in a commit. */
   private static final int MAX_TRUNCATES = 32;
 
   /** No OSD is expected to lose power more often than this before a client replays. */
@@ -52,6 +57,7 @@ final class WriteSequenceTracker {
   private static final int HEAD_BYTES = 20;
   private static final int SPAN_BYTES = 16;
   private static final int RANGE_BYTES = 33;
+  private static final int TRUNCATE_BYTES = 16;
 
   /**
    * The rules that protect newer data from replays. Only tests disable one, to check that they
@@ -154,7 +160,8 @@ final class WriteSequenceTracker {
 
   /**
    * The ranks of truncates, by position. Ranks increase with the position, because a truncate
-   * supersedes earlier ones beyond it. May be incomplete.
+   * supersedes earlier ones beyond it. Unlike its range, a truncate's entry survives later writes.
+   * May be incomplete.
    */
   private final NavigableMap<Long, Long> truncates = new TreeMap<>();
 
@@ -200,9 +207,12 @@ final class WriteSequenceTracker {
         WrittenRange r =
             new WrittenRange(in.getLong(), in.getLong(), in.getLong(), CHANGE_KINDS[in.get()]);
         ranges.put(begin, r);
-        if (r.kind() == ChangeKind.CUT) {
+        if (r.kind() == ChangeKind.CUT) { // release 0.2 stores a truncate only as a range
           recordTruncate(begin, r.high());
         }
+      }
+      for (int left = in.hasRemaining() ? in.get() : 0; left > 0; left--) {
+        recordTruncate(in.getLong(), in.getLong());
       }
       if (isSameIncarnation) { // nothing was lost in between
         begun = spans.removeLast().first();
@@ -231,8 +241,11 @@ final class WriteSequenceTracker {
       unknown = Math.max(unknown, spans.get(dropped - 1).last());
     }
     int kept = spans.size() - dropped + 1;
+    // Truncates expire with the ranges, so that they do not enlarge every later commit.
+    int truncateBytes = !isKnown || truncates.isEmpty() ? 0 : 1 + truncates.size() * TRUNCATE_BYTES;
     ByteBuffer out =
-        ByteBuffer.allocate(HEAD_BYTES + kept * SPAN_BYTES + persisted.size() * RANGE_BYTES)
+        ByteBuffer.allocate(
+                HEAD_BYTES + kept * SPAN_BYTES + persisted.size() * RANGE_BYTES + truncateBytes)
             .put(FORMAT)
             .putLong(incarnation)
             .putLong(unknown)
@@ -248,6 +261,10 @@ final class WriteSequenceTracker {
                 .putLong(r.low())
                 .putLong(r.high())
                 .put((byte) r.kind().ordinal()));
+    if (truncateBytes > 0) {
+      out.put((byte) truncates.size());
+      truncates.forEach((position, rank) -> out.putLong(position).putLong(rank));
+    }
     return out.array();
   }
 

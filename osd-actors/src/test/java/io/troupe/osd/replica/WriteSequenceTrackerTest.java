@@ -8,12 +8,21 @@ import io.troupe.osd.replica.WriteSequenceTracker.ReplayDecision;
 import io.troupe.osd.store.WriteSequencer;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests which replays are accepted after an OSD has lost unsynced writes. */
 final class WriteSequenceTrackerTest {
+  /** What release 0.2 stores in {@link #loseWriteThenTruncateAndAppend}. */
+  private static final String RELEASE_0_2_RECORD =
+      "0100000000000000020000000000000000"
+          + "0100000000000003eb00000000000003ed"
+          + "0002"
+          + "0000000000000064000000000000009600000000000003ed00000000000003ed01"
+          + "00000000000000967fffffffffffffff00000000000003ec00000000000003ec02";
+
   private Instant now = Instant.EPOCH;
   private final WriteSequencer writeSequencer = new WriteSequencer(1000, true, () -> now);
   private Optional<byte[]> committed = Optional.empty();
@@ -131,6 +140,92 @@ final class WriteSequenceTrackerTest {
       assertThat(checkReplay(old, 100, 50)).isEqualTo(missing());
       crash();
     }
+  }
+
+  /** Returns the rank of the lost write. */
+  private long loseWriteThenTruncateAndAppend() {
+    long old = file.written(0, 0, 4096, true);
+    crash();
+    file.truncated(100, 4096);
+    file.written(0, 100, 50, true);
+    sync();
+    return old;
+  }
+
+  @Test
+  void truncateSurvivesAnAppendAndFurtherRestarts() {
+    long old = loseWriteThenTruncateAndAppend();
+
+    for (int i = 0; i < 4; i++) {
+      incarnation += i % 2; // clean restarts and crashes alternate
+      file = new WriteSequenceTracker(committed, incarnation, true, writeSequencer);
+
+      assertThat(checkReplay(old, 0, 4096)).isEqualTo(missing(new MissingPart(0, 100)));
+      assertThat(checkReplay(old, 100, 50)).isEqualTo(missing());
+      sync();
+    }
+  }
+
+  @Test
+  void storedTruncateShortensOnlyEarlierWrites() {
+    long first = loseWriteThenTruncateAndAppend();
+    long second = file.written(0, 150, 1000, true);
+    crash();
+    file.truncated(200, 4096);
+    file.written(0, 200, 50, true);
+    sync();
+    long third = file.written(0, 250, 50, true);
+    crash();
+
+    assertThat(checkReplay(first, 0, 4096)).isEqualTo(missing(new MissingPart(0, 100)));
+    assertThat(checkReplay(second, 150, 1000)).isEqualTo(missing(new MissingPart(150, 50)));
+    assertThat(checkReplay(third, 250, 50)).isEqualTo(missing(new MissingPart(250, 50)));
+  }
+
+  @Test
+  void storedTruncatesExpireWithTheRanges() {
+    int emptyBytes = file.encode().length;
+    file.truncated(0, 4096);
+    now = now.plusSeconds(WriteSequenceTracker.RETENTION_SECONDS + 1);
+
+    assertThat(file.encode()).hasSize(emptyBytes);
+  }
+
+  @Test
+  void storesOnlyTheNewestTruncates() {
+    long old = file.written(0, 0, 4096, false);
+    crash();
+    for (int size = 1; size <= 1000; size++) {
+      file.truncated(size, 4096);
+      file.written(0, size, 1, true);
+    }
+    sync();
+    crash();
+
+    assertThat(committed.orElseThrow()).hasSizeLessThan(700);
+    assertThat(checkReplay(old, 990, 10)).isEqualTo(missing());
+    assertThat(checkReplay(old, 0, 4096)).isInstanceOf(ReplayDecision.Refused.class);
+  }
+
+  @Test
+  void readsTheRecordOfRelease02() {
+    long old = loseWriteThenTruncateAndAppend();
+    committed = Optional.of(HexFormat.of().parseHex(RELEASE_0_2_RECORD));
+    crash();
+    file.written(0, 150, 50, true);
+
+    assertThat(checkReplay(old, 0, 100)).isEqualTo(missing(new MissingPart(0, 100)));
+    assertThat(checkReplay(old, 100, 50)).isInstanceOf(ReplayDecision.Refused.class);
+    assertThat(checkReplay(old, 150, 50)).isEqualTo(missing());
+  }
+
+  /** Release 0.2 stops reading after the last range. */
+  @Test
+  void onlyAppendsToTheRecordOfRelease02() {
+    var unused = loseWriteThenTruncateAndAppend();
+
+    assertThat(HexFormat.of().formatHex(committed.orElseThrow()))
+        .isEqualTo(RELEASE_0_2_RECORD + "01000000000000006400000000000003ec");
   }
 
   @Test

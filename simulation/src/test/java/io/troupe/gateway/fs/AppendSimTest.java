@@ -50,15 +50,6 @@ final class AppendSimTest {
     final boolean hasCrashes;
 
     List<Consumer<SimOsd>> faults = List.of();
-
-    /**
-     * For each OSD with a fault that no fsync has followed, {@link #truncatesEnded} at that fault.
-     */
-    final Map<SimOsd, Integer> unrepaired = new HashMap<>();
-
-    int truncatesBegun;
-    int truncatesEnded;
-    int faultCount;
     int appends;
     int failed;
 
@@ -106,20 +97,15 @@ final class AppendSimTest {
 
     private void afterAppend(int client) {
       if (!faults.isEmpty() && events.oneIn(8)) {
-        sim.within(events.oneIn(4) ? 2_000 : 10, this::injectFault);
+        sim.within(
+            events.oneIn(4) ? 2_000 : 10,
+            () -> events.oneOf(faults).accept(events.oneOf(sim.cluster.osds)));
       }
       if (events.oneIn(10)) {
         events.oneOf(sim.cluster.mounts).fs().report();
       }
       if (hasCrashes && events.oneIn(8)) {
-        int faultsBefore = faultCount;
-        sim.then(
-            fsync(client),
-            result -> {
-              if (succeeded(client, result) && faultCount == faultsBefore) {
-                unrepaired.clear();
-              }
-            });
+        sim.then(fsync(client), result -> succeeded(client, result));
       }
       if (handles.size() == 1 && events.oneIn(8)) {
         truncate(client);
@@ -128,27 +114,11 @@ final class AppendSimTest {
       }
     }
 
-    /**
-     * Avoids a known limit: an OSD that restarts forgets a truncate whose range was appended to. It
-     * then refuses the replay of a write that an earlier crash lost and that the truncate
-     * shortened.
-     */
-    private void injectFault() {
-      SimOsd osd = events.oneOf(sim.cluster.osds);
-      if (unrepaired.getOrDefault(osd, truncatesBegun) == truncatesBegun) {
-        unrepaired.put(osd, truncatesEnded);
-        faultCount++;
-        events.oneOf(faults).accept(osd);
-      }
-    }
-
     private void truncate(int client) {
-      truncatesBegun++;
       long size = events.random.nextInt(20_000);
       sim.then(
           sim.client(client).truncate(sim.inode, size),
           result -> {
-            truncatesEnded++;
             mayBeTruncated = result instanceof Result.Failed<?>;
             lines.removeIf(line -> mayBeTruncated || line.end() > size);
             sim.within(1, () -> append(client));
