@@ -359,7 +359,10 @@ public final class FileWriteState {
         : FileTime.of(changedAt.toInstant().plusNanos(1));
   }
 
-  public synchronized long writesDone() {
+  /** Returns the latest ctime that the MRC has returned. */
+synchronized FileTime changedAt() { return changedAt; }
+
+public synchronized long writesDone() {
     return writesDone;
   }
 

@@ -1,5 +1,6 @@
 package io.troupe.gateway.data;
 
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -113,6 +114,9 @@ final class FlushStateMachine {
 
   /** The flush is checking which size is durable at the MRC, and may have to report it again. */
   private boolean isVerifyingMrc;
+
+/** The file's ctime before the flush asked the MRC to sync; empty once it has asked again. */
+private Optional<FileTime> ctimeBeforeSync = Optional.empty();
 
   private boolean isDraining;
   private boolean reportsAfterDrain;
@@ -268,6 +272,7 @@ final class FlushStateMachine {
     } else if (level.isDurable()) {
       // Earlier reports may not be durable at the MRC yet, or may have been lost in a crash.
       isVerifyingMrc = true;
+ctimeBeforeSync = Optional.of(content.changedAt());
       send(new FlushAction.SyncMetadata(), steps);
     }
   }
@@ -490,12 +495,20 @@ final class FlushStateMachine {
       if (content.detectLostSize(a)) {
         steps.add(new FlushAction.LogRepeatedReport(content.sizeBytes()));
         report(FlushDurabilityLevel.FSYNC, steps);
-      }
+      } else if (mayShowUnsyncedSize(a) ) {
+isVerifyingMrc = true; ctimeBeforeSync = Optional.empty(); send(new FlushAction.SyncMetadata(), steps); }
     }
     return onReply(reply, steps);
   }
 
-  /** Counts a reply. The outcome of the flush is the first failure, unless data was lost. */
+  /**
+ * If the file has changed, its size may come from a report that followed the sync, and hide that the MRC had lost this client's report. The flush syncs again only once, because other clients may never stop writing.
+ */
+private boolean mayShowUnsyncedSize(Attributes a) {
+boolean hasGrown = thisSync.truncateEpoch() != lastSync.truncateEpoch() || thisSync.sizeBytes() > lastSync.sizeBytes();
+return hasGrown && ctimeBeforeSync.filter(before -> !before.equals(a.ctime())).isPresent(); }
+
+/** Counts a reply. The outcome of the flush is the first failure, unless data was lost. */
   private List<FlushAction> onReply(Result<?> reply, List<FlushAction> steps) {
     if (reply instanceof Result.Failed<?> f && outcome instanceof Result.Ok<Done>) {
       outcome = f.as();
