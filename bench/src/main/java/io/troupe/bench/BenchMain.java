@@ -1,8 +1,8 @@
 package io.troupe.bench;
 
 import io.troupe.bench.datareplication.DataReplicationBench;
-import io.troupe.bench.engine.CommitBench;
-import io.troupe.bench.engine.LookupBench;
+import io.troupe.bench.engine.LsmCommitBench;
+import io.troupe.bench.engine.LsmLookupBench;
 import io.troupe.bench.engines.EngineComparisonBench;
 import io.troupe.bench.faults.FaultInjectionBench;
 import io.troupe.bench.leases.LeasesBench;
@@ -11,7 +11,7 @@ import io.troupe.bench.metadatareplication.MetadataReplicationBench;
 import io.troupe.bench.mount.FileCountScalingBench;
 import io.troupe.bench.mount.MountBench;
 import io.troupe.bench.objects.ObjectStoreBench;
-import io.troupe.bench.stream.StreamBench;
+import io.troupe.bench.stream.ObjectStreamBench;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -24,10 +24,10 @@ import picocli.CommandLine.Command;
     description = "Benchmarks of Troupe, each compared with a baseline in the same run.",
     mixinStandardHelpOptions = true,
     subcommands = {
-      CommitBench.class,
-      LookupBench.class,
+      LsmCommitBench.class,
+      LsmLookupBench.class,
       EngineComparisonBench.class,
-      StreamBench.class,
+      ObjectStreamBench.class,
       ObjectStoreBench.class,
       MetadataBench.class,
       MetadataReplicationBench.class,

@@ -7,20 +7,20 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.time.Deadline;
 import io.troupe.fuse.libc.FileDescriptorSyscalls;
 import io.troupe.fuse.libc.MountSyscalls;
-import io.troupe.fuse.mount.FuseConnection;
 import io.troupe.fuse.mount.MountException;
 import io.troupe.fuse.mount.MountPointValidator;
 import io.troupe.fuse.mount.Mounter;
 import io.troupe.fuse.mount.StagingMountPoint;
+import io.troupe.fuse.mount.SysfsFuseConnection;
 import io.troupe.fuse.ops.FuseOperationDispatcher;
 import io.troupe.fuse.ops.KernelCachePolicy;
 import io.troupe.fuse.protocol.FuseInitFlags;
 import io.troupe.fuse.protocol.FuseInitRequest;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.protocol.RootInodeMapping;
-import io.troupe.fuse.takeover.HandoverDescriptors;
-import io.troupe.fuse.takeover.HandoverState;
-import io.troupe.fuse.takeover.MountRestartCommand;
+import io.troupe.fuse.takeover.HandoverFileDescriptors;
+import io.troupe.fuse.takeover.MountHandoverState;
+import io.troupe.fuse.takeover.MountRestartCommandLine;
 import io.troupe.fuse.takeover.MountSupervisor;
 import io.troupe.fuse.takeover.RemountProtocol;
 import io.troupe.fuse.transport.FuseChannel;
@@ -62,7 +62,7 @@ public final class FuseMount implements AutoCloseable {
   private final Path directory;
   private final FuseSettings settings;
   private final Mounter mounter;
-  private final FuseConnection connection;
+  private final SysfsFuseConnection connection;
   private final FuseOperationDispatcher fuseOperationDispatcher;
   private final FuseRequestPool pool;
   private final List<FuseDeviceChannel> channels;
@@ -76,7 +76,7 @@ public final class FuseMount implements AutoCloseable {
       Path directory,
       FuseSettings settings,
       Mounter mounter,
-      FuseConnection connection,
+      SysfsFuseConnection connection,
       FuseOperationDispatcher fuseOperationDispatcher,
       FuseRequestPool pool,
       List<FuseDeviceChannel> channels) {
@@ -115,14 +115,14 @@ public final class FuseMount implements AutoCloseable {
   /**
    * Mounts a file system that can outlive this process.
    *
-   * @param successor the next process, which finds an {@link HandoverDescriptors}; if empty, the
+   * @param successor the next process, which finds a {@link HandoverFileDescriptors}; if empty, the
    *     mount ends with this process
    */
   public static FuseMount mount(
       InodeFileSystem fs,
       Path directory,
       FuseSettings settings,
-      Optional<MountRestartCommand> successor,
+      Optional<MountRestartCommandLine> successor,
       OnMounted onMounted)
       throws IOException {
     return mount(fs, directory, settings, Mounter.ofThisUser(), successor, onMounted);
@@ -136,13 +136,13 @@ public final class FuseMount implements AutoCloseable {
    */
   public static FuseMount takeOver(
       InodeFileSystem fs,
-      HandoverDescriptors inherited,
+      HandoverFileDescriptors inherited,
       FuseSettings settings,
-      MountRestartCommand mountRestartCommand,
+      MountRestartCommandLine mountRestartCommand,
       Duration sinceCrash)
       throws IOException, InterruptedException {
     long crashNanos = System.nanoTime() - sinceCrash.toNanos();
-    HandoverState.MountParameters previous = inherited.state().mount();
+    MountHandoverState.MountParameters previous = inherited.state().mount();
     FuseOperationDispatcher fuseOperationDispatcher =
         new FuseOperationDispatcher(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     fuseOperationDispatcher.takeOver(
@@ -162,7 +162,7 @@ public final class FuseMount implements AutoCloseable {
             previous.directory(),
             settings,
             Mounter.ofThisUser(),
-            new FuseConnection(previous.device()),
+            new SysfsFuseConnection(previous.device()),
             fuseOperationDispatcher,
             pool,
             channels);
@@ -192,7 +192,7 @@ public final class FuseMount implements AutoCloseable {
       Path directory,
       FuseSettings settings,
       Mounter mounter,
-      Optional<MountRestartCommand> successor,
+      Optional<MountRestartCommandLine> successor,
       OnMounted onMounted)
       throws IOException {
     Path path = MountPointValidator.prepare(directory, mounter);
@@ -216,7 +216,7 @@ public final class FuseMount implements AutoCloseable {
       Optional<StagingMountPoint> staging,
       FuseSettings settings,
       Mounter mounter,
-      Optional<MountRestartCommand> successor,
+      Optional<MountRestartCommandLine> successor,
       OnMounted onMounted)
       throws IOException {
     Path at = staging.map(StagingMountPoint::path).orElse(path);
@@ -239,12 +239,12 @@ public final class FuseMount implements AutoCloseable {
         channels.add(first.cloneChannel());
       }
       fuseOperationDispatcher.startNotifications(first);
-      FuseConnection connection = FuseConnection.of(at);
+      SysfsFuseConnection connection = SysfsFuseConnection.of(at);
       FuseInitRequest kernel = fuseOperationDispatcher.offer();
-      HandoverState.MountParameters agreed =
-          new HandoverState.MountParameters(
+      MountHandoverState.MountParameters agreed =
+          new MountHandoverState.MountParameters(
               path, connection.minor(), kernel.minor(), kernel.flags(), rootInodeMapping);
-      Optional<HandoverDescriptors> inherited =
+      Optional<HandoverFileDescriptors> inherited =
           successor.isPresent()
               ? Optional.of(createHandoverState(fuseOperationDispatcher, agreed, channels))
               : Optional.empty();
@@ -280,14 +280,14 @@ public final class FuseMount implements AutoCloseable {
     }
   }
 
-  private static HandoverDescriptors createHandoverState(
+  private static HandoverFileDescriptors createHandoverState(
       FuseOperationDispatcher fuseOperationDispatcher,
-      HandoverState.MountParameters mount,
+      MountHandoverState.MountParameters mount,
       List<FuseDeviceChannel> channels)
       throws IOException {
     boolean resends = (mount.flags() & FuseInitFlags.HAS_RESEND) != 0;
-    HandoverDescriptors handoverDescriptors =
-        HandoverDescriptors.create(
+    HandoverFileDescriptors handoverDescriptors =
+        HandoverFileDescriptors.create(
             mount, resends ? channels.stream().map(FuseDeviceChannel::fd).toList() : List.of());
     if (resends) {
       fuseOperationDispatcher.recordHandoverState(handoverDescriptors.state());

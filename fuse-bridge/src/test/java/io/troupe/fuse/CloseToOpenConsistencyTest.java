@@ -6,9 +6,9 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.memory.MemoryFileSystem;
 import io.troupe.fuse.memory.MemoryMountLauncher;
-import io.troupe.testkit.Eventually;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the test.
  */
 @Timeout(60)
-@Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
+@RequiresTestPrerequisite({TestPrerequisite.FUSE_DEVICE, TestPrerequisite.FUSERMOUNT})
 class CloseToOpenConsistencyTest {
   private static final String LONG_CACHES = "attribute-timeout = 1h\nentry-timeout = 1h\n";
 
@@ -266,7 +266,7 @@ class CloseToOpenConsistencyTest {
     ShellCommandRunner.run(here, "ls d");
 
     for (String name : new String[] {"f", "d"}) {
-      Eventually.holds(
+      TestConditionPoller.holds(
           "access time of " + name,
           Duration.ofSeconds(10),
           () -> attributes(name).atime().compareTo(attributes(name).ctime()) > 0);

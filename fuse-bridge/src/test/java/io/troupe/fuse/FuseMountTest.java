@@ -11,9 +11,9 @@ import io.troupe.fuse.mount.MountException;
 import io.troupe.fuse.mount.MountPointValidator;
 import io.troupe.fuse.mount.ProcMountInfo;
 import io.troupe.gateway.fs.VolumeStatistics;
-import io.troupe.testkit.Eventually;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests mounting, unmounting and their failures. */
 @Timeout(60)
-@Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
+@RequiresTestPrerequisite({TestPrerequisite.FUSE_DEVICE, TestPrerequisite.FUSERMOUNT})
 class FuseMountTest {
   @TempDir Path parent;
 
@@ -343,7 +343,8 @@ class FuseMountTest {
           String read = "dd iflag=direct bs=4096 count=1 status=none if=f" + i;
           readers.add(executor.submit(() -> ShellCommandRunner.run(mount.directory(), read)));
         }
-        Eventually.holds("all reads arrive", Duration.ofSeconds(20), () -> reads.get() == stalled);
+        TestConditionPoller.holds(
+            "all reads arrive", Duration.ofSeconds(20), () -> reads.get() == stalled);
 
         assertThat(directory.toFile().list()).hasSize(stalled + 1);
         assertThat(directory.resolve("healthy")).hasContent("other");

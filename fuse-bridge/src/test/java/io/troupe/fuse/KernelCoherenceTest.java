@@ -18,9 +18,9 @@ import io.troupe.fuse.memory.MemoryFileSystem;
 import io.troupe.fuse.memory.MemoryMountLauncher;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.OuterCache;
-import io.troupe.testkit.Eventually;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A strict mount on the real kernel. The test plays the other client, and sends the recalls. */
 @Timeout(60)
-@Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
+@RequiresTestPrerequisite({TestPrerequisite.FUSE_DEVICE, TestPrerequisite.FUSERMOUNT})
 final class KernelCoherenceTest {
   private static final Duration LIMIT = Duration.ofSeconds(15);
   private static final int BLOCK = 1 << 16;
@@ -223,7 +223,7 @@ final class KernelCoherenceTest {
   }
 
   @Test
-  @Requires(Prerequisite.PYTHON)
+  @RequiresTestPrerequisite(TestPrerequisite.PYTHON)
   void aHandleThatAppendsCanBeMapped() {
     String script =
         "import mmap; f = open('f', 'a+b', 0); f.write(b'ab'); m = mmap.mmap(f.fileno(), 2); m[0] = 120; f.write(b'c'); m.flush()";
@@ -268,7 +268,7 @@ final class KernelCoherenceTest {
 
   private static void awaitDirectory(Process program, Path expected) {
     Path link = Path.of("/proc/" + program.pid() + "/cwd");
-    Eventually.holds(
+    TestConditionPoller.holds(
         "working directory " + expected,
         LIMIT,
         () -> Files.readSymbolicLink(link).equals(expected));

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.fuse.memory.MemoryFileSystem;
 import io.troupe.fuse.memory.MemoryMountLauncher;
-import io.troupe.testkit.Eventually;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -52,7 +52,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
 @Timeout(60)
-@Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT, Prerequisite.PYTHON})
+@RequiresTestPrerequisite({
+  TestPrerequisite.FUSE_DEVICE,
+  TestPrerequisite.FUSERMOUNT,
+  TestPrerequisite.PYTHON
+})
 class MountedOperationsTest {
   @TempDir static Path directory;
 
@@ -278,7 +282,8 @@ class MountedOperationsTest {
   @Test
   void anUnlinkedFileLivesAsLongAsItIsOpen() throws IOException {
     // A late RELEASE from an earlier test could free an inode and change the count.
-    Eventually.holds("no file is open", Duration.ofSeconds(20), () -> fs.openHandles() == 0);
+    TestConditionPoller.holds(
+        "no file is open", Duration.ofSeconds(20), () -> fs.openHandles() == 0);
     int before = fs.inodes();
     try (FileChannel c =
         FileChannel.open(
@@ -394,7 +399,7 @@ class MountedOperationsTest {
   }
 
   @Test
-  @Requires(Prerequisite.ROOT)
+  @RequiresTestPrerequisite(TestPrerequisite.ROOT)
   void unprivilegedWriteClearsSetuidAndSetgid() {
     ShellCommandRunner.run(d, "chmod 777 . && touch s && chown 1234:1234 s && chmod 6777 s");
     String asUser = "setpriv --reuid 1234 --regid 1234 --clear-groups ";

@@ -12,7 +12,7 @@ import io.troupe.lsm.pekko.Essential;
  * @param view all older views are closed
  */
 record DurableLeaseState(MasterEpoch epoch, long view)
-    implements PersistedLeaseState, KryoSerializable, Essential {
+    implements VersionedDurableLeaseState, KryoSerializable, Essential {
   @Override
   public DurableLeaseState memory() {
     return this;

@@ -46,7 +46,7 @@ public final class LeaseEntity {
   }
 
   private static final class Participant
-      extends DurableStateBehavior<LeaseCommand, PersistedLeaseState> {
+      extends DurableStateBehavior<LeaseCommand, VersionedDurableLeaseState> {
     private final LeasedResourceId cell;
     private final ActorRef<LeaseNodeCommand> leases;
     private final ActorRef<LeaseReply> replyAdapter;
@@ -66,12 +66,12 @@ public final class LeaseEntity {
     }
 
     @Override
-    public PersistedLeaseState emptyState() {
+    public VersionedDurableLeaseState emptyState() {
       return new DurableLeaseState(MasterEpoch.NONE, 0);
     }
 
     @Override
-    public SignalHandler<PersistedLeaseState> signalHandler() {
+    public SignalHandler<VersionedDurableLeaseState> signalHandler() {
       return newSignalHandlerBuilder()
           .onSignal(RecoveryCompleted.class, (state, done) -> open(state.memory()))
           .build();
@@ -83,7 +83,7 @@ public final class LeaseEntity {
     }
 
     @Override
-    public CommandHandler<LeaseCommand, PersistedLeaseState> commandHandler() {
+    public CommandHandler<LeaseCommand, VersionedDurableLeaseState> commandHandler() {
       return newCommandHandlerBuilder()
           .forAnyState()
           .onCommand(
@@ -118,7 +118,8 @@ public final class LeaseEntity {
           .build();
     }
 
-    private Effect<PersistedLeaseState> acquire(PersistedLeaseState state, LeaseCommand.Acquire m) {
+    private Effect<VersionedDurableLeaseState> acquire(
+        VersionedDurableLeaseState state, LeaseCommand.Acquire m) {
       open(state.memory());
       boolean isSoleMember = m.view().isAlone();
       if (isSoleMember) {
@@ -130,7 +131,8 @@ public final class LeaseEntity {
       return Effect().none();
     }
 
-    private Effect<PersistedLeaseState> onReply(PersistedLeaseState state, WrappedReply m) {
+    private Effect<VersionedDurableLeaseState> onReply(
+        VersionedDurableLeaseState state, WrappedReply m) {
       ActorRef<LeaseReply> requester = pendingRequesters.poll();
       if (requester == null) {
         return Effect().none();
@@ -145,7 +147,8 @@ public final class LeaseEntity {
       return Effect().none();
     }
 
-    private Effect<PersistedLeaseState> close(PersistedLeaseState state, LeaseCommand.Close m) {
+    private Effect<VersionedDurableLeaseState> close(
+        VersionedDurableLeaseState state, LeaseCommand.Close m) {
       DurableLeaseState memory = state.memory();
       if (memory.view() > m.view()) {
         open(memory);

@@ -3,9 +3,9 @@ package io.troupe.lease;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
-import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.flease.LeaseEvent;
 import io.troupe.lease.flease.LeaseStateMachine;
@@ -45,14 +45,14 @@ public final class LeaseNodeActor {
 
   public record Acquire(
       LeasedResourceId cell,
-      LeaseParticipantView view,
+      LeaseGroupMembership view,
       Duration duration,
       ActorRef<LeaseReply> replyTo)
       implements LeaseNodeCommand {}
 
   public record Hold(
       LeasedResourceId cell,
-      LeaseParticipantView view,
+      LeaseGroupMembership view,
       Duration duration,
       ActorRef<LeaseReply> watcher)
       implements LeaseNodeCommand {}

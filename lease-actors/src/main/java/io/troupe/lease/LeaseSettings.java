@@ -2,7 +2,7 @@ package io.troupe.lease;
 
 import com.typesafe.config.Config;
 import io.troupe.lease.flease.LeaseResourceLimits;
-import io.troupe.lease.flease.LeaseTiming;
+import io.troupe.lease.flease.LeaseTimingParameters;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -13,7 +13,10 @@ import java.util.concurrent.TimeUnit;
  * @param handOverLimit how long a stopping node waits for holders to release their leases
  */
 public record LeaseSettings(
-    LeaseTiming timing, LeaseResourceLimits limits, Duration tick, Duration handOverLimit) {
+    LeaseTimingParameters timing,
+    LeaseResourceLimits limits,
+    Duration tick,
+    Duration handOverLimit) {
   /** Limit on unanswered acquire requests per cell; further requests are refused. */
   static final int MAX_PENDING_ACQUIRES = 64;
 
@@ -24,8 +27,8 @@ public record LeaseSettings(
    *     timeout
    */
   public static LeaseSettings of(Config c) {
-    LeaseTiming timing =
-        new LeaseTiming(
+    LeaseTimingParameters timing =
+        new LeaseTimingParameters(
             micros(c, "duration"),
             micros(c, "clock-drift"),
             micros(c, "message-timeout"),

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
-import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.flease.LeaseResourceLimits;
-import io.troupe.lease.flease.LeaseTiming;
+import io.troupe.lease.flease.LeaseTimingParameters;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -37,13 +37,13 @@ final class LeaseNodeActorTest {
   private static final NodeId A = new NodeId(new UUID(0, 1));
   private static final NodeId B = new NodeId(new UUID(0, 2));
   private static final NodeId C = new NodeId(new UUID(0, 3));
-  private static final LeaseParticipantView VIEW = new LeaseParticipantView(1, List.of(A, B, C));
+  private static final LeaseGroupMembership VIEW = new LeaseGroupMembership(1, List.of(A, B, C));
   private static final LeasedResourceId CELL = new LeasedResourceId("cell");
   private static final Duration LEASE = Duration.ofMillis(1500);
   private static final Duration LIMIT = Duration.ofSeconds(10);
   private static final LeaseSettings SETTINGS =
       new LeaseSettings(
-          new LeaseTiming(1_500_000, 10_000, 200_000, 3),
+          new LeaseTimingParameters(1_500_000, 10_000, 200_000, 3),
           new LeaseResourceLimits(100, 100, 1000, 100),
           Duration.ofMillis(10),
           Duration.ofMillis(300));

@@ -6,7 +6,7 @@ import io.troupe.actors.fs.FileType;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.FileSystemOperationKind;
 import io.troupe.actors.metrics.LatencyRecordingReplyRef;
-import io.troupe.actors.metrics.OperationOutcome;
+import io.troupe.actors.metrics.OperationOutcomeCategory;
 import io.troupe.actors.metrics.OperationStats;
 import io.troupe.actors.metrics.RequestMetricsInterceptor;
 import io.troupe.actors.volume.BufferedMetadataChange;
@@ -206,7 +206,7 @@ final class MetadataOperationMeter {
     return new LatencyRecordingReplyRef<>(
         to,
         activity.stats(FileSystemOperationKind.BATCH),
-        (files, nanos) -> files.forEach(file -> opens.record(OperationOutcome.OK, nanos)));
+        (files, nanos) -> files.forEach(file -> opens.record(OperationOutcomeCategory.OK, nanos)));
   }
 
   private ActorRef<Result<WriteBackBatchAck>> timedBatch(
@@ -228,7 +228,8 @@ final class MetadataOperationMeter {
         boolean isRefused = taken.refusedFrom() != 0 && first + i >= taken.refusedFrom();
         activity
             .stats(kindOf(change))
-            .record(isRefused ? OperationOutcome.ERROR : OperationOutcome.OK, nanos);
+            .record(
+                isRefused ? OperationOutcomeCategory.ERROR : OperationOutcomeCategory.OK, nanos);
       }
     }
   }

@@ -3,7 +3,7 @@ package io.troupe.mrc;
 import io.troupe.actors.serialization.KryoRegistrations;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.file.PersistedFileOpenState;
-import io.troupe.mrc.journal.EmptyCommitterState;
+import io.troupe.mrc.journal.MetadataCommitterEmptyState;
 import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
 import io.troupe.mrc.journal.UnsyncedMetadataBatchEvent;
 
@@ -15,7 +15,7 @@ public final class MrcKryoRegistrations implements KryoRegistrations {
         300,
         RecordChange.class,
         SyncedMetadataBatchEvent.class,
-        EmptyCommitterState.class,
+        MetadataCommitterEmptyState.class,
         UnsyncedMetadataBatchEvent.class);
     registrar.addAll(310, PersistedFileOpenState.class, PersistedFileOpenState.Holder.class);
   }

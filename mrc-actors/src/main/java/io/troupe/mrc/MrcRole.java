@@ -8,16 +8,16 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
-import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.GroupRecordReader;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.GroupMemberStorageLifecycle;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
+import io.troupe.lsm.group.ReplicationGroupRecordReader;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.file.FileEntity;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
-import io.troupe.mrc.read.RelaxedReadClient;
-import io.troupe.mrc.read.RelaxedReadInterceptor;
+import io.troupe.mrc.read.CrossPartitionStaleReader;
+import io.troupe.mrc.read.StaleReadInterceptor;
 import io.troupe.mrc.volume.MrcSettings;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.ClusterViewCache;
@@ -26,7 +26,7 @@ import io.troupe.sharding.HostedEntitySpec;
 import io.troupe.sharding.ReplicationGroupIdFactory;
 import io.troupe.sharding.ShardedEntityIds;
 import io.troupe.sharding.ShardedEntityTypes;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.GroupMembershipReconciler;
 import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.sharding.group.ReplicationGroupHost;
@@ -75,7 +75,7 @@ public final class MrcRole {
     this.spreadLevels = system.settings().config().getInt("troupe.mrc.spread-levels");
     this.store = LsmStores.get(system).store();
     this.dirViewCache = ClusterViewCache.get(system);
-    GroupMemberStorage.names(ReplicationGroupStore.of(store))
+    GroupMemberStorageLifecycle.names(ReplicationGroupBackingStore.of(store))
         .forEach(
             (group, name) -> {
               if (!group.equals(ReplicationGroupIdFactory.DIR)
@@ -143,9 +143,9 @@ public final class MrcRole {
   private Behavior<VolumeCommand> behaviorOf(PartitionId partition) {
     Optional<Supplier<ReplicationGroup>> group = groupOf(partition);
     if (group.isEmpty()) {
-      return UnknownVolumeBehaviors.volume(partition);
+      return UnknownVolumeRejectingBehaviors.volume(partition);
     }
-    GroupLeadership leadership = new GroupLeadership(group.get(), clock);
+    GroupLeadershipTerm leadership = new GroupLeadershipTerm(group.get(), clock);
     Behavior<VolumeCommand> volume =
         VolumeEntity.create(
             partition,
@@ -169,16 +169,17 @@ public final class MrcRole {
   }
 
   private Behavior<VolumeCommand> withFollowerReads(
-      Behavior<VolumeCommand> volume, PartitionId partition, GroupLeadership leadership) {
-    return RelaxedReadInterceptor.intercept(
+      Behavior<VolumeCommand> volume, PartitionId partition, GroupLeadershipTerm leadership) {
+    return StaleReadInterceptor.intercept(
         volume,
         partition,
         store,
-        new GroupRecordReader(store, ReplicationGroupIdFactory.of(partition))::position,
+        new ReplicationGroupRecordReader(store, ReplicationGroupIdFactory.of(partition))::position,
         leadership::holdsLease,
         () -> entities().ask(partition, VolumeCommand.GetPosition::new, settings.requestTimeout()),
         maxAge ->
-            new RelaxedReadClient(entities(), dirViewCache, maxAge, settings.requestTimeout()),
+            new CrossPartitionStaleReader(
+                entities(), dirViewCache, maxAge, settings.requestTimeout()),
         System::nanoTime);
   }
 
@@ -191,6 +192,6 @@ public final class MrcRole {
                     entities(),
                     settings.requestTimeout(),
                     () -> group.get().mastership().epoch()))
-        .orElseGet(() -> UnknownVolumeBehaviors.file(file));
+        .orElseGet(() -> UnknownVolumeRejectingBehaviors.file(file));
   }
 }

@@ -8,10 +8,10 @@ import io.troupe.lsm.StoreException;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.read.LsmMetadataRecords;
+import io.troupe.mrc.read.LsmMetadataReader;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.group.DamagedMemberTracker;
+import io.troupe.sharding.group.DamagedGroupMemberTracker;
 import io.troupe.sharding.group.GroupMembershipReconciler;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.util.Collection;
@@ -25,8 +25,8 @@ record PartitionMembershipAdapter(
     NodeId self, Entities entities, PartitionReplicationGroups joined, LsmStores stores)
     implements GroupMembershipReconciler.GroupAdapter {
   @Override
-  public DamagedMemberTracker.Kind kind() {
-    return DamagedMemberTracker.Kind.PARTITIONS;
+  public DamagedGroupMemberTracker.Kind kind() {
+    return DamagedGroupMemberTracker.Kind.PARTITIONS;
   }
 
   @Override
@@ -58,7 +58,7 @@ record PartitionMembershipAdapter(
   @Override
   public boolean isRemoved(PartitionId partition) {
     try {
-      LsmMetadataRecords records = new LsmMetadataRecords(stores.store(), partition);
+      LsmMetadataReader records = new LsmMetadataReader(stores.store(), partition);
       return !new NamespaceReader(partition, records).isInitialized();
     } catch (StoreException e) {
       return false;

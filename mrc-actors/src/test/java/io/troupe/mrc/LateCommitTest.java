@@ -26,7 +26,7 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -36,11 +36,11 @@ import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.ReplicationGroupIdFactory;
 import io.troupe.sharding.ShardedEntityTypes;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.group.ReplicationGroupSpec;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -151,8 +151,9 @@ final class LateCommitTest {
   }
 
   /** The node's store, which the test can make appear full to the group. */
-  private final class FillableStore implements ReplicationGroupStore {
-    private final ReplicationGroupStore store = ReplicationGroupStore.of(node.store());
+  private final class FillableStore implements ReplicationGroupBackingStore {
+    private final ReplicationGroupBackingStore store =
+        ReplicationGroupBackingStore.of(node.store());
 
     @Override
     public Index index(String name) {
@@ -222,7 +223,7 @@ final class LateCommitTest {
   }
 
   private void awaitMastership(MasterEpoch after) {
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the group to serve",
         MrcNodeFixture.TIMEOUT,
         () -> {
@@ -242,7 +243,7 @@ final class LateCommitTest {
                 node.store(),
                 new FreeSpacePlacement(),
                 DirectoryPlacement.WITH_PARENT,
-                new GroupLeadership(joined.follow(PARTITION, false), Clock.systemUTC()),
+                new GroupLeadershipTerm(joined.follow(PARTITION, false), Clock.systemUTC()),
                 Clock.systemUTC()));
   }
 
@@ -338,7 +339,7 @@ final class LateCommitTest {
     failed(Errno.ENOSPC, create(volume, "a").receiveMessage(MrcNodeFixture.TIMEOUT));
     failed(Errno.ENOENT, lookup(volume, "a"));
     full = false;
-    Eventually.holds(
+    TestConditionPoller.holds(
         "room",
         MrcNodeFixture.TIMEOUT,
         () -> {

@@ -10,7 +10,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.FileSystemOperationKind;
 import io.troupe.actors.metrics.LatencyRecordingReplyRef;
-import io.troupe.actors.metrics.OperationOutcome;
+import io.troupe.actors.metrics.OperationOutcomeCategory;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.Collections;
@@ -40,9 +40,9 @@ final class MetadataOperationMeterTest {
     ((VolumeCommand.HandOver) meter.meter(batch)).replyTo().tell(reply);
 
     client.expectMessage(reply);
-    assertThat(activity.stats(FileSystemOperationKind.UNLINK).count(OperationOutcome.OK))
+    assertThat(activity.stats(FileSystemOperationKind.UNLINK).count(OperationOutcomeCategory.OK))
         .isEqualTo(2);
-    assertThat(activity.stats(FileSystemOperationKind.UNLINK).count(OperationOutcome.ERROR))
+    assertThat(activity.stats(FileSystemOperationKind.UNLINK).count(OperationOutcomeCategory.ERROR))
         .isOne();
   }
 
@@ -54,6 +54,7 @@ final class MetadataOperationMeterTest {
             meter.meter(new VolumeCommand.Lookup(1, Name.of("a"), client.getRef()));
 
     assertThat(LatencyRecordingReplyRef.forwarded(lookup.replyTo())).isSameAs(client.getRef());
-    assertThat(activity.stats(FileSystemOperationKind.LOOKUP).count(OperationOutcome.OK)).isOne();
+    assertThat(activity.stats(FileSystemOperationKind.LOOKUP).count(OperationOutcomeCategory.OK))
+        .isOne();
   }
 }

@@ -5,15 +5,15 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.FileSystemOperationKind;
 import io.troupe.actors.metrics.LatencyRecordingReplyRef;
-import io.troupe.actors.metrics.OperationOutcome;
+import io.troupe.actors.metrics.OperationOutcomeCategory;
 import io.troupe.actors.metrics.RequestMetricsInterceptor;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.actors.stream.FilePositionCodec;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.actors.stream.SmallIoBatchCodec;
-import io.troupe.osd.replica.ObjectIoTask;
+import io.troupe.osd.replica.ObjectRequestWithPayload;
 import io.troupe.osd.replicaset.ReplicaSetHost;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
@@ -44,19 +44,19 @@ final class ClientIoMeter {
         : command;
   }
 
-  ObjectIoTask meter(ObjectIoTask task) {
+  ObjectRequestWithPayload meter(ObjectRequestWithPayload task) {
     ObjectRequest request = task.request();
     boolean isFromClient =
         ReplicaSetHost.isSegment(request.file())
             ? request.referral().isPresent()
             : request.viewVersion() < ObjectRequest.COPIES;
     return isFromClient
-        ? new ObjectIoTask(request, task.payload(), new MeteredResponder(task))
+        ? new ObjectRequestWithPayload(request, task.payload(), new MeteredResponder(task))
         : task;
   }
 
-  private void record(ObjectRequest request, OperationOutcome outcome, long nanos) {
-    int bytes = outcome == OperationOutcome.OK ? request.lengthBytes() : 0;
+  private void record(ObjectRequest request, OperationOutcomeCategory outcome, long nanos) {
+    int bytes = outcome == OperationOutcomeCategory.OK ? request.lengthBytes() : 0;
     switch (request.kind()) {
       case READ -> {
         activity.stats(FileSystemOperationKind.READ).record(outcome, nanos);
@@ -80,13 +80,13 @@ final class ClientIoMeter {
     private final long startNanos = System.nanoTime();
     private volatile boolean hasEnded;
 
-    MeteredResponder(ObjectIoTask task) {
+    MeteredResponder(ObjectRequestWithPayload task) {
       this.request = task.request();
       this.payload = task.payload();
       this.client = task.responder();
     }
 
-    private void end(OperationOutcome outcome) {
+    private void end(OperationOutcomeCategory outcome) {
       if (!hasEnded) {
         hasEnded = true;
         record(request, outcome, System.nanoTime() - startNanos);
@@ -97,25 +97,25 @@ final class ClientIoMeter {
       if (request.kind() == ObjectRequest.Kind.BATCH && !hasEnded) {
         long nanos = System.nanoTime() - startNanos;
         SmallIoBatchCodec.decode(request, payload)
-            .forEachServed(reply, member -> record(member, OperationOutcome.OK, nanos));
+            .forEachServed(reply, member -> record(member, OperationOutcomeCategory.OK, nanos));
       }
-      end(OperationOutcome.OK);
+      end(OperationOutcomeCategory.OK);
     }
 
     /** An append that has missed the end of the file was not written. */
     private void endAppend(long position) {
       int objectBytes = request.append().map(ObjectRequest.Append::objectSizeBytes).orElse(0);
       boolean isWritten =
-          FilePositionCodec.offset(position, objectBytes)
+          PackedFileOffsetCodec.offset(position, objectBytes)
               == request.object() * objectBytes + request.offsetInObject();
-      end(isWritten ? OperationOutcome.OK : OperationOutcome.RETRY);
+      end(isWritten ? OperationOutcomeCategory.OK : OperationOutcomeCategory.RETRY);
     }
 
     @Override
     public boolean begin() {
       boolean isInTime = client.begin();
       if (!isInTime) {
-        end(OperationOutcome.ERROR);
+        end(OperationOutcomeCategory.ERROR);
       }
       return isInTime;
     }
@@ -152,13 +152,13 @@ final class ClientIoMeter {
 
     @Override
     public void synced(long incarnation, long rank) {
-      end(OperationOutcome.OK);
+      end(OperationOutcomeCategory.OK);
       client.synced(incarnation, rank);
     }
 
     @Override
     public void failed(Errno errno, String detail) {
-      end(OperationOutcome.of(errno));
+      end(OperationOutcomeCategory.of(errno));
       client.failed(errno, detail);
     }
 

@@ -12,26 +12,26 @@ import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
-import io.troupe.actors.stream.ReadRedirectState;
-import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.ObjectStreamSettings;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.osd.access.CapabilityVerifier;
 import io.troupe.osd.migration.OsdDrainer;
 import io.troupe.osd.migration.OsdToMrcClient;
 import io.troupe.osd.paths.DamagedFileReporter;
-import io.troupe.osd.persistence.ReplicaPersistence;
+import io.troupe.osd.persistence.ObjectIndexPersistenceAdapter;
 import io.troupe.osd.replica.MigrationClient;
-import io.troupe.osd.replica.ObjectBatchTask;
-import io.troupe.osd.replica.ObjectIoTask;
+import io.troupe.osd.replica.ObjectRequestWithPayload;
+import io.troupe.osd.replica.ObjectStoreWithLeadership;
 import io.troupe.osd.replica.OsdSettings;
 import io.troupe.osd.replica.ReplicaEntity;
-import io.troupe.osd.replica.ServedObjectStore;
+import io.troupe.osd.replica.SmallIoBatchRequest;
 import io.troupe.osd.replicaset.ReadLoadBalancer;
 import io.troupe.osd.replicaset.RecoveryThrottle;
 import io.troupe.osd.replicaset.ReplicaSetHost;
+import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.ObjectStore;
-import io.troupe.osd.store.Scrubber;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.HostedEntitySpec;
@@ -83,14 +83,14 @@ public final class OsdRole implements AutoCloseable {
   private final Path objects;
   private final OsdId osd;
   private final OsdSettings settings;
-  private final ReplicaPersistence journal;
+  private final ObjectIndexPersistenceAdapter journal;
   private final ObjectStore store;
   private final Executor disk;
-  private final Scrubber scrubber;
+  private final BackgroundDataScrubber scrubber;
   private final MigrationClient migrationClient;
   private final DamagedFileReporter damaged = new DamagedFileReporter();
   private final ReadLoadBalancer readBalancer;
-  private final ServedObjectStore ownStore;
+  private final ObjectStoreWithLeadership ownStore;
   private final LongAdder clientRequests = new LongAdder();
   private final Optional<ClientIoMeter> meter;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -108,7 +108,7 @@ public final class OsdRole implements AutoCloseable {
       Path objects,
       OsdId osd,
       OsdSettings settings,
-      ReplicaPersistence journal,
+      ObjectIndexPersistenceAdapter journal,
       ObjectStore store,
       Executor disk) {
     this.system = system;
@@ -118,9 +118,10 @@ public final class OsdRole implements AutoCloseable {
     this.settings = settings;
     this.journal = journal;
     this.store = store;
-    this.ownStore = ServedObjectStore.sole(store::open, settings);
+    this.ownStore = ObjectStoreWithLeadership.sole(store::open, settings);
     this.disk = disk;
-    this.scrubber = new Scrubber(settings.scrubInterval(), Clock.systemUTC(), damaged::onDamaged);
+    this.scrubber =
+        new BackgroundDataScrubber(settings.scrubInterval(), Clock.systemUTC(), damaged::onDamaged);
     this.migrationClient = new MigrationClient(settings.healBytesPerSecond());
     this.readBalancer = new ReadLoadBalancer(settings.sharesReads());
     scrubber.add(store);
@@ -132,7 +133,7 @@ public final class OsdRole implements AutoCloseable {
    */
   public static OsdRole open(ActorSystem<?> system, Path objects, OsdId osd) throws IOException {
     OsdSettings settings = OsdSettings.of(system.settings().config().getConfig("troupe.osd"));
-    ReplicaPersistence journal = new ReplicaPersistence(system);
+    ObjectIndexPersistenceAdapter journal = new ObjectIndexPersistenceAdapter(system);
     ObjectStore store =
         ObjectStore.open(
             objects,
@@ -228,7 +229,7 @@ public final class OsdRole implements AutoCloseable {
   }
 
   private Behavior<ReplicaCommand> file(
-      ServedObjectStore served,
+      ObjectStoreWithLeadership served,
       ShardedEntityIds.ReplicaId id,
       Consumer<ActorRef<ReplicaCommand>> end) {
     ReplicaEntity.MigrationContext migration =
@@ -239,7 +240,7 @@ public final class OsdRole implements AutoCloseable {
 
   /** Starts this node's participation in its replica sets. */
   public void started(
-      Entities entities, ReplicationGroupHost replicationGroupHost, StreamSettings streams) {
+      Entities entities, ReplicationGroupHost replicationGroupHost, ObjectStreamSettings streams) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     store
         .sequencer()
@@ -295,7 +296,7 @@ public final class OsdRole implements AutoCloseable {
    */
   public StreamEndpoint serve(
       Entities entities,
-      StreamSettings streams,
+      ObjectStreamSettings streams,
       String host,
       CapabilityVerifier.SigningKeySource signingKeySource) {
     CapabilityVerifier capabilityVerifier =
@@ -322,13 +323,14 @@ public final class OsdRole implements AutoCloseable {
                 return;
               }
               if (request.kind() == ObjectRequest.Kind.READ
-                  && request.lengthBytes() >= ReadRedirectState.LEAST_BYTES) {
+                  && request.lengthBytes() >= ReadRedirectRequestFields.LEAST_BYTES) {
                 readBalancer.recordRead(request.lengthBytes(), System.nanoTime());
               }
               if (!ReplicaSetHost.isSegment(request.file()) || request.referral().isPresent()) {
                 clientRequests.increment();
               }
-              ObjectIoTask task = new ObjectIoTask(request, payload, responder);
+              ObjectRequestWithPayload task =
+                  new ObjectRequestWithPayload(request, payload, responder);
               dispatch(
                   meter.isEmpty() ? task : meter.get().meter(task), entities, capabilityVerifier);
             });
@@ -337,7 +339,7 @@ public final class OsdRole implements AutoCloseable {
   }
 
   private void dispatch(
-      ObjectIoTask task, Entities entities, CapabilityVerifier capabilityVerifier) {
+      ObjectRequestWithPayload task, Entities entities, CapabilityVerifier capabilityVerifier) {
     ObjectRequest request = task.request();
     FileId file = request.file();
     OsdId owner = request.set() == 0 ? osd : OsdId.ofSet(request.set());
@@ -353,7 +355,7 @@ public final class OsdRole implements AutoCloseable {
       entities.tellHere(
           owner,
           file,
-          new ObjectBatchTask(task, m -> capabilityVerifier.permits(clientSubject, m)));
+          new SmallIoBatchRequest(task, m -> capabilityVerifier.permits(clientSubject, m)));
     }
   }
 
@@ -418,7 +420,7 @@ public final class OsdRole implements AutoCloseable {
   }
 
   /** Returns the scrub results for all data on this OSD. */
-  public Scrubber.ScrubStats scrubResults() {
+  public BackgroundDataScrubber.ScrubStats scrubResults() {
     return scrubber.stats();
   }
 

@@ -7,12 +7,12 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.FileSystemOperationKind;
-import io.troupe.actors.metrics.OperationOutcome;
+import io.troupe.actors.metrics.OperationOutcomeCategory;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectRequest.Kind;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.SmallIoBatchCodec;
-import io.troupe.osd.replica.ObjectIoTask;
+import io.troupe.osd.replica.ObjectRequestWithPayload;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +54,7 @@ final class ClientIoMeterTest {
 
   private ObjectResponder meter(ObjectRequest request, MemorySegment payload) {
     return new ClientIoMeter(activity)
-        .meter(new ObjectIoTask(request, payload, new Client()))
+        .meter(new ObjectRequestWithPayload(request, payload, new Client()))
         .responder();
   }
 
@@ -81,6 +81,7 @@ final class ClientIoMeterTest {
     late.failed(Errno.EIO, "a second reply");
 
     assertThat(activity.writtenBytes().sum()).isZero();
-    assertThat(activity.stats(FileSystemOperationKind.WRITE).count(OperationOutcome.ERROR)).isOne();
+    assertThat(activity.stats(FileSystemOperationKind.WRITE).count(OperationOutcomeCategory.ERROR))
+        .isOne();
   }
 }

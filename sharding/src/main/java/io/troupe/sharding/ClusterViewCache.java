@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterViewCache implements Extension {
   private static final Id ID = new Id();
 
-  private final LatestClusterView view = new LatestClusterView();
+  private final LatestClusterViewHolder view = new LatestClusterViewHolder();
   private volatile List<NodeId> lastKnownDirMembers = List.of();
   private volatile @Nullable NodeId self;
   private volatile Supplier<CompletionStage<DirectoryNews>> refresher =

@@ -4,7 +4,7 @@ import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.lease.LeaseNodeActor;
 import io.troupe.sharding.link.CrashNotice;
 import io.troupe.sharding.link.CrashNotifier;
-import io.troupe.sharding.link.NodePortServer;
+import io.troupe.sharding.link.NodeConnectionListener;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -25,7 +25,7 @@ final class CrashNotifierActor {
 
   /** Starts to exchange crash notices with the other nodes, unless that is disabled. */
   static void start(ActorSystem<?> system, CrashNotice own, ActorRef<LeaseNodeCommand> leases) {
-    Optional<NodePortServer> port = NodePortServer.of(system);
+    Optional<NodeConnectionListener> port = NodeConnectionListener.of(system);
     if (port.isPresent() && system.settings().config().getBoolean("troupe.node.crash-notice")) {
       port.get().onCrashNotice(n -> leases.tell(new LeaseNodeActor.ProcessExited(n.incarnation())));
       system.systemActorOf(

@@ -97,11 +97,11 @@ public final class Entities {
       new AtomicLong(System.nanoTime() - VIEW_REFRESH_INTERVAL.toNanos());
   private final MasterLocationCache masters = new MasterLocationCache(System::nanoTime);
   private volatile Optional<ActorRef<LeaseNodeCommand>> leaseNode = Optional.empty();
-  private final Optional<SystemActorRouter<ShardingEnvelope<VolumeCommand>>> volumes;
-  private final Optional<SystemActorRouter<ShardingEnvelope<FileCommand>>> files;
-  private final Optional<SystemActorRouter<ShardingEnvelope<ReplicaCommand>>> replicas;
-  private final Optional<SystemActorRouter<ShardingEnvelope<DirServiceCommand>>> dirRoutes;
-  private final Optional<SystemActorRouter<ShardingEnvelope<LeaseCommand>>> leaseRoutes;
+  private final Optional<RemoteSystemActorRouter<ShardingEnvelope<VolumeCommand>>> volumes;
+  private final Optional<RemoteSystemActorRouter<ShardingEnvelope<FileCommand>>> files;
+  private final Optional<RemoteSystemActorRouter<ShardingEnvelope<ReplicaCommand>>> replicas;
+  private final Optional<RemoteSystemActorRouter<ShardingEnvelope<DirServiceCommand>>> dirRoutes;
+  private final Optional<RemoteSystemActorRouter<ShardingEnvelope<LeaseCommand>>> leaseRoutes;
 
   private Entities(ActorSystem<?> system, Optional<ReachabilityTracker> presence) {
     this.system = system;
@@ -114,8 +114,8 @@ public final class Entities {
     this.dirRoutes = presence.map(p -> routes(ShardedEntityTypes.DIRECTORY));
   }
 
-  private <M> SystemActorRouter<ShardingEnvelope<M>> routes(EntityTypeKey<M> type) {
-    return new SystemActorRouter<>(system, "sharding/" + type.name());
+  private <M> RemoteSystemActorRouter<ShardingEnvelope<M>> routes(EntityTypeKey<M> type) {
+    return new RemoteSystemActorRouter<>(system, "sharding/" + type.name());
   }
 
   /**
@@ -597,7 +597,9 @@ public final class Entities {
    * another node.
    */
   private <M> Optional<ActorRef<ShardingEnvelope<M>>> regionAt(
-      NodeId node, EntityTypeKey<M> type, Optional<SystemActorRouter<ShardingEnvelope<M>>> routes) {
+      NodeId node,
+      EntityTypeKey<M> type,
+      Optional<RemoteSystemActorRouter<ShardingEnvelope<M>>> routes) {
     if (routes.isEmpty() || node.equals(dirViewCache.self())) {
       return Optional.of(region(type));
     }
@@ -662,7 +664,7 @@ public final class Entities {
   private <M> void sendTo(
       NodeId node,
       EntityTypeKey<M> type,
-      Optional<SystemActorRouter<ShardingEnvelope<M>>> routes,
+      Optional<RemoteSystemActorRouter<ShardingEnvelope<M>>> routes,
       String entityId,
       M message) {
     if (routes.isEmpty() || node.equals(dirViewCache.self())) {

@@ -13,12 +13,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 final class LeaseMessageRouter implements LeasePeerTransport {
   private final NodeId self;
   private final Entities entities;
-  private final SystemActorRouter<LeaseNodeCommand> routes;
+  private final RemoteSystemActorRouter<LeaseNodeCommand> routes;
 
   LeaseMessageRouter(ActorSystem<?> system, NodeId self, Entities entities) {
     this.self = self;
     this.entities = entities;
-    this.routes = new SystemActorRouter<>(system, LeaseNodeActor.NAME);
+    this.routes = new RemoteSystemActorRouter<>(system, LeaseNodeActor.NAME);
   }
 
   @Override

@@ -87,10 +87,10 @@ final class ReachabilityTracker {
     List<NodeId> dirNodes = new ArrayList<>();
     boolean replicated = false;
     for (Member m : cluster.state().getMembers()) {
-      if (m.status().equals(MemberStatus.up()) && ClusterMemberInfo.isReachable(cluster, m)) {
-        ClusterMemberInfo.nodeOf(m).ifPresent(nodes::add);
+      if (m.status().equals(MemberStatus.up()) && PekkoMemberInspector.isReachable(cluster, m)) {
+        PekkoMemberInspector.nodeOf(m).ifPresent(nodes::add);
         if (m.hasRole(Role.DIR.label())) {
-          ClusterMemberInfo.nodeOf(m).ifPresent(dirNodes::add);
+          PekkoMemberInspector.nodeOf(m).ifPresent(dirNodes::add);
           replicated |= DirServiceReplicaCount.ofRoles(m.getRoles()) > 1;
         }
       }

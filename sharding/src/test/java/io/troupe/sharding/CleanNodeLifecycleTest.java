@@ -9,7 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.FsException;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -53,7 +53,7 @@ final class CleanNodeLifecycleTest {
     try {
       ClusterNodeFixture head = node(1, Set.of(Role.DIR, Role.OSD));
       ClusterNodeFixture second = node(2, Set.of(Role.OSD), head.address());
-      Eventually.holds(
+      TestConditionPoller.holds(
           "served by their owners",
           ClusterNodeFixture.LIMIT,
           () -> head.getsReplyFrom(1) && head.getsReplyFrom(2));
@@ -61,7 +61,8 @@ final class CleanNodeLifecycleTest {
           .isEqualTo(1);
 
       second.leave();
-      Eventually.holds("the leaver is gone", ClusterNodeFixture.LIMIT, () -> !head.sees(2));
+      TestConditionPoller.holds(
+          "the leaver is gone", ClusterNodeFixture.LIMIT, () -> !head.sees(2));
       long before = System.nanoTime();
       assertThatThrownBy(
               () -> ClusterNodeFixture.await(head.askReplica(2, ClusterNodeFixture.LIMIT)))
@@ -73,7 +74,8 @@ final class CleanNodeLifecycleTest {
           .isInstanceOf(TimeoutException.class);
 
       node(2, Set.of(Role.OSD), head.address());
-      Eventually.holds("served again", ClusterNodeFixture.LIMIT, () -> head.getsReplyFrom(2));
+      TestConditionPoller.holds(
+          "served again", ClusterNodeFixture.LIMIT, () -> head.getsReplyFrom(2));
 
       List<ILoggingEvent> errors =
           List.copyOf(log.list).stream()
@@ -94,14 +96,15 @@ final class CleanNodeLifecycleTest {
     Thread.ofVirtual()
         .start(
             () -> {
-              Eventually.holds(
+              TestConditionPoller.holds(
                   "it waits to join", ClusterNodeFixture.LIMIT, () -> isJoining(starter));
               starter.interrupt();
             });
     assertThatThrownBy(() -> node(2, Set.of(Role.OSD), "127.0.0.1:1"))
         .isInstanceOf(InterruptedException.class);
 
-    Eventually.holds("threads are gone", ClusterNodeFixture.LIMIT, () -> systems() <= before);
+    TestConditionPoller.holds(
+        "threads are gone", ClusterNodeFixture.LIMIT, () -> systems() <= before);
   }
 
   private static boolean isJoining(Thread starter) {

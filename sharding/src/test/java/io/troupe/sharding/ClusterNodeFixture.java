@@ -18,9 +18,9 @@ import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.directory.DirServiceRole;
 import io.troupe.sharding.group.ReplicationGroupHost;
-import io.troupe.sharding.joining.ClusterLifecycle;
-import io.troupe.sharding.joining.ClusterSettings;
-import io.troupe.testkit.Eventually;
+import io.troupe.sharding.joining.ClusterJoinSettings;
+import io.troupe.sharding.joining.ClusterMemberLifecycle;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -90,8 +90,9 @@ final class ClusterNodeFixture implements AutoCloseable {
             .withFallback(ConfigFactory.defaultReference())
             .resolve();
     system =
-        ClusterLifecycle.start(
-            new ClusterSettings("127.0.0.1", port, id, roles, List.of(seeds), List.of(), config),
+        ClusterMemberLifecycle.start(
+            new ClusterJoinSettings(
+                "127.0.0.1", port, id, roles, List.of(seeds), List.of(), config),
             TlsContext.NONE,
             LIMIT,
             _ -> {});
@@ -217,7 +218,7 @@ final class ClusterNodeFixture implements AutoCloseable {
     Cluster.get(system.classicSystem())
         .state()
         .getMembers()
-        .forEach(m -> ClusterMemberInfo.nodeOf(m).ifPresent(found::add));
+        .forEach(m -> PekkoMemberInspector.nodeOf(m).ifPresent(found::add));
     return found;
   }
 
@@ -227,7 +228,7 @@ final class ClusterNodeFixture implements AutoCloseable {
 
   /** Like {@link #refreshed}, but repeats a request that times out on a busy machine. */
   DirectoryView awaitFreshView() {
-    Eventually.holds(
+    TestConditionPoller.holds(
         "a view from the DIR",
         LIMIT,
         () -> {
@@ -240,8 +241,8 @@ final class ClusterNodeFixture implements AutoCloseable {
   boolean reaches(int number) {
     Cluster cluster = Cluster.get(system.classicSystem());
     for (Member m : cluster.state().getMembers()) {
-      if (ClusterMemberInfo.nodeOf(m).filter(new NodeId(new UUID(0, number))::equals).isPresent()
-          && ClusterMemberInfo.isReachable(cluster, m)) {
+      if (PekkoMemberInspector.nodeOf(m).filter(new NodeId(new UUID(0, number))::equals).isPresent()
+          && PekkoMemberInspector.isReachable(cluster, m)) {
         return true;
       }
     }
@@ -269,7 +270,7 @@ final class ClusterNodeFixture implements AutoCloseable {
 
   /** Leaves the cluster gracefully. */
   void leave() throws InterruptedException {
-    if (!ClusterLifecycle.stop(system, LIMIT)) {
+    if (!ClusterMemberLifecycle.stop(system, LIMIT)) {
       throw new AssertionError("did not stop");
     }
   }

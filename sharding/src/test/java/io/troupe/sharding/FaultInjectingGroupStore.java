@@ -5,7 +5,7 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -13,14 +13,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * A store that can appear full or hung. While hung, it performs commits but does not complete them.
  */
-final class FaultInjectingGroupStore implements ReplicationGroupStore {
-  private final ReplicationGroupStore store;
+final class FaultInjectingGroupStore implements ReplicationGroupBackingStore {
+  private final ReplicationGroupBackingStore store;
   private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
   private volatile boolean full;
   private final AtomicBoolean broken = new AtomicBoolean();
 
   FaultInjectingGroupStore(Store store) {
-    this.store = ReplicationGroupStore.of(store);
+    this.store = ReplicationGroupBackingStore.of(store);
   }
 
   void hang() {

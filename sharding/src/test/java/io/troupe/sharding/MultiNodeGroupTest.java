@@ -15,7 +15,7 @@ import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.ReplicationGroupId;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
@@ -339,18 +339,20 @@ final class MultiNodeGroupTest {
   void oneLeadershipServesAndTheNextFencesItsWrites() throws Exception {
     int first = awaitMaster(-1);
     int second = (first + 1) % 3;
-    List<GroupLeadership> leaderships =
-        members.stream().map(m -> new GroupLeadership(() -> m, InstantSource.system())).toList();
-    GroupLeadership old = leaderships.get(first);
-    GroupLeadership next = leaderships.get(second);
-    assertThat(leaderships).filteredOn(GroupLeadership::tryBegin).containsExactly(old);
+    List<GroupLeadershipTerm> leaderships =
+        members.stream()
+            .map(m -> new GroupLeadershipTerm(() -> m, InstantSource.system()))
+            .toList();
+    GroupLeadershipTerm old = leaderships.get(first);
+    GroupLeadershipTerm next = leaderships.get(second);
+    assertThat(leaderships).filteredOn(GroupLeadershipTerm::tryBegin).containsExactly(old);
     assertThat(commit(first, "a", old)).succeedsWithin(ClusterNodeFixture.LIMIT);
     eventually("the successor to catch up", () -> contents(second).containsKey("a"));
 
     old.group().moveTo(node(second), () -> {});
     eventually("the next leadership", next::tryBegin);
 
-    assertThat(leaderships).filteredOn(GroupLeadership::serves).containsExactly(next);
+    assertThat(leaderships).filteredOn(GroupLeadershipTerm::serves).containsExactly(next);
     for (int at : List.of(first, second)) {
       assertThat(commit(at, "late", old))
           .failsWithin(ClusterNodeFixture.LIMIT)
@@ -360,7 +362,7 @@ final class MultiNodeGroupTest {
     assertThat(contents(second)).containsOnlyKeys("a", "b");
   }
 
-  private CompletionStage<Long> commit(int at, String key, GroupLeadership writer) {
+  private CompletionStage<Long> commit(int at, String key, GroupLeadershipTerm writer) {
     Index index = store(nodes.get(at).system).index("t");
     WriteBatch batch = new WriteBatch().put(index, key.getBytes(UTF_8), key.getBytes(UTF_8));
     return members.get(at).commitRoute().orElseThrow().commit(batch, writer.epoch().number());

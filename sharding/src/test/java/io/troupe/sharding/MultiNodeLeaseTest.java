@@ -6,7 +6,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseCommand;
-import io.troupe.actors.lease.LeaseParticipantView;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.LeaseNodeActor;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ final class MultiNodeLeaseTest {
   @TempDir Path dir;
   private final Deque<ClusterNodeFixture> nodes = new ArrayDeque<>();
   private final List<BlockingQueue<TimedReply>> replies = new ArrayList<>();
-  private LeaseParticipantView view = LeaseParticipantView.ALONE;
+  private LeaseGroupMembership view = LeaseGroupMembership.ALONE;
 
   @BeforeEach
   void start() throws Exception {
@@ -66,7 +66,7 @@ final class MultiNodeLeaseTest {
       seeds = new String[] {nodes.getFirst().address()};
       replies.add(new LinkedBlockingQueue<>());
     }
-    view = new LeaseParticipantView(1, members);
+    view = new LeaseGroupMembership(1, members);
   }
 
   @AfterEach

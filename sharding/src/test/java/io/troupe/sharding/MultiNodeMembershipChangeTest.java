@@ -11,10 +11,10 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.group.GroupMemberStorage;
+import io.troupe.lsm.group.GroupMemberStorageLifecycle;
 import io.troupe.lsm.group.GroupRanges;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.group.ReplicationGroupId;
-import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
@@ -191,7 +191,8 @@ final class MultiNodeMembershipChangeTest {
         .succeedsWithin(LIMIT)
         .isEqualTo(true);
     assertThat(contents(0)).isEmpty();
-    assertThat(GroupMemberStorage.exists(ReplicationGroupStore.of(store(0)), ID)).isFalse();
+    assertThat(GroupMemberStorageLifecycle.exists(ReplicationGroupBackingStore.of(store(0)), ID))
+        .isFalse();
     eventually(
         "the state at both", () -> contents(1).equals(written) && contents(2).equals(written));
   }

@@ -17,8 +17,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.GroupMemberStorageLifecycle;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.pekko.LsmStores;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -208,8 +208,9 @@ final class ReplicatedDirClusterTest {
   }
 
   private static boolean hasGroup(ClusterNodeFixture n) {
-    return GroupMemberStorage.exists(
-        ReplicationGroupStore.of(LsmStores.get(n.system).store()), ReplicationGroupIdFactory.DIR);
+    return GroupMemberStorageLifecycle.exists(
+        ReplicationGroupBackingStore.of(LsmStores.get(n.system).store()),
+        ReplicationGroupIdFactory.DIR);
   }
 
   @Test

@@ -4,7 +4,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.sharding.security.CapabilitySigner;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -32,11 +32,11 @@ final class SigningSecretsTest {
     CapabilitySigner ofHead = CapabilitySigner.start(head.system, head.id);
     CapabilitySigner ofOsd = CapabilitySigner.start(osd.system, osd.id);
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the OSD learns that there is no such secret",
         ClusterNodeFixture.LIMIT,
         () -> fails(ofOsd, head, Errno.ENOENT));
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the other node is refused",
         ClusterNodeFixture.LIMIT,
         () -> fails(ofHead, osd, Errno.EAGAIN));

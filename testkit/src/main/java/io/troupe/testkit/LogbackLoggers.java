@@ -15,7 +15,7 @@ public final class LogbackLoggers {
    * Returns a class's logger once logging is initialized, which another test may still be doing.
    */
   public static Logger of(Class<?> type) {
-    Eventually.holds(
+    TestConditionPoller.holds(
         "logging is set up",
         LIMIT,
         () -> LoggerFactory.getILoggerFactory() instanceof LoggerContext);

@@ -33,7 +33,7 @@ public final class SeededSimulationRunner {
    * @throws AssertionError with the seed that failed, and its failure as the cause
    */
   public static long each(long count, Run run) {
-    SeedRange seeds = selected(count);
+    SimulationSeedRange seeds = selected(count);
     firstFailure(seeds.first(), seeds.last(), run)
         .ifPresent(
             f -> {
@@ -43,18 +43,18 @@ public final class SeededSimulationRunner {
     return seeds.size();
   }
 
-  private static SeedRange selected(long count) {
+  private static SimulationSeedRange selected(long count) {
     Long only = Long.getLong("seed");
     if (only != null) {
-      return new SeedRange(only, only);
+      return new SimulationSeedRange(only, only);
     }
     Long requested = Long.getLong("seeds");
     if (requested != null) {
-      return new SeedRange(1, requested);
+      return new SimulationSeedRange(1, requested);
     }
-    return SuiteLength.isFull()
-        ? new SeedRange(1, count)
-        : SeedRange.sample(count, GitCheckout.FINGERPRINT);
+    return TestSizeSelector.isFull()
+        ? new SimulationSeedRange(1, count)
+        : SimulationSeedRange.sample(count, GitCheckout.FINGERPRINT);
   }
 
   /**

@@ -10,7 +10,7 @@ import java.util.List;
  * @param millis how long delegations may be used, counted from when the request was sent
  * @param recalls recalls that the holder may have missed
  */
-public record DelegationLease(long number, int millis, List<Recall> recalls) {
+public record DelegationLease(long number, int millis, List<DelegationRecall> recalls) {
   public DelegationLease {
     recalls = List.copyOf(recalls);
   }

@@ -1,6 +1,6 @@
 package io.troupe.actors.delegation;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 
 /**
@@ -14,7 +14,7 @@ import java.util.List;
  *     an older MRC replies
  */
 public record WriteBackBatchAck(
-    long upTo, List<String> conflicts, boolean isWelcome, @Added long refusedFrom) {
+    long upTo, List<String> conflicts, boolean isWelcome, @AddedInLaterRelease long refusedFrom) {
   public WriteBackBatchAck {
     conflicts = List.copyOf(conflicts);
   }

@@ -3,7 +3,7 @@
  * of a change before the change is acknowledged. {@link
  * io.troupe.actors.delegation.DelegationCacheKeys} identifies what it covers, {@link
  * io.troupe.actors.delegation.DelegationLease} is its lease, and a {@link
- * io.troupe.actors.delegation.Recall} revokes it.
+ * io.troupe.actors.delegation.DelegationRecall} revokes it.
  */
 @NullMarked
 package io.troupe.actors.delegation;

@@ -3,7 +3,7 @@ package io.troupe.actors.directory;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
@@ -24,7 +24,7 @@ public sealed interface DirServiceCommand {
       ServiceRecord service,
       ViewVersion known,
       ActorRef<DirectoryNews> replyTo,
-      @Added Optional<Instant> clock)
+      @AddedInLaterRelease Optional<Instant> clock)
       implements DirServiceCommand {
     /** Creates a heartbeat without the node's time. */
     public Heartbeat(ServiceRecord service, ViewVersion known, ActorRef<DirectoryNews> replyTo) {
@@ -52,7 +52,7 @@ public sealed interface DirServiceCommand {
       int metadataReplicas,
       int partitions,
       ActorRef<Result<VolumeRecord>> replyTo,
-      @Added long requestId)
+      @AddedInLaterRelease long requestId)
       implements DirServiceCommand {
     /** A request that must not be repeated. */
     public CreateVolume(

@@ -2,7 +2,7 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,8 +28,8 @@ public record DirectoryNews(
     List<VolumeRecord> volumes,
     List<VolumeId> goneVolumes,
     Optional<PartitionRecord> keepers,
-    @Added int protocol,
-    @Added List<OsdSet> sets) {
+    @AddedInLaterRelease int protocol,
+    @AddedInLaterRelease List<OsdSet> sets) {
   public DirectoryNews {
     sets = List.copyOf(sets);
     services = List.copyOf(services);

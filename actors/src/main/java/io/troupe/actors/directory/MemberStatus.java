@@ -1,7 +1,7 @@
 package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 
 /**
  * The replication progress of one member of a partition, a replica set or the DIR.
@@ -12,7 +12,11 @@ import io.troupe.actors.schema.Added;
  * @param isWitness whether it stores only the log and index of a replica set
  */
 public record MemberStatus(
-    NodeId node, boolean votes, int percent, @Added long secondsLeft, @Added boolean isWitness) {
+    NodeId node,
+    boolean votes,
+    int percent,
+    @AddedInLaterRelease long secondsLeft,
+    @AddedInLaterRelease boolean isWitness) {
   /** A member that is not a witness. */
   public MemberStatus(NodeId node, boolean votes, int percent, long secondsLeft) {
     this(node, votes, percent, secondsLeft, false);

@@ -4,7 +4,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -22,7 +22,10 @@ import java.util.stream.Stream;
  *     promoted to a replica; a replica has to leave the set before it can become a witness
  */
 public record OsdSet(
-    int number, PartitionRecord keepers, @Added boolean begins, @Added List<NodeId> witnesses) {
+    int number,
+    PartitionRecord keepers,
+    @AddedInLaterRelease boolean begins,
+    @AddedInLaterRelease List<NodeId> witnesses) {
   /** The names of all sets' indices in a node's store begin with this. */
   public static final String INDICES = "set-";
 

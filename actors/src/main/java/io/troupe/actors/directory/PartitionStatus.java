@@ -2,7 +2,7 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,8 +22,8 @@ public record PartitionStatus(
     long epoch,
     int view,
     List<MemberStatus> members,
-    @Added long bytes,
-    @Added Optional<Long> files) {
+    @AddedInLaterRelease long bytes,
+    @AddedInLaterRelease Optional<Long> files) {
   public PartitionStatus {
     members = List.copyOf(members);
   }

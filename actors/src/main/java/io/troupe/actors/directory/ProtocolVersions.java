@@ -6,9 +6,9 @@ package io.troupe.actors.directory;
  * nodes, and never goes back ({@link DirectoryView#protocol()}). A gateway-only node stops counting
  * after {@code troupe.osd.replace-after} offline.
  *
- * <p>A record that only gains {@link io.troupe.actors.schema.Added} components needs no new number.
- * A new message, a new variant of a sealed type and a new stored format do: they are sent and
- * written only once the cluster has reached their number.
+ * <p>A record that only gains {@link io.troupe.actors.schema.AddedInLaterRelease} components needs
+ * no new number. A new message, a new variant of a sealed type and a new stored format do: they are
+ * sent and written only once the cluster has reached their number.
  */
 public final class ProtocolVersions {
   /** The first version in which records can gain components. */

@@ -1,7 +1,7 @@
 package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,16 +32,16 @@ public record ServiceRecord(
     Optional<StreamEndpoint> stream,
     long capacityBytes,
     long freeBytes,
-    @Added Optional<Build> build,
-    @Added String zone,
-    @Added Optional<Long> onlyHere,
-    @Added Optional<Long> filesOnlyHere,
-    @Added int damagedObjects,
-    @Added int requestPort,
-    @Added Optional<String> stays,
-    @Added int loadMibPerSecond,
-    @Added int officePort,
-    @Added Optional<String> storageFault) {
+    @AddedInLaterRelease Optional<Build> build,
+    @AddedInLaterRelease String zone,
+    @AddedInLaterRelease Optional<Long> onlyHere,
+    @AddedInLaterRelease Optional<Long> filesOnlyHere,
+    @AddedInLaterRelease int damagedObjects,
+    @AddedInLaterRelease int requestPort,
+    @AddedInLaterRelease Optional<String> stays,
+    @AddedInLaterRelease int loadMibPerSecond,
+    @AddedInLaterRelease int officePort,
+    @AddedInLaterRelease Optional<String> storageFault) {
   /** An OSD with less than a tenth of its space free joins a set only if no other OSD can. */
   private static final int MIN_FREE_DIVISOR = 10;
 

@@ -1,6 +1,6 @@
 package io.troupe.actors.directory;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 
 /**
  * A registered node as the DIR sees it.
@@ -15,9 +15,9 @@ public record ServiceStatus(
     ServiceRecord record,
     boolean online,
     long silentMillis,
-    @Added long clockAheadSeconds,
-    @Added boolean drains,
-    @Added boolean gone) {
+    @AddedInLaterRelease long clockAheadSeconds,
+    @AddedInLaterRelease boolean drains,
+    @AddedInLaterRelease boolean gone) {
   /** Creates the status of a node that is neither draining nor lost. */
   public ServiceStatus(
       ServiceRecord record, boolean online, long silentMillis, long clockAheadSeconds) {

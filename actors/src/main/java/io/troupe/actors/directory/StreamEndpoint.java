@@ -1,6 +1,6 @@
 package io.troupe.actors.directory;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 
 /**
  * The addresses at which an OSD accepts object streams.
@@ -12,7 +12,7 @@ import io.troupe.actors.schema.Added;
  *     OSD of release 0.2 or earlier, which sends them to a port of the client
  */
 public record StreamEndpoint(
-    String hostId, String driverDirectory, String udp, @Added int responsePort) {
+    String hostId, String driverDirectory, String udp, @AddedInLaterRelease int responsePort) {
   /** An endpoint without a response port. */
   public StreamEndpoint(String hostId, String driverDirectory, String udp) {
     this(hostId, driverDirectory, udp, 0);

@@ -1,12 +1,12 @@
 package io.troupe.actors.file;
 
-import io.troupe.actors.ask.FailableRequest;
+import io.troupe.actors.ask.RequestWithErrorReply;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
-import io.troupe.actors.volume.LocationUpdateAck;
+import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
 import java.util.Optional;
@@ -18,7 +18,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 public sealed interface FileCommand {
   /** A command that gets a reply. */
-  sealed interface Asked extends FileCommand, FailableRequest {}
+  sealed interface Asked extends FileCommand, RequestWithErrorReply {}
 
   /**
    * Counts one more open by the session. The Volume entity sends it when its own open table is
@@ -70,7 +70,7 @@ public sealed interface FileCommand {
    * An OSD's report that its part of the file has migrated to another OSD. The reply follows when
    * the file's record is updated; ENOENT if the file is deleted.
    */
-  record Moved(OsdId from, ActorRef<Result<LocationUpdateAck>> replyTo) implements Asked {}
+  record Moved(OsdId from, ActorRef<Result<FileLocationUpdateAck>> replyTo) implements Asked {}
 
   /**
    * Migrates the data online to the given replica count, and replies with the progress. The caller

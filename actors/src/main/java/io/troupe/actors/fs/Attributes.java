@@ -1,6 +1,6 @@
 package io.troupe.actors.fs;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -29,8 +29,8 @@ public record Attributes(
     FileTime atime,
     FileTime mtime,
     FileTime ctime,
-    @Added Optional<FileTime> btime,
-    @Added List<Long> trees) {
+    @AddedInLaterRelease Optional<FileTime> btime,
+    @AddedInLaterRelease List<Long> trees) {
   /** The maximum file size. It keeps object numbers and sizes far from overflow. */
   public static final long MAX_SIZE_BYTES = 1L << 53;
 

@@ -1,6 +1,6 @@
 package io.troupe.actors.fs;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 
 /**
  * The user on whose behalf a request is made. New inodes get this owner and group.
@@ -8,7 +8,7 @@ import io.troupe.actors.schema.Added;
  * @param masked permission bits that umask(2) removed from the mode. They are restored if the
  *     directory has a default ACL
  */
-public record Caller(int uid, int gid, @Added int masked) {
+public record Caller(int uid, int gid, @AddedInLaterRelease int masked) {
   public static final Caller ROOT = new Caller(0, 0);
 
   public Caller {

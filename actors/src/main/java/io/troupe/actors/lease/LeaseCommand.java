@@ -18,13 +18,13 @@ public sealed interface LeaseCommand {
    */
   record Acquire(
       LeasedResourceId cell,
-      LeaseParticipantView view,
+      LeaseGroupMembership view,
       Duration duration,
       ActorRef<LeaseReply> replyTo)
       implements LeaseCommand {
     /** Creates a request for a single-member cell. */
     public Acquire(LeasedResourceId cell, Duration duration, ActorRef<LeaseReply> replyTo) {
-      this(cell, LeaseParticipantView.ALONE, duration, replyTo);
+      this(cell, LeaseGroupMembership.ALONE, duration, replyTo);
     }
   }
 
@@ -36,7 +36,7 @@ public sealed interface LeaseCommand {
    */
   record Hold(
       LeasedResourceId cell,
-      LeaseParticipantView view,
+      LeaseGroupMembership view,
       Duration duration,
       ActorRef<LeaseReply> watcher)
       implements LeaseCommand {}

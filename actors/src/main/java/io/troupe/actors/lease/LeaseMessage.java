@@ -15,7 +15,7 @@ public sealed interface LeaseMessage {
   /**
    * Paxos phase 1: requests a promise to ignore lower ballots, and the acceptor's last vote.
    *
-   * @param view version of the proposer's {@link LeaseParticipantView}
+   * @param view version of the proposer's {@link LeaseGroupMembership}
    * @param began when the round began, by the proposer's clock
    */
   record Prepare(LeasedResourceId cell, long view, PaxosBallot ballot, long began)

@@ -38,7 +38,7 @@ public final class LatencyRecordingReplyRef<T> implements ActorRef<Result<T>> {
    */
   public static <T> ActorRef<Result<T>> forwarded(ActorRef<Result<T>> ref) {
     if (ref instanceof LatencyRecordingReplyRef<T> metered) {
-      metered.stats.record(OperationOutcome.OK, System.nanoTime() - metered.startNanos);
+      metered.stats.record(OperationOutcomeCategory.OK, System.nanoTime() - metered.startNanos);
       return metered.target;
     }
     return ref;
@@ -49,10 +49,11 @@ public final class LatencyRecordingReplyRef<T> implements ActorRef<Result<T>> {
     long nanos = System.nanoTime() - startNanos;
     switch (result) {
       case Result.Ok<T> ok -> {
-        stats.record(OperationOutcome.OK, nanos);
+        stats.record(OperationOutcomeCategory.OK, nanos);
         onSuccess.accept(ok.value(), nanos);
       }
-      case Result.Failed<T> failed -> stats.record(OperationOutcome.of(failed.errno()), nanos);
+      case Result.Failed<T> failed ->
+          stats.record(OperationOutcomeCategory.of(failed.errno()), nanos);
     }
     target.tell(result);
   }

@@ -14,18 +14,19 @@ public final class OperationStats {
     0.0001, 0.0005, 0.002, 0.01, 0.05, 0.25, 1, 5, 30, Double.POSITIVE_INFINITY
   };
 
-  private final Map<OperationOutcome, LongAdder> outcomes = new EnumMap<>(OperationOutcome.class);
+  private final Map<OperationOutcomeCategory, LongAdder> outcomes =
+      new EnumMap<>(OperationOutcomeCategory.class);
   private final LongAdder[] buckets = new LongAdder[BOUNDS_SECONDS.length];
   private final LongAdder totalMicros = new LongAdder();
 
   OperationStats() {
     Arrays.setAll(buckets, i -> new LongAdder());
-    for (OperationOutcome outcome : OperationOutcome.values()) {
+    for (OperationOutcomeCategory outcome : OperationOutcomeCategory.values()) {
       outcomes.put(outcome, new LongAdder());
     }
   }
 
-  public void record(OperationOutcome outcome, long nanos) {
+  public void record(OperationOutcomeCategory outcome, long nanos) {
     double seconds = nanos / 1e9;
     int bucket = 0;
     while (seconds > BOUNDS_SECONDS[bucket]) {
@@ -36,7 +37,7 @@ public final class OperationStats {
     Objects.requireNonNull(outcomes.get(outcome)).increment();
   }
 
-  public long count(OperationOutcome outcome) {
+  public long count(OperationOutcomeCategory outcome) {
     return Objects.requireNonNull(outcomes.get(outcome)).sum();
   }
 

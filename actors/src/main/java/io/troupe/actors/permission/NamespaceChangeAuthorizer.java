@@ -1,9 +1,9 @@
 package io.troupe.actors.permission;
 
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
-import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.access.PermissionBits;
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  * @param uid the calling user, as the client numbers users; empty for any user of the key
  */
 public record NamespaceChangeAuthorizer(
-    KeyPermissions grant, OptionalInt uid, InodeLookup inodeLookup) {
+    ClientKeyPermissions grant, OptionalInt uid, InodeLookup inodeLookup) {
   /** The source of inode permissions. */
   public interface InodeLookup {
     /**
@@ -64,7 +64,7 @@ public record NamespaceChangeAuthorizer(
     return switch (change) {
       case VolumeCommand.CreateFile c -> create(c);
       case VolumeCommand.MakeNode c when isDevice(c.mode()) && !identityOf(c.caller()).isRoot() ->
-          AsyncResults.failed(Errno.EPERM, "only root can create device nodes");
+          AsyncResultCombinators.failed(Errno.EPERM, "only root can create device nodes");
       case VolumeCommand.MakeNode c ->
           authorizeNewInode(
               c.parent(),
@@ -92,7 +92,7 @@ public record NamespaceChangeAuthorizer(
                   new VolumeCommand.MakeSymlink(
                       c.parent(), c.name(), c.target(), caller, c.replyTo()));
       case VolumeCommand.Link c ->
-          AsyncResults.then(
+          AsyncResultCombinators.then(
               checkWritable(identity, c.newParent(), Name.NONE),
               directory ->
                   checkInode(
@@ -105,13 +105,13 @@ public record NamespaceChangeAuthorizer(
                                   identity, file, PermissionBits.READ | PermissionBits.WRITE)
                               && !PosixPermissions.isPrivilegedFor(identity, file.attributes())));
       case VolumeCommand.Unlink c ->
-          AsyncResults.then(
+          AsyncResultCombinators.then(
               authorizeRemoval(identity, c.parent(), c.name(), false),
-              observed -> AsyncResults.ok(new AuthorizedChange(c, observed)));
+              observed -> AsyncResultCombinators.ok(new AuthorizedChange(c, observed)));
       case VolumeCommand.RemoveDirectory c ->
-          AsyncResults.then(
+          AsyncResultCombinators.then(
               authorizeRemoval(identity, c.parent(), c.name(), false),
-              observed -> AsyncResults.ok(new AuthorizedChange(c, observed)));
+              observed -> AsyncResultCombinators.ok(new AuthorizedChange(c, observed)));
       case VolumeCommand.Rename c -> rename(identity, c);
       case VolumeCommand.SetAttributes c -> setAttributes(identity, c);
       case VolumeCommand.ReportSize c ->
@@ -122,7 +122,7 @@ public record NamespaceChangeAuthorizer(
               Errno.EACCES,
               file -> PosixPermissions.may(identity, file, PermissionBits.WRITE));
       case VolumeCommand.SetXattr c ->
-          AsyncResults.then(
+          AsyncResultCombinators.then(
               checkInode(
                   identity,
                   c.inode(),
@@ -137,7 +137,7 @@ public record NamespaceChangeAuthorizer(
               c,
               deniedXattr(c.name()),
               file -> PosixPermissions.mayChangeXattr(identity, file, c.name(), true));
-      case VolumeCommand.Retire c -> AsyncResults.denied("");
+      case VolumeCommand.Retire c -> AsyncResultCombinators.denied("");
     };
   }
 
@@ -145,10 +145,10 @@ public record NamespaceChangeAuthorizer(
   public CompletionStage<Result<InodePermissions>> authorizeWrite(long inode) {
     UserIdentity identity = UserIdentity.of(grant, uid);
     return grant.writes()
-        ? AsyncResults.then(
+        ? AsyncResultCombinators.then(
             inodeLookup.find(identity, inode, Name.NONE),
             found ->
-                AsyncResults.okIf(
+                AsyncResultCombinators.okIf(
                     PosixPermissions.may(identity, found, PermissionBits.WRITE),
                     found,
                     Errno.EACCES))
@@ -156,7 +156,7 @@ public record NamespaceChangeAuthorizer(
   }
 
   public static <T> CompletionStage<Result<T>> readOnly() {
-    return AsyncResults.failed(Errno.EROFS, "this client's key allows no changes");
+    return AsyncResultCombinators.failed(Errno.EROFS, "this client's key allows no changes");
   }
 
   private static Errno deniedXattr(Name name) {
@@ -187,33 +187,34 @@ public record NamespaceChangeAuthorizer(
       VolumeCommand.Change change,
       Errno errno,
       Predicate<InodePermissions> rule) {
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         inodeLookup.find(identity, inode, Name.NONE),
-        found -> AsyncResults.okIf(rule.test(found), new AuthorizedChange(change), errno));
+        found ->
+            AsyncResultCombinators.okIf(rule.test(found), new AuthorizedChange(change), errno));
   }
 
   private CompletionStage<Result<InodePermissions>> checkWritable(
       UserIdentity identity, long directory, Name name) {
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         inodeLookup.find(identity, directory, name),
         found ->
-            AsyncResults.okIf(
+            AsyncResultCombinators.okIf(
                 PosixPermissions.may(identity, found, WRITE_INTO), found, Errno.EACCES));
   }
 
   private CompletionStage<Result<AuthorizedChange>> authorizeNewInode(
       long parent, Caller caller, BiFunction<Attributes, Caller, VolumeCommand.Change> change) {
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         checkWritable(identityOf(caller), parent, Name.NONE),
         directory ->
-            AsyncResults.ok(
+            AsyncResultCombinators.ok(
                 new AuthorizedChange(change.apply(directory.attributes(), toCluster(caller)))));
   }
 
   /** Authorizes a create. If the file exists, search permission on the directory is enough. */
   private CompletionStage<Result<AuthorizedChange>> create(VolumeCommand.CreateFile c) {
     UserIdentity identity = identityOf(c.caller());
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         inodeLookup.find(identity, c.parent(), c.name()),
         directory -> {
           VolumeCommand.Change create =
@@ -226,12 +227,12 @@ public record NamespaceChangeAuthorizer(
                   c.opener(),
                   c.replyTo());
           if (grant().writes() && PosixPermissions.may(identity, directory, WRITE_INTO)) {
-            return AsyncResults.ok(new AuthorizedChange(create));
+            return AsyncResultCombinators.ok(new AuthorizedChange(create));
           }
           boolean exists =
               directory.target() != 0
                   && PosixPermissions.may(identity, directory, PermissionBits.SEARCH);
-          return AsyncResults.okIf(
+          return AsyncResultCombinators.okIf(
               exists,
               new AuthorizedChange(
                   create,
@@ -247,7 +248,7 @@ public record NamespaceChangeAuthorizer(
    */
   private CompletionStage<Result<List<DentryPrecondition>>> authorizeRemoval(
       UserIdentity identity, long parent, Name name, boolean moves) {
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         checkWritable(identity, parent, name),
         directory -> {
           boolean isSticky = PosixPermissions.isStickyFor(identity, directory.attributes());
@@ -256,7 +257,7 @@ public record NamespaceChangeAuthorizer(
                   ? List.of(new DentryPrecondition(parent, name, directory.target()))
                   : List.of();
           if (directory.target() == 0 || !(isSticky || (moves && !identity.isRoot()))) {
-            return AsyncResults.ok(observed);
+            return AsyncResultCombinators.ok(observed);
           }
           return inodeLookup
               .findUnchecked(directory.target())
@@ -264,13 +265,13 @@ public record NamespaceChangeAuthorizer(
                   found -> {
                     if (!(found
                         instanceof Result.Ok<InodePermissions>(InodePermissions permissions))) {
-                      return AsyncResults.failed(
+                      return AsyncResultCombinators.failed(
                           Errno.EAGAIN, "the inode of " + name + " is temporarily unavailable");
                     }
                     if (isSticky && !identity.owns(permissions.attributes())) {
-                      return AsyncResults.failed(Errno.EPERM, "");
+                      return AsyncResultCombinators.failed(Errno.EPERM, "");
                     }
-                    return AsyncResults.okIf(
+                    return AsyncResultCombinators.okIf(
                         !moves
                             || !permissions.attributes().isDirectory()
                             || PosixPermissions.may(identity, permissions, PermissionBits.WRITE),
@@ -283,24 +284,25 @@ public record NamespaceChangeAuthorizer(
   private CompletionStage<Result<AuthorizedChange>> rename(
       UserIdentity identity, VolumeCommand.Rename c) {
     if (c.mode().leavesWhiteout() && !identity.isRoot()) {
-      return AsyncResults.failed(Errno.EPERM, "only root can create whiteouts (RENAME_WHITEOUT)");
+      return AsyncResultCombinators.failed(
+          Errno.EPERM, "only root can create whiteouts (RENAME_WHITEOUT)");
     }
     boolean moves = c.parent() != c.newParent();
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         authorizeRemoval(identity, c.parent(), c.name(), moves),
         from ->
-            AsyncResults.then(
+            AsyncResultCombinators.then(
                 authorizeRemoval(
                     identity, c.newParent(), c.newName(), moves && c.mode() == RenameMode.EXCHANGE),
                 to ->
-                    AsyncResults.ok(
+                    AsyncResultCombinators.ok(
                         new AuthorizedChange(
                             c, Stream.concat(from.stream(), to.stream()).toList()))));
   }
 
   private CompletionStage<Result<AuthorizedChange>> setAttributes(
       UserIdentity identity, VolumeCommand.SetAttributes c) {
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         inodeLookup.find(identity, c.inode(), Name.NONE),
         found -> {
           Attributes a = found.attributes();
@@ -310,7 +312,7 @@ public record NamespaceChangeAuthorizer(
                   .orElse(Optional.of(c.change()))
                   .filter(wanted -> PosixPermissions.mayChange(identity, found, wanted));
           if (change.isEmpty()) {
-            return AsyncResults.failed(Errno.EPERM, "");
+            return AsyncResultCombinators.failed(Errno.EPERM, "");
           }
           AttributeChange wanted = change.get();
           AttributeChange allowed =
@@ -319,7 +321,7 @@ public record NamespaceChangeAuthorizer(
                   : wanted.withMode(
                       PosixPermissions.modeFor(
                           identity, wanted.mode().getAsInt(), wanted.gid().orElse(a.gid())));
-          return AsyncResults.ok(
+          return AsyncResultCombinators.ok(
               new AuthorizedChange(
                   new VolumeCommand.SetAttributes(c.inode(), allowed, c.replyTo())));
         });
@@ -332,10 +334,10 @@ public record NamespaceChangeAuthorizer(
             .map(r -> r.toCluster(c.value()))
             .orElse(Optional.of(c.value()));
     return value.isEmpty()
-        ? AsyncResults.failed(
+        ? AsyncResultCombinators.failed(
             Errno.EINVAL,
             "the ACL is malformed, or names an id that this client's key does not map uniquely")
-        : AsyncResults.ok(
+        : AsyncResultCombinators.ok(
             new AuthorizedChange(
                 new VolumeCommand.SetXattr(
                     c.inode(), c.name(), value.get(), c.mode(), c.replyTo())));

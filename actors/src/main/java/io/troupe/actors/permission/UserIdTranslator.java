@@ -1,6 +1,6 @@
 package io.troupe.actors.permission;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.delegation.ExclusiveDelegationGrant;
 import io.troupe.actors.fs.Acl;
@@ -20,7 +20,7 @@ import java.util.OptionalInt;
  * @param fallbackGroup the group of inodes that a mapped user creates with an unmapped gid
  */
 public record UserIdTranslator(UidGidMap uids, UidGidMap gids, int fallbackGroup) {
-  public static Optional<UserIdTranslator> of(KeyPermissions grant) {
+  public static Optional<UserIdTranslator> of(ClientKeyPermissions grant) {
     return grant
         .users()
         .map(

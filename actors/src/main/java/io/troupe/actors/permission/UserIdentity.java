@@ -1,6 +1,6 @@
 package io.troupe.actors.permission;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.fs.Attributes;
 import java.util.OptionalInt;
@@ -22,11 +22,11 @@ public record UserIdentity(String name, IntPredicate users, IntPredicate groups)
    *
    * @param uid the client-side uid
    */
-  public static UserIdentity of(KeyPermissions grant, OptionalInt uid) {
+  public static UserIdentity of(ClientKeyPermissions grant, OptionalInt uid) {
     if (grant.users().isEmpty()) {
       return ROOT;
     }
-    KeyPermissions.Users all = grant.users().get();
+    ClientKeyPermissions.Users all = grant.users().get();
     if (uid.isEmpty()) {
       return new UserIdentity("any", all.uids()::reaches, all.gids()::reaches);
     }

@@ -1,6 +1,6 @@
 package io.troupe.actors.quota;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 
 /**
  * A partition's reply to the first partition's request to return all unused quota.
@@ -11,7 +11,7 @@ import io.troupe.actors.schema.Added;
  * @param vouchedFiles the part of that held by allowances and recently unlinked files
  */
 public record QuotaReclaimReply(
-    Amount total, Amount taken, long vouchedBytes, @Added long vouchedFiles) {
+    Amount total, Amount taken, long vouchedBytes, @AddedInLaterRelease long vouchedFiles) {
   public Amount vouched() {
     return new Amount(vouchedBytes, vouchedFiles);
   }

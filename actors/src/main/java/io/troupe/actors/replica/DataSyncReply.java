@@ -1,6 +1,6 @@
 package io.troupe.actors.replica;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 
 /**
  * The reply to a sync.
@@ -12,7 +12,8 @@ import io.troupe.actors.schema.Added;
  * @param takesRewrites whether lost writes can be {@linkplain
  *     io.troupe.actors.stream.ObjectRequest.Rewrite replayed}
  */
-public record DataSyncReply(long incarnation, long boot, @Added boolean takesRewrites) {
+public record DataSyncReply(
+    long incarnation, long boot, @AddedInLaterRelease boolean takesRewrites) {
   /** Matches no incarnation of any OSD, so all unsynced writes count as lost. */
   public static final DataSyncReply UNKNOWN = new DataSyncReply(0, 0);
 

@@ -5,7 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import java.time.Duration;
 import java.util.List;
@@ -89,7 +89,9 @@ public sealed interface ReplicaCommand {
    *     repair bad ones. Older releases ignore it
    */
   record FindExtents(
-      long fromObject, ActorRef<Result<ReplicaExtents>> replyTo, @Added boolean checks)
+      long fromObject,
+      ActorRef<Result<ReplicaExtents>> replyTo,
+      @AddedInLaterRelease boolean checks)
       implements ReplicaCommand {
     public FindExtents(long fromObject, ActorRef<Result<ReplicaExtents>> replyTo) {
       this(fromObject, replyTo, false);
@@ -101,7 +103,7 @@ public sealed interface ReplicaCommand {
    *
    * @param more further ranges of the same segment
    */
-  record Free(long offset, long lengthBytes, @Added List<ByteRange> more)
+  record Free(long offset, long lengthBytes, @AddedInLaterRelease List<ByteRange> more)
       implements ReplicaCommand {
     public Free {
       more = List.copyOf(more);
@@ -150,7 +152,10 @@ public sealed interface ReplicaCommand {
    *     another part is migrating to this target
    */
   record Receive(
-      int number, int truncateEpoch, ActorRef<Result<Done>> replyTo, @Added Optional<OsdId> from)
+      int number,
+      int truncateEpoch,
+      ActorRef<Result<Done>> replyTo,
+      @AddedInLaterRelease Optional<OsdId> from)
       implements ReplicaCommand {}
 
   /**
@@ -168,7 +173,8 @@ public sealed interface ReplicaCommand {
       implements ReplicaCommand {}
 
   /** Sent by the source to abort a migration attempt and all earlier ones. */
-  record Discard(int number, ActorRef<Result<Done>> replyTo, @Added Optional<OsdId> from)
+  record Discard(
+      int number, ActorRef<Result<Done>> replyTo, @AddedInLaterRelease Optional<OsdId> from)
       implements ReplicaCommand {}
 
   /**

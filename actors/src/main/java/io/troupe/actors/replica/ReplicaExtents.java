@@ -1,6 +1,6 @@
 package io.troupe.actors.replica;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 
 /**
@@ -19,11 +19,11 @@ import java.util.List;
 public record ReplicaExtents(
     List<Extent> extents,
     long nextObject,
-    @Added boolean checked,
-    @Added long bytes,
-    @Added long mended,
-    @Added int damaged,
-    @Added long notCompared) {
+    @AddedInLaterRelease boolean checked,
+    @AddedInLaterRelease long bytes,
+    @AddedInLaterRelease long mended,
+    @AddedInLaterRelease int damaged,
+    @AddedInLaterRelease long notCompared) {
   public ReplicaExtents(List<Extent> extents, long nextObject) {
     this(extents, nextObject, false, 0, 0, 0, 0);
   }

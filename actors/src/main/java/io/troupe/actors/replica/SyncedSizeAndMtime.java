@@ -7,7 +7,7 @@ import io.troupe.actors.fs.FileTime;
  * file's size from it if the writer dies before its next report.
  *
  * @param position the end of the furthest write, as an {@link
- *     io.troupe.actors.stream.FilePositionCodec}
+ *     io.troupe.actors.stream.PackedFileOffsetCodec}
  * @param mtime the time of the latest write
  */
 public record SyncedSizeAndMtime(int truncateEpoch, long position, FileTime mtime) {

@@ -1,6 +1,6 @@
 package io.troupe.actors.security;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.Role;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  *     without a grant is trusted like a node
  */
 public record CertificateSubject(
-    String name, Set<Role> roles, String id, Optional<KeyPermissions> grant) {
+    String name, Set<Role> roles, String id, Optional<ClientKeyPermissions> grant) {
   private static final String NAME = "[A-Za-z0-9][A-Za-z0-9._-]{0,63}";
   private static final String ROLE = "(?:dir|mrc|osd|gateway)";
   private static final String CLIENT = "client";
@@ -49,7 +49,7 @@ public record CertificateSubject(
   }
 
   /** Creates the subject of an untrusted client, with a new id. */
-  public static CertificateSubject newUntrustedClient(String name, KeyPermissions grant) {
+  public static CertificateSubject newUntrustedClient(String name, ClientKeyPermissions grant) {
     return new CertificateSubject(
         name, Set.of(), withNewId(name, Set.of()).id(), Optional.of(grant));
   }
@@ -73,7 +73,7 @@ public record CertificateSubject(
                   m.group(1),
                   roles(m.group(2)),
                   m.group(4),
-                  Optional.ofNullable(m.group(3)).map(KeyPermissions::parse)))
+                  Optional.ofNullable(m.group(3)).map(ClientKeyPermissions::parse)))
           : Optional.empty();
     } catch (IllegalArgumentException e) {
       return Optional.empty();

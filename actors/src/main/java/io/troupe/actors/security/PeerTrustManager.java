@@ -1,6 +1,6 @@
 package io.troupe.actors.security;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -67,7 +67,7 @@ public final class PeerTrustManager extends X509ExtendedTrustManager {
     try {
       SSLContext context = SSLContext.getInstance(PROTOCOLS[0]);
       context.init(
-          own.stream().map(SingleKeyManager::new).toArray(KeyManager[]::new),
+          own.stream().map(SingleCertificateKeyManager::new).toArray(KeyManager[]::new),
           new TrustManager[] {this},
           null);
       return context;
@@ -152,7 +152,7 @@ public final class PeerTrustManager extends X509ExtendedTrustManager {
     loginCertificate =
         presented
             .flatMap(CertificateSubject::grant)
-            .filter(KeyPermissions::isLogin)
+            .filter(ClientKeyPermissions::isLogin)
             .map(grant -> chain[0]);
     peerSubject = presented;
     authenticated = true;

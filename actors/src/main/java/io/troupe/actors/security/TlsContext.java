@@ -1,6 +1,6 @@
 package io.troupe.actors.security;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.util.HashMap;
@@ -139,7 +139,7 @@ public final class TlsContext extends Setup {
   }
 
   /** Returns this process's grant, if it is an untrusted client. */
-  public Optional<KeyPermissions> grant() {
+  public Optional<ClientKeyPermissions> grant() {
     return mode.connectsWithTls()
         ? key.flatMap(TlsCredentials::subject).flatMap(CertificateSubject::grant)
         : Optional.empty();

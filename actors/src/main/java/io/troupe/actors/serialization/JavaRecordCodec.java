@@ -4,7 +4,7 @@ import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.Serializer;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * calls the canonical constructor, so its validation also applies to received data.
  *
  * <p>A record is prefixed with its length, so a reader can skip unknown components and detect
- * missing ones: see {@link Added}. {@link SerializationFormat} 1 has no lengths.
+ * missing ones: see {@link AddedInLaterRelease}. {@link SerializationFormat} 1 has no lengths.
  */
 final class JavaRecordCodec extends Serializer<Object> {
   /** How a component is written, decided once from its static type. */
@@ -67,7 +67,7 @@ final class JavaRecordCodec extends Serializer<Object> {
   private final SerializationFormat format;
   private final ComponentKind[] kinds;
 
-  /** The number of components without {@link Added}. */
+  /** The number of components without {@link AddedInLaterRelease}. */
   private final int originalCount;
 
   /** Bytes left free for the length: a guess, so that long records are seldom moved. */
@@ -160,18 +160,18 @@ final class JavaRecordCodec extends Serializer<Object> {
   private int countOriginal(RecordComponent[] components) {
     int count = 0;
     for (int i = 0; i < components.length; i++) {
-      if (!components[i].isAnnotationPresent(Added.class)) {
+      if (!components[i].isAnnotationPresent(AddedInLaterRelease.class)) {
         if (count < i) {
           throw new SerializationException(
               type.getName()
                   + "."
                   + components[i].getName()
-                  + " follows an @Added component, so it must be @Added too");
+                  + " follows an @AddedInLaterRelease component, so it must be @AddedInLaterRelease too");
         }
         count++;
       } else if (emptyValue(kinds[i]) == null) {
         throw new SerializationException(
-            "%s.%s is @Added, but %s has no empty value: use an Optional"
+            "%s.%s is @AddedInLaterRelease, but %s has no empty value: use an Optional"
                 .formatted(type.getName(), components[i].getName(), componentTypes[i].getName()));
       }
     }

@@ -118,12 +118,12 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     Kryo kryo = new Kryo();
     kryo.setRegistrationRequired(true);
     kryo.setReferences(false);
-    kryo.register(Name.class, new FileNameCodec(valueCodec), NAME_ID);
+    kryo.register(Name.class, new FileNameKryoSerializer(valueCodec), NAME_ID);
     registrations.forEach(
         (type, id) ->
             kryo.register(
                 type,
-                new LazyCodec(
+                new LazyKryoSerializer(
                     type,
                     () ->
                         type.isEnum()
@@ -244,7 +244,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
 
   /** Deserializes a request from a client that must not refer to actors of the cluster. */
   public Object fromBinary(
-      byte[] request, ActorRef<?> replyTo, ProxyActorResolver proxyActorResolver) {
+      byte[] request, ActorRef<?> replyTo, ClientActorProxyResolver proxyActorResolver) {
     try {
       return fromBinary(request, replyTo, Optional.of(proxyActorResolver));
     } catch (StackOverflowError e) {
@@ -253,7 +253,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   }
 
   private Object fromBinary(
-      byte[] request, ActorRef<?> replyTo, Optional<ProxyActorResolver> others) {
+      byte[] request, ActorRef<?> replyTo, Optional<ClientActorProxyResolver> others) {
     if (request.length == 0
         || SerializationFormat.of(request[0]) != SerializationFormat.WITH_LENGTHS) {
       throw new SerializationException("empty request or unsupported format");

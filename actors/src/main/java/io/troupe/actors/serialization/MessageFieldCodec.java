@@ -211,7 +211,7 @@ final class MessageFieldCodec {
 
   /** Sets the resolver for all other actor addresses in the next object. */
   @SuppressWarnings("unchecked")
-  static void setProxies(Kryo kryo, ProxyActorResolver proxies) {
+  static void setProxies(Kryo kryo, ClientActorProxyResolver proxies) {
     kryo.getGraphContext().put(PROXIES_KEY, proxies);
   }
 
@@ -235,7 +235,7 @@ final class MessageFieldCodec {
   ActorRef<?> readActor(Kryo kryo, Input in) {
     String text = readText(in);
     if (!text.isEmpty()) {
-      return proxies(kryo) instanceof ProxyActorResolver proxies
+      return proxies(kryo) instanceof ClientActorProxyResolver proxies
           ? proxies.resolve(text)
           : resolver().resolveActorRef(text);
     }

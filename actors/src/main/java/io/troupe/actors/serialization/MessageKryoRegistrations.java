@@ -1,20 +1,20 @@
 package io.troupe.actors.serialization;
 
+import io.troupe.actors.access.CapabilitySigningKeyRequest;
 import io.troupe.actors.access.InodePermissions;
-import io.troupe.actors.access.SigningKeyRequest;
 import io.troupe.actors.access.WriteBackAuthorizationContext;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.delegation.DelegationLease;
+import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.delegation.ExclusiveDelegationGrant;
-import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.ReservedInodeRange;
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.KeepersStatus;
-import io.troupe.actors.directory.LeadershipTransfer;
+import io.troupe.actors.directory.LeadershipTransferRequest;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionChange;
@@ -49,9 +49,9 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.lease.Lease;
 import io.troupe.actors.lease.LeaseCommand;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseMessage;
 import io.troupe.actors.lease.LeaseMessageBatch;
-import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.actors.lease.PaxosBallot;
 import io.troupe.actors.locks.FileLockReply;
@@ -62,10 +62,10 @@ import io.troupe.actors.notice.Notice;
 import io.troupe.actors.notice.Notices;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.quota.QuotaGrantReply;
 import io.troupe.actors.quota.QuotaReclaimReply;
-import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.WriteQuotaVoucher;
 import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.DataSyncReply;
@@ -82,9 +82,9 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.transaction.AncestorWalkResult;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.BufferedMetadataChange;
@@ -92,15 +92,15 @@ import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.actors.volume.DentryScanPage;
 import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.FileScanPage;
-import io.troupe.actors.volume.LocationUpdateAck;
+import io.troupe.actors.volume.InodeNameLookupResult;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.Requester;
-import io.troupe.actors.volume.ReverseLookupResult;
 import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.SubtreeHardLinkCount;
 import io.troupe.actors.volume.VolumeCommand;
@@ -230,7 +230,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         LeaseReply.Lost.class,
         LeaseReply.Wanted.class,
         LeaseReply.Closed.class,
-        LeaseParticipantView.class,
+        LeaseGroupMembership.class,
         LeaseMessageBatch.class,
         LeaseReply.Outdated.class);
     r.addAll(
@@ -257,7 +257,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         DirServiceCommand.ChangePartition.class,
         DirServiceCommand.GetPartitions.class,
         DirServiceCommand.ReportPartitions.class,
-        LeadershipTransfer.class,
+        LeadershipTransferRequest.class,
         PendingLeadershipTransfers.class,
         DirServiceCommand.ChangeKeepers.class,
         DirServiceCommand.GetKeepers.class,
@@ -282,12 +282,12 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         PrepareVote.Ready.class,
         PrepareVote.Held.class,
         TransactionId.class,
-        ParticipantOperation.Entry.class,
-        ParticipantOperation.Make.class,
-        ParticipantOperation.Link.class,
-        ParticipantOperation.Unlink.class,
-        ParticipantOperation.RemoveDirectory.class,
-        ParticipantOperation.Move.class,
+        TransactionParticipantOperation.Entry.class,
+        TransactionParticipantOperation.Make.class,
+        TransactionParticipantOperation.Link.class,
+        TransactionParticipantOperation.Unlink.class,
+        TransactionParticipantOperation.RemoveDirectory.class,
+        TransactionParticipantOperation.Move.class,
         AncestorWalkResult.To.class,
         AncestorWalkResult.Held.class,
         VolumeCommand.Retire.class);
@@ -310,7 +310,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         LeaseMessage.GivenBack.class);
     r.addAll(
         540,
-        LocationUpdateAck.class,
+        FileLocationUpdateAck.class,
         MigrationSourceOsd.class,
         ReplicaCommand.SyncOf.class,
         VolumeCommand.FindFiles.class,
@@ -328,15 +328,15 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         VolumeCommand.FindLock.class,
         SessionEvent.LocksWanted.class,
         VolumeCommand.FindName.class,
-        ReverseLookupResult.class);
+        InodeNameLookupResult.class);
     r.addAll(
         600,
         VolumeCommand.Held.class,
         VolumeCommand.RenewTerm.class,
         VolumeCommand.EndTerm.class,
         DelegationLease.class,
-        Recall.class,
-        Recall.Cause.class,
+        DelegationRecall.class,
+        DelegationRecall.Cause.class,
         SessionEvent.Recalled.class,
         VolumeCommand.Watch.class,
         Notices.class,
@@ -390,7 +390,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         AuditPage.class,
         VolumeCommand.Audit.class,
         VolumeCommand.ReadAudit.class,
-        SigningKeyRequest.class);
+        CapabilitySigningKeyRequest.class);
     r.addAll(840, ReplicaCommand.CheckCopy.class, ReplicaScrubResult.class);
     r.addAll(
         920,
@@ -402,7 +402,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
     r.addAll(
         720,
         WriteBackAuthorizationContext.class,
-        QuotaScope.class,
+        InodeQuotaOwnership.class,
         VolumeCommand.GetReservation.class,
         VolumeCommand.Allow.class,
         VolumeCommand.ReturnAllowances.class,

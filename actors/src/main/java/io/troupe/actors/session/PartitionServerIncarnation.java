@@ -1,7 +1,7 @@
 package io.troupe.actors.session;
 
 import io.troupe.actors.id.MasterEpoch;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
@@ -13,7 +13,8 @@ import java.time.temporal.ChronoUnit;
  * @param toldMicros the MRC's clock when it sent this value, in microseconds since 1970; 0 if not
  *     given
  */
-public record PartitionServerIncarnation(MasterEpoch epoch, long number, @Added long toldMicros) {
+public record PartitionServerIncarnation(
+    MasterEpoch epoch, long number, @AddedInLaterRelease long toldMicros) {
   public PartitionServerIncarnation(MasterEpoch epoch, long number) {
     this(epoch, number, 0);
   }

@@ -1,6 +1,6 @@
 package io.troupe.actors.session;
 
-import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
@@ -18,6 +18,6 @@ public sealed interface SessionEvent {
    */
   record LocksWanted(FileId file) implements SessionEvent {}
 
-  /** See {@link Recall}. */
-  record Recalled(PartitionId partition, Recall recall) implements SessionEvent {}
+  /** See {@link DelegationRecall}. */
+  record Recalled(PartitionId partition, DelegationRecall recall) implements SessionEvent {}
 }

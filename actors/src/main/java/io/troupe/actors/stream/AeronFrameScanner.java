@@ -13,8 +13,9 @@ import io.aeron.logbuffer.FrameDescriptor;
 import org.agrona.DirectBuffer;
 
 /**
- * Finds the boundaries in a buffer of Aeron's frames (not of {@link FrameHeader}s): where a sender
- * has to start another system call, and where a receiver has to start another packet.
+ * Finds the boundaries in a buffer of Aeron's frames (not of {@link ObjectStreamFrameHeader}s):
+ * where a sender has to start another system call, and where a receiver has to start another
+ * packet.
  */
 final class AeronFrameScanner {
   private AeronFrameScanner() {}

@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's connection to one OSD. It sets up the Aeron streams for a {@link
- * StreamClientProtocol}, which queues requests meanwhile. Except for {@link #submit}, only the
- * client's polling thread may use it.
+ * A client's connection to one OSD. It sets up the Aeron streams for an {@link
+ * ObjectStreamClientProtocol}, which queues requests meanwhile. Except for {@link #submit}, only
+ * the client's polling thread may use it.
  */
 final class AeronOsdLink implements OsdLink {
   private static final int FRAGMENTS_PER_POLL = 64;
@@ -38,11 +38,12 @@ final class AeronOsdLink implements OsdLink {
   private final CompletableFuture<OsdStreamRoute> routing;
   private final PollerIdleStrategy poller;
   private final UnreachableOsdLogger unreachable;
-  private final StreamClientProtocol protocol;
+  private final ObjectStreamClientProtocol protocol;
   private final FrameAssembler frameAssembler;
-  private final StreamSettings settings;
+  private final ObjectStreamSettings settings;
   private final int replyStream =
-      ThreadLocalRandom.current().nextInt(FrameHeader.FIRST_REPLY_STREAM, Integer.MAX_VALUE);
+      ThreadLocalRandom.current()
+          .nextInt(ObjectStreamFrameHeader.FIRST_REPLY_STREAM, Integer.MAX_VALUE);
 
   private Phase phase = Phase.ROUTING;
   private @Nullable OsdStreamRoute route;
@@ -76,7 +77,7 @@ final class AeronOsdLink implements OsdLink {
       long client,
       long number,
       StreamEndpoint osd,
-      StreamSettings settings,
+      ObjectStreamSettings settings,
       CompletableFuture<OsdStreamRoute> routing,
       PollerIdleStrategy poller,
       UnreachableOsdLogger unreachable) {
@@ -86,8 +87,8 @@ final class AeronOsdLink implements OsdLink {
     this.poller = poller;
     this.settings = settings;
     this.protocol =
-        new StreamClientProtocol(
-            new StreamClientProtocol.ConnectionIdentity(
+        new ObjectStreamClientProtocol(
+            new ObjectStreamClientProtocol.ConnectionIdentity(
                 client, number, ThreadLocalRandom.current().nextLong(), replyStream, osd.udp()),
             settings,
             System::nanoTime);
@@ -97,7 +98,7 @@ final class AeronOsdLink implements OsdLink {
   // ---- any thread
 
   @Override
-  public boolean submit(PendingObjectRequest pending) {
+  public boolean submit(PendingClientObjectRequest pending) {
     switch (protocol.submit(pending, System.nanoTime())) {
       case UNDER_WAY -> {
         if (!serverWakes) {
@@ -216,7 +217,7 @@ final class AeronOsdLink implements OsdLink {
       if (p != null && r.sameHost()) {
         requests = new IpcFrameSender(p, server, () -> {});
       } else if (p != null) {
-        DatagramSender sender = r.ownDriver().orElseThrow().sender(p, () -> {});
+        FragmentingDatagramSender sender = r.ownDriver().orElseThrow().sender(p, () -> {});
         requests = sender;
         if (settings.tlsContext().mode().connectsWithTls()) {
           tunnel =
@@ -232,7 +233,8 @@ final class AeronOsdLink implements OsdLink {
     if (replies == null || requests == null) {
       return 0;
     }
-    protocol.begin(requests, FrameHeader.greeting(r.replyChannel(), osd.driverDirectory()), now);
+    protocol.begin(
+        requests, ObjectStreamFrameHeader.greeting(r.replyChannel(), osd.driverDirectory()), now);
     phase = Phase.SPEAKING;
     return 1;
   }

@@ -82,7 +82,7 @@ public final class AppendOffsetAllocator {
   /** Known since the first append. */
   private int objectSizeBytes;
 
-  /** The known end of the file, as a {@link FilePositionCodec}. */
+  /** The known end of the file, as a {@link PackedFileOffsetCodec}. */
   private long end;
 
   /** The highest object whose existing data has been examined. */
@@ -111,7 +111,7 @@ public final class AppendOffsetAllocator {
 
   /** Records a write at a fixed offset. */
   public void written(long object, int offset, int length) {
-    end = Math.max(end, FilePositionCodec.of(object, offset + length));
+    end = Math.max(end, PackedFileOffsetCodec.of(object, offset + length));
   }
 
   /**
@@ -129,7 +129,7 @@ public final class AppendOffsetAllocator {
    * The append state that a migration passes to its target, so that the target assigns no range
    * twice and honours all reservations.
    *
-   * @param end the known end of the file, as a {@link FilePositionCodec}
+   * @param end the known end of the file, as a {@link PackedFileOffsetCodec}
    * @param objectSizeBytes 0 if there has been no append
    */
   public record Places(long end, int objectSizeBytes, List<Given> given) {
@@ -189,7 +189,7 @@ public final class AppendOffsetAllocator {
     if (request.object() > lastScannedObject) {
       scanObject(request, wanted, object);
     }
-    long known = FilePositionCodec.offset(end, size);
+    long known = PackedFileOffsetCodec.offset(end, size);
     long place =
         a.before() == 0
             ? offsetFor(a, wanted, known)
@@ -201,9 +201,9 @@ public final class AppendOffsetAllocator {
       Range range = new Range(place - a.before(), place - a.before() + a.lengthBytes());
       lastByWriter.put(a.writer(), new Reservation(a.number(), range, place != wanted));
       markAssigned(range);
-      end = FilePositionCodec.ofOffset(Math.max(known, range.end()), size);
+      end = PackedFileOffsetCodec.ofOffset(Math.max(known, range.end()), size);
     }
-    return FilePositionCodec.ofOffset(place, size);
+    return PackedFileOffsetCodec.ofOffset(place, size);
   }
 
   private <E extends Exception> void scanObject(
@@ -213,7 +213,7 @@ public final class AppendOffsetAllocator {
     if (contentEnd > from) {
       markAssigned(new Range(wanted, wanted + contentEnd - from));
     }
-    end = Math.max(end, FilePositionCodec.of(request.object(), contentEnd));
+    end = Math.max(end, PackedFileOffsetCodec.of(request.object(), contentEnd));
     lastScannedObject = request.object();
   }
 

@@ -10,8 +10,8 @@ import org.agrona.concurrent.status.AtomicCounter;
 
 /**
  * A driver's sending socket. The driver's MTU is the size of a batch, so it passes many frames at
- * once, straight from the term buffer. {@link DatagramSender} has made each of them no larger than
- * a datagram, so the wire carries what Aeron's own endpoint sends with the smaller MTU.
+ * once, straight from the term buffer. {@link FragmentingDatagramSender} has made each of them no
+ * larger than a datagram, so the wire carries what Aeron's own endpoint sends with the smaller MTU.
  */
 final class BatchingUdpSender extends SendChannelEndpoint {
   private final MediaDriverLoop loop;

@@ -13,7 +13,7 @@ import java.util.Optional;
  */
 public final class BufferPool {
   private static final int PAGE = 4096;
-  private static final int PAGES = FrameHeader.MAX_PAYLOAD / PAGE;
+  private static final int PAGES = ObjectStreamFrameHeader.MAX_PAYLOAD / PAGE;
 
   /** Free slabs that are kept for the next burst; others are left to the collector. */
   private static final int RETAINED_SLABS = 32;
@@ -40,17 +40,17 @@ public final class BufferPool {
   private final List<Slab> slabs = new ArrayList<>();
 
   public BufferPool(long limitBytes) {
-    this.maxSlabs = (int) Math.max(1, limitBytes / FrameHeader.MAX_PAYLOAD);
+    this.maxSlabs = (int) Math.max(1, limitBytes / ObjectStreamFrameHeader.MAX_PAYLOAD);
   }
 
   /**
-   * Allocates a buffer of 0 to {@link FrameHeader#MAX_PAYLOAD} bytes.
+   * Allocates a buffer of 0 to {@link ObjectStreamFrameHeader#MAX_PAYLOAD} bytes.
    *
    * @return empty if the pool is exhausted
    */
-  public Optional<StreamBuffer> take(int bytes) {
+  public Optional<PooledNativeBuffer> take(int bytes) {
     if (bytes == 0) {
-      return Optional.of(StreamBuffer.EMPTY);
+      return Optional.of(PooledNativeBuffer.EMPTY);
     }
     int pages = (bytes + PAGE - 1) / PAGE;
     synchronized (slabs) {
@@ -64,15 +64,17 @@ public final class BufferPool {
         return Optional.empty();
       }
       Slab added =
-          new Slab(Arena.ofAuto().allocate(FrameHeader.MAX_PAYLOAD, PAGE), new BitSet(PAGES));
+          new Slab(
+              Arena.ofAuto().allocate(ObjectStreamFrameHeader.MAX_PAYLOAD, PAGE),
+              new BitSet(PAGES));
       slabs.add(added);
       return Optional.of(allocateIn(added, 0, pages, bytes));
     }
   }
 
-  private StreamBuffer allocateIn(Slab slab, int at, int pages, int bytes) {
+  private PooledNativeBuffer allocateIn(Slab slab, int at, int pages, int bytes) {
     slab.used.set(at, at + pages);
-    return new StreamBuffer(
+    return new PooledNativeBuffer(
         slab.memory.asSlice((long) at * PAGE, bytes), () -> free(slab, at, pages));
   }
 
@@ -107,7 +109,7 @@ public final class BufferPool {
   /** Returns the size of all allocated slabs. */
   long sizeBytes() {
     synchronized (slabs) {
-      return (long) slabs.size() * FrameHeader.MAX_PAYLOAD;
+      return (long) slabs.size() * ObjectStreamFrameHeader.MAX_PAYLOAD;
     }
   }
 }

@@ -26,8 +26,8 @@ final class FairBufferAllocator {
   }
 
   /** Allocates a buffer; empty if no memory is free or other clients have priority. */
-  synchronized Optional<StreamBuffer> take(long client, int bytes, long now) {
-    Optional<StreamBuffer> taken =
+  synchronized Optional<PooledNativeBuffer> take(long client, int bytes, long now) {
+    Optional<PooledNativeBuffer> taken =
         bytes == 0 || mayAllocate(client, now) ? pool.take(bytes) : Optional.empty();
     if (taken.isEmpty()) {
       refused.put(client, now);

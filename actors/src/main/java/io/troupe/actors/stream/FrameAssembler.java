@@ -21,7 +21,7 @@ final class FrameAssembler implements FragmentHandler {
   /** Decides where payloads go. */
   interface FrameHandler {
     /** Returns the receiver of the payload after this header; empty to skip the payload. */
-    Optional<PayloadReceiver> begin(FrameHeader frame, int session);
+    Optional<PayloadReceiver> begin(ObjectStreamFrameHeader frame, int session);
 
     /** Reports data that is not a valid frame. Its sender waits for a reply that cannot be sent. */
     default void malformed(int session, String reason) {}
@@ -56,7 +56,7 @@ final class FrameAssembler implements FragmentHandler {
   }
 
   private static final class PartialFrame {
-    final FrameHeader frame;
+    final ObjectStreamFrameHeader frame;
     final PayloadReceiver payloadReceiver;
     final MemorySegment into;
 
@@ -65,7 +65,7 @@ final class FrameAssembler implements FragmentHandler {
 
     int filled;
 
-    PartialFrame(FrameHeader frame, PayloadReceiver payloadReceiver) {
+    PartialFrame(ObjectStreamFrameHeader frame, PayloadReceiver payloadReceiver) {
       this.frame = frame;
       this.payloadReceiver = payloadReceiver;
       this.into = payloadReceiver.memory();
@@ -102,7 +102,7 @@ final class FrameAssembler implements FragmentHandler {
         return;
       }
       p = begun.get();
-      at += FrameHeader.BYTES;
+      at += ObjectStreamFrameHeader.BYTES;
     } else if (p == null) {
       traffic++; // skipped, but the poller must stay awake for the messages behind it
       return;
@@ -140,9 +140,9 @@ final class FrameAssembler implements FragmentHandler {
   }
 
   private Optional<PartialFrame> begin(DirectBuffer buffer, int offset, int length, int session) {
-    FrameHeader frame;
+    ObjectStreamFrameHeader frame;
     try {
-      frame = FrameHeader.decode(buffer, offset, length);
+      frame = ObjectStreamFrameHeader.decode(buffer, offset, length);
     } catch (IllegalArgumentException e) {
       frameHandler.malformed(session, String.valueOf(e.getMessage()));
       return Optional.empty();
@@ -153,7 +153,7 @@ final class FrameAssembler implements FragmentHandler {
   }
 
   /** Whether a frame counts as traffic. Pings must not keep the pollers awake. */
-  private static boolean isWork(FrameHeader frame) {
+  private static boolean isWork(ObjectStreamFrameHeader frame) {
     return switch (frame.kind()) {
       case PING, PONG -> false;
       case HELLO, WELCOME, READ, WRITE, REWRITE, SHOW, BATCH, REPLY, BATCH_REPLY, BYE -> true;
@@ -167,7 +167,7 @@ final class FrameAssembler implements FragmentHandler {
     }
     boolean checksumMatches;
     try {
-      checksumMatches = FrameHeader.checksum(p.into) == p.frame.payloadChecksum();
+      checksumMatches = ObjectStreamFrameHeader.checksum(p.into) == p.frame.payloadChecksum();
     } catch (RuntimeException e) {
       p.payloadReceiver.unusable(String.valueOf(e.getMessage()));
       return;

@@ -14,7 +14,7 @@ interface FrameSink {
   }
 
   /** The payload is copied if and only if the frame was sent. */
-  SendResult trySend(FrameHeader frame, MemorySegment payload);
+  SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload);
 
   /**
    * Sends a request. Its payload is copied if and only if it was sent.
@@ -22,9 +22,10 @@ interface FrameSink {
    * @param startDeadline the deadline for starting the request, by the OSD's clock
    */
   default SendResult trySend(
-      long connection, long correlation, long startDeadline, PendingObjectRequest p) {
+      long connection, long correlation, long startDeadline, PendingClientObjectRequest p) {
     return trySend(
-        FrameHeader.request(connection, correlation, p.request(), startDeadline, p.payload()),
+        ObjectStreamFrameHeader.request(
+            connection, correlation, p.request(), startDeadline, p.payload()),
         p.payload());
   }
 

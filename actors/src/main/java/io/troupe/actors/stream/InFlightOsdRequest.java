@@ -37,19 +37,19 @@ final class InFlightOsdRequest implements ObjectResponder {
   }
 
   private final ObjectRequest request;
-  private final StreamBuffer payload;
+  private final PooledNativeBuffer payload;
   private final long startDeadline;
   private final LongSupplier clock;
-  private final StreamSafetyRules rules;
+  private final ObjectStreamSafetyRules rules;
   private final ReplySink replySink;
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITS);
 
   InFlightOsdRequest(
       ObjectRequest request,
-      StreamBuffer payload,
+      PooledNativeBuffer payload,
       long startDeadline,
       LongSupplier clock,
-      StreamSafetyRules rules,
+      ObjectStreamSafetyRules rules,
       ReplySink replySink) {
     this.request = request;
     this.payload = payload;
@@ -86,7 +86,7 @@ final class InFlightOsdRequest implements ObjectResponder {
 
   @Override
   public boolean isLate() {
-    return rules.isEnabled(StreamSafetyRules.Rule.DEADLINE)
+    return rules.isEnabled(ObjectStreamSafetyRules.Rule.DEADLINE)
         && clock.getAsLong() - startDeadline > 0;
   }
 

@@ -28,7 +28,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
 
   private final StreamEndpoint osd;
   private final ObjectStreamServer server;
-  private final StreamSettings serverSettings;
+  private final ObjectStreamSettings serverSettings;
   private final OsdFlowControlWindow window;
 
   /** A random id, from the same space as connection ids. */
@@ -42,7 +42,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
 
   private long tickedNanos = System.nanoTime();
 
-  InProcessOsdLink(StreamEndpoint osd, ObjectStreamServer server, StreamSettings settings) {
+  InProcessOsdLink(StreamEndpoint osd, ObjectStreamServer server, ObjectStreamSettings settings) {
     this.osd = osd;
     this.server = server;
     this.serverSettings = server.settings();
@@ -53,7 +53,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
   // ---- any thread
 
   @Override
-  public boolean submit(PendingObjectRequest pending) {
+  public boolean submit(PendingClientObjectRequest pending) {
     switch (window.submit(pending, System.nanoTime())) {
       case UNDER_WAY, QUEUED, RETIRED -> {}
       case REFUSED ->
@@ -85,19 +85,19 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
 
   /** Control frames are not used on this link. */
   @Override
-  public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+  public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
     return SendResult.GONE;
   }
 
   /** The clock is the same at both ends, and so is the deadline. */
   @Override
   public SendResult trySend(
-      long connection, long correlation, long startDeadline, PendingObjectRequest p) {
+      long connection, long correlation, long startDeadline, PendingClientObjectRequest p) {
     if (!server.isRunning()) {
       return SendResult.GONE;
     }
-    StreamServerProtocol streamServerProtocol = server.protocol();
-    Optional<StreamBuffer> buffer =
+    ObjectStreamServerProtocol streamServerProtocol = server.protocol();
+    Optional<PooledNativeBuffer> buffer =
         streamServerProtocol.memory().take(id, (int) p.payload().byteSize(), System.nanoTime());
     if (buffer.isEmpty()) {
       // As on a stream, the caller retries shortly.
@@ -110,7 +110,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
                       Result.failed(Errno.EBUSY, "the OSD has no free buffer for the request")));
       return SendResult.DONE;
     }
-    StreamBuffer payload = buffer.get();
+    PooledNativeBuffer payload = buffer.get();
     try {
       payload.segment().copyFrom(p.payload());
     } catch (RuntimeException e) {
@@ -123,7 +123,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
             payload,
             startDeadline,
             System::nanoTime,
-            StreamSafetyRules.ALL,
+            ObjectStreamSafetyRules.ALL,
             new LocalReplySink(correlation));
     admitted.add(request);
     streamServerProtocol.dispatch(request);
@@ -142,7 +142,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
      * Removes the request from the window before the copy, since a timed-out caller may reuse its
      * memory.
      */
-    private Optional<PendingObjectRequest> take(InFlightOsdRequest request) {
+    private Optional<PendingClientObjectRequest> take(InFlightOsdRequest request) {
       admitted.remove(request);
       return window.finish(correlation, System.nanoTime());
     }
@@ -193,7 +193,7 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
     if (now - tickedNanos > TICK_NANOS) {
       tickedNanos = now;
       admitted.forEach(InFlightOsdRequest::dropIfLate);
-      for (PendingObjectRequest p : window.expire(now)) {
+      for (PendingClientObjectRequest p : window.expire(now)) {
         p.fail(Errno.ETIMEDOUT, "the OSD at " + osd.udp() + " did not answer in time");
       }
       if (window.isLost(now)) {

@@ -13,10 +13,12 @@ final class IpcFrameSender implements FrameSink {
 
   /** Per-thread buffers for one frame. */
   private static final class GatherBuffers {
-    final UnsafeBuffer header = new UnsafeBuffer(ByteBuffer.allocateDirect(FrameHeader.BYTES));
+    final UnsafeBuffer header =
+        new UnsafeBuffer(ByteBuffer.allocateDirect(ObjectStreamFrameHeader.BYTES));
     final UnsafeBuffer payload = new UnsafeBuffer(0, 0);
     final DirectBufferVector[] both = {
-      new DirectBufferVector(header, 0, FrameHeader.BYTES), new DirectBufferVector(payload, 0, 0)
+      new DirectBufferVector(header, 0, ObjectStreamFrameHeader.BYTES),
+      new DirectBufferVector(payload, 0, 0)
     };
   }
 
@@ -39,7 +41,7 @@ final class IpcFrameSender implements FrameSink {
   }
 
   @Override
-  public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+  public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
     GatherBuffers v = VECTORS.get();
     frame.encode(v.header);
     for (int i = 0; i < ROTATIONS; i++) {
@@ -62,7 +64,7 @@ final class IpcFrameSender implements FrameSink {
 
   private long offer(GatherBuffers v, MemorySegment payload) {
     if (payload.byteSize() == 0) {
-      return publication.offer(v.header, 0, FrameHeader.BYTES);
+      return publication.offer(v.header, 0, ObjectStreamFrameHeader.BYTES);
     }
     wrap(v.payload, payload);
     v.both[1].reset(v.payload, 0, (int) payload.byteSize());

@@ -51,7 +51,7 @@ final class MediaDriverLauncher {
     private final SharedMemorySpaceCheck memory;
     private final DatagramSize datagram;
     private final PollerWakeupRegistry.Key key;
-    private final DriverIdleStrategy idle;
+    private final MediaDriverIdleStrategy idle;
     private final MediaDriverLoop loop;
 
     /** The number of connections with other hosts. */
@@ -59,9 +59,9 @@ final class MediaDriverLauncher {
 
     private EmbeddedDriver(
         MediaDriver driver,
-        StreamSettings settings,
+        ObjectStreamSettings settings,
         AtomicInteger remotePeers,
-        DriverIdleStrategy idle,
+        MediaDriverIdleStrategy idle,
         MediaDriverLoop loop) {
       this.driver = driver;
       this.lock = MediaDriverDirectories.lock(Path.of(driver.aeronDirectoryName()));
@@ -84,8 +84,8 @@ final class MediaDriverLauncher {
     }
 
     /** Takes ownership of a UDP publication of this driver; {@code closed} runs at its close. */
-    DatagramSender sender(ExclusivePublication publication, Runnable closed) {
-      return new DatagramSender(publication, datagram, loop::transmit, closed);
+    FragmentingDatagramSender sender(ExclusivePublication publication, Runnable closed) {
+      return new FragmentingDatagramSender(publication, datagram, loop::transmit, closed);
     }
 
     /** See {@link MediaDriverLoop#deliverTo}. */
@@ -121,12 +121,13 @@ final class MediaDriverLauncher {
   }
 
   /** Starts an embedded driver in a directory of its own, and removes those of dead processes. */
-  static EmbeddedDriver launch(StreamSettings settings) {
+  static EmbeddedDriver launch(ObjectStreamSettings settings) {
     UdpOffload.link();
     MediaDriverDirectories.clearDead(settings.directory());
     SharedMemorySpaceCheck.warnIfLessThan(4 * STREAM_BYTES, settings.directory());
     AtomicInteger remotePeers = new AtomicInteger();
-    DriverIdleStrategy idle = new DriverIdleStrategy(remotePeers, MIN_SLEEP_NANOS, MAX_SLEEP_NANOS);
+    MediaDriverIdleStrategy idle =
+        new MediaDriverIdleStrategy(remotePeers, MIN_SLEEP_NANOS, MAX_SLEEP_NANOS);
     MediaDriverLoop loop = new MediaDriverLoop(idle);
     Path directory = MediaDriverDirectories.uniquePath(settings.directory());
     try {
@@ -147,7 +148,7 @@ final class MediaDriverLauncher {
   }
 
   private static MediaDriver.Context context(
-      StreamSettings settings, Path directory, MediaDriverLoop loop) {
+      ObjectStreamSettings settings, Path directory, MediaDriverLoop loop) {
     DatagramSize datagram = settings.datagram();
     int buffer = bufferBytes();
     return new MediaDriver.Context()

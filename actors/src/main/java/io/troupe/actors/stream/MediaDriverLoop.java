@@ -25,7 +25,7 @@ final class MediaDriverLoop implements AutoCloseable {
 
   private static final long STOP_MILLIS = 5_000;
 
-  private final DriverIdleStrategy idle;
+  private final MediaDriverIdleStrategy idle;
   private final ReentrantLock lock = new ReentrantLock();
   private final Thread thread = CallerRunsThread.forPoller(this::run, "stream-driver");
   private final AtomicLong sendCalls = new AtomicLong();
@@ -41,7 +41,7 @@ final class MediaDriverLoop implements AutoCloseable {
   /** Null before the start and after the close. Guarded by the lock. */
   private @Nullable Agent driver;
 
-  MediaDriverLoop(DriverIdleStrategy idle) {
+  MediaDriverLoop(MediaDriverIdleStrategy idle) {
     this.idle = idle;
   }
 

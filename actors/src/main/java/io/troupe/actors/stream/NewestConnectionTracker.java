@@ -24,13 +24,13 @@ final class NewestConnectionTracker {
         }
       };
 
-  boolean hasNewerThan(ConnectedStreamClient.ConnectionId connection) {
+  boolean hasNewerThan(OsdPerClientState.ConnectionId connection) {
     LastSeen newest = byClient.get(connection.client());
     return newest != null && newest.number - connection.number() > 0;
   }
 
   /** Records that this is the client's newest connection, and that it is active now. */
-  void recordSeen(ConnectedStreamClient.ConnectionId connection, long now) {
+  void recordSeen(OsdPerClientState.ConnectionId connection, long now) {
     byClient.put(connection.client(), new LastSeen(connection.number(), now));
   }
 

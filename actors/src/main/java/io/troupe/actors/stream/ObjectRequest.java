@@ -32,7 +32,7 @@ public record ObjectRequest(
     Optional<Append> append,
     int set,
     Optional<Rewrite> rewrite,
-    Optional<ReadRedirectState> referral,
+    Optional<ReadRedirectRequestFields> referral,
     boolean syncs,
     Optional<FileTime> mtime) {
   /** A view version of at least this value marks a write as a copy from another OSD. */
@@ -56,8 +56,8 @@ public record ObjectRequest(
   /**
    * A part of an append to a file that may have concurrent appenders. The requested range is at the
    * end of the file as the client knows it, and the OSD writes it only if that range is free. The
-   * reply has the assigned {@link FilePositionCodec}, see {@link AppendOffsetAllocator}. The other
-   * parts are sent after the first has been written.
+   * reply has the assigned {@link PackedFileOffsetCodec}, see {@link AppendOffsetAllocator}. The
+   * other parts are sent after the first has been written.
    *
    * @param writer identifies the appender, which has one append in flight at a time
    * @param number identifies the append across its parts and retries
@@ -177,7 +177,7 @@ public record ObjectRequest(
         mtime);
   }
 
-  public ObjectRequest with(Optional<ReadRedirectState> by) {
+  public ObjectRequest with(Optional<ReadRedirectRequestFields> by) {
     return new ObjectRequest(
         kind,
         file,

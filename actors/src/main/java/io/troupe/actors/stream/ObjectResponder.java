@@ -51,7 +51,7 @@ public interface ObjectResponder {
   /**
    * Replies to an {@linkplain ObjectRequest.Append append}.
    *
-   * @param end the {@link FilePositionCodec} of the file's end; the data was written only if it
+   * @param end the {@link PackedFileOffsetCodec} of the file's end; the data was written only if it
    *     starts there
    */
   void appended(long end, long incarnation);

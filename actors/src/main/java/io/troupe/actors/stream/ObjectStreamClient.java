@@ -1,6 +1,6 @@
 package io.troupe.actors.stream;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -32,7 +32,7 @@ public final class ObjectStreamClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectStreamClient.class);
   private static final String CLOSED = "the client is closed";
 
-  private final StreamSettings settings;
+  private final ObjectStreamSettings settings;
 
   /** Servers of this process are called without a stream. */
   private final boolean direct;
@@ -53,13 +53,13 @@ public final class ObjectStreamClient implements AutoCloseable {
 
   private boolean wakeupFileTried;
 
-  private ObjectStreamClient(StreamSettings settings, boolean direct) {
+  private ObjectStreamClient(ObjectStreamSettings settings, boolean direct) {
     this.settings = settings;
     this.direct = direct;
   }
 
   /** Starts a client that reaches all OSDs through streams. */
-  public static ObjectStreamClient start(StreamSettings settings) {
+  public static ObjectStreamClient start(ObjectStreamSettings settings) {
     return start(settings, false);
   }
 
@@ -67,11 +67,11 @@ public final class ObjectStreamClient implements AutoCloseable {
    * Calls an OSD directly if it runs in this process and has the same stream directory, as the OSD
    * of the caller's own node does. All others are reached by streams.
    */
-  public static ObjectStreamClient startWithInProcessLinks(StreamSettings settings) {
+  public static ObjectStreamClient startWithInProcessLinks(ObjectStreamSettings settings) {
     return start(settings, true);
   }
 
-  private static ObjectStreamClient start(StreamSettings settings, boolean direct) {
+  private static ObjectStreamClient start(ObjectStreamSettings settings, boolean direct) {
     ObjectStreamClient client = new ObjectStreamClient(settings, direct);
     client.poller.start();
     return client;
@@ -88,7 +88,7 @@ public final class ObjectStreamClient implements AutoCloseable {
    */
   public CompletionStage<Result<ObjectIoResult>> transfer(
       StreamEndpoint osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
-    return request(osd, new PendingObjectRequest(request, memory, timeout));
+    return request(osd, new PendingClientObjectRequest(request, memory, timeout));
   }
 
   /** Transfers with the configured request timeout. */
@@ -121,7 +121,7 @@ public final class ObjectStreamClient implements AutoCloseable {
   }
 
   private CompletionStage<Result<ObjectIoResult>> request(
-      StreamEndpoint osd, PendingObjectRequest pending) {
+      StreamEndpoint osd, PendingClientObjectRequest pending) {
     if (!poller.isRunning()) {
       return CompletableFuture.completedFuture(Result.failed(Errno.EIO, CLOSED));
     }
@@ -172,7 +172,7 @@ public final class ObjectStreamClient implements AutoCloseable {
     if (osd.hostId().equals(hostId)
         && Files.isDirectory(directory)
         && Files.isExecutable(directory) // only the OSD's user and root can enter it
-        && settings.tlsContext().grant().filter(KeyPermissions::isLimited).isEmpty()
+        && settings.tlsContext().grant().filter(ClientKeyPermissions::isLimited).isEmpty()
         && (settings.tlsContext().mode() == SecurityMode.NONE
             || MediaDriverDirectories.isOwnedByCurrentUser(directory))) {
       if (!MediaDriverDirectories.isAlive(directory)) {

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An OSD's end of the object streams: an embedded media driver, and a thread that receives requests
- * for the {@link StreamServerProtocol}. The driver's thread receives the requests of other hosts
- * itself, so "the polling thread" is whichever thread holds the lock.
+ * for the {@link ObjectStreamServerProtocol}. The driver's thread receives the requests of other
+ * hosts itself, so "the polling thread" is whichever thread holds the lock.
  */
 public final class ObjectStreamServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectStreamServer.class);
@@ -79,13 +79,13 @@ public final class ObjectStreamServer implements AutoCloseable {
   /** The running servers of this process by driver directory. Local clients call them directly. */
   private static final Map<String, ObjectStreamServer> LOCAL_SERVERS = new ConcurrentHashMap<>();
 
-  private final StreamSettings settings;
+  private final ObjectStreamSettings settings;
   private final MediaDriverLauncher.EmbeddedDriver driver;
   private final StreamEndpoint endpoint;
   private final AeronResponseChannelUris responses;
   private final PollerIdleStrategy idle;
   private final PollerWakeupRegistry.Key wakeup;
-  private final StreamServerProtocol protocol;
+  private final ObjectStreamServerProtocol protocol;
   private final FrameAssembler fromHost;
   private final FrameAssembler fromNetwork;
   private final TlsTunnelAcceptor tlsTunnelAcceptor;
@@ -107,7 +107,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   private PollerIdleStrategy.Urgency urgency = PollerIdleStrategy.Urgency.NOTHING;
 
   private ObjectStreamServer(
-      StreamSettings settings,
+      ObjectStreamSettings settings,
       RequestHandler handler,
       MediaDriverLauncher.EmbeddedDriver driver,
       PollerIdleStrategy idle,
@@ -123,10 +123,10 @@ public final class ObjectStreamServer implements AutoCloseable {
     this.tlsTunnelAcceptor =
         new TlsTunnelAcceptor(settings, new AeronPublicationFactory(), this::fromNetwork);
     this.protocol =
-        new StreamServerProtocol(
+        new ObjectStreamServerProtocol(
             driver.directory(),
             settings,
-            StreamSafetyRules.ALL,
+            ObjectStreamSafetyRules.ALL,
             handler,
             tlsTunnelAcceptor.replyStreamFactory(),
             System::nanoTime,
@@ -153,7 +153,7 @@ public final class ObjectStreamServer implements AutoCloseable {
    * @param host the address at which remote clients reach the server
    */
   public static ObjectStreamServer start(
-      StreamSettings settings, String host, RequestHandler handler) {
+      ObjectStreamSettings settings, String host, RequestHandler handler) {
     PollerIdleStrategy idle = new PollerIdleStrategy();
     MediaDriverLauncher.EmbeddedDriver driver = MediaDriverLauncher.launch(settings);
     try {
@@ -189,7 +189,7 @@ public final class ObjectStreamServer implements AutoCloseable {
                     && s.isRunning());
   }
 
-  StreamSettings settings() {
+  ObjectStreamSettings settings() {
     return settings;
   }
 
@@ -198,7 +198,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   }
 
   /** Returns the protocol state machine, to which in-process links submit requests directly. */
-  StreamServerProtocol protocol() {
+  ObjectStreamServerProtocol protocol() {
     return protocol;
   }
 
@@ -315,14 +315,14 @@ public final class ObjectStreamServer implements AutoCloseable {
   /** Creates the reply streams to clients on this server's driver. */
   private final class AeronPublicationFactory implements TlsTunnelAcceptor.PublicationFactory {
     @Override
-    public String source(ConnectedStreamClient.Origin origin) {
+    public String source(OsdPerClientState.Origin origin) {
       Image image =
           origin.sameHost() ? null : aeronResources.udp.imageBySessionId(origin.session());
       return image == null ? ClientReplyChannel.IPC : image.sourceIdentity();
     }
 
     @Override
-    public long begin(ConnectedStreamClient.Origin origin, String channel, int stream) {
+    public long begin(OsdPerClientState.Origin origin, String channel, int stream) {
       try {
         driver.checkSpace(1);
         Aeron aeron = aeronResources.client.aeron();
@@ -341,7 +341,7 @@ public final class ObjectStreamServer implements AutoCloseable {
       }
     }
 
-    private long imageId(ConnectedStreamClient.Origin origin) {
+    private long imageId(OsdPerClientState.Origin origin) {
       Image image = aeronResources.udp.imageBySessionId(origin.session());
       if (image == null) {
         throw new IllegalStateException("the client has closed its stream");
@@ -381,7 +381,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
 
     @Override
-    public Optional<DatagramSender> pollUdp(long registrationId) {
+    public Optional<FragmentingDatagramSender> pollUdp(long registrationId) {
       ExclusivePublication p;
       try {
         p = aeronResources.client.aeron().getExclusivePublication(registrationId);

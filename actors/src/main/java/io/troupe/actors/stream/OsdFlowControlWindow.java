@@ -57,9 +57,9 @@ final class OsdFlowControlWindow {
 
   // Guarded by this.
   private final RemoteClockLowerBound osdClock = new RemoteClockLowerBound();
-  private final Map<Long, PendingObjectRequest> inFlight = new HashMap<>();
+  private final Map<Long, PendingClientObjectRequest> inFlight = new HashMap<>();
   private final Map<Long, AbandonedRequest> abandoned = new HashMap<>();
-  private final Deque<PendingObjectRequest> queued = new ArrayDeque<>();
+  private final Deque<PendingClientObjectRequest> queued = new ArrayDeque<>();
   private @Nullable FrameSink out;
   private long nextCorrelation;
   private int bytesInFlight;
@@ -78,7 +78,7 @@ final class OsdFlowControlWindow {
 
   private volatile boolean hasDeferredCompletions;
 
-  OsdFlowControlWindow(long connection, StreamSettings settings, long now) {
+  OsdFlowControlWindow(long connection, ObjectStreamSettings settings, long now) {
     this.connection = connection;
     this.maxQueued = settings.maxQueued();
     this.requestTimeoutNanos = settings.requestTimeout().toNanos();
@@ -98,7 +98,7 @@ final class OsdFlowControlWindow {
   }
 
   /** Completes a request on this thread, at once or after it releases the lock. */
-  void complete(PendingObjectRequest p, Result<ObjectIoResult> result) {
+  void complete(PendingClientObjectRequest p, Result<ObjectIoResult> result) {
     if (Thread.holdsLock(this)) {
       deferredCompletions.add(() -> p.done().complete(result));
       hasDeferredCompletions = true;
@@ -130,13 +130,13 @@ final class OsdFlowControlWindow {
     osdClock.onReply(osdTime, sentAt, now);
   }
 
-  SubmitResult submit(PendingObjectRequest p, long now) {
+  SubmitResult submit(PendingClientObjectRequest p, long now) {
     SubmitResult submitResult = enqueue(p, now);
     runDeferredCompletions();
     return submitResult;
   }
 
-  private synchronized SubmitResult enqueue(PendingObjectRequest p, long now) {
+  private synchronized SubmitResult enqueue(PendingClientObjectRequest p, long now) {
     if (retired) {
       return SubmitResult.RETIRED;
     }
@@ -176,7 +176,7 @@ final class OsdFlowControlWindow {
   }
 
   /** Sends one request; returns whether the stream may accept another. */
-  private boolean send(FrameSink to, PendingObjectRequest p, long now) {
+  private boolean send(FrameSink to, PendingClientObjectRequest p, long now) {
     long correlation = nextCorrelation++;
     // Register before sending, since an in-process OSD may reply synchronously.
     inFlight.put(correlation, p);
@@ -213,7 +213,7 @@ final class OsdFlowControlWindow {
     return sendResult == FrameSink.SendResult.DONE;
   }
 
-  private void requeue(long correlation, PendingObjectRequest p, long waitsUntil) {
+  private void requeue(long correlation, PendingClientObjectRequest p, long waitsUntil) {
     inFlight.remove(correlation);
     bytesInFlight -= p.bytes();
     p.deadlineNanos = waitsUntil;
@@ -221,24 +221,24 @@ final class OsdFlowControlWindow {
   }
 
   /** Sends a control frame. The lock serializes access to the sink. */
-  synchronized FrameSink.SendResult trySend(FrameHeader frame) {
+  synchronized FrameSink.SendResult trySend(ObjectStreamFrameHeader frame) {
     return out == null || ended
         ? FrameSink.SendResult.GONE
         : out.trySend(frame, MemorySegment.NULL);
   }
 
-  private boolean fits(PendingObjectRequest p) {
+  private boolean fits(PendingClientObjectRequest p) {
     return requestsInFlight() < windowRequests && bytesInFlight + p.bytes() <= windowBytes;
   }
 
   /** Returns the in-flight request with the given correlation id. */
-  synchronized Optional<PendingObjectRequest> find(long correlation) {
+  synchronized Optional<PendingClientObjectRequest> find(long correlation) {
     return Optional.ofNullable(inFlight.get(correlation));
   }
 
   /** Removes a request from the window and sends those that now fit. Empty if it was abandoned. */
-  Optional<PendingObjectRequest> finish(long correlation, long now) {
-    PendingObjectRequest p;
+  Optional<PendingClientObjectRequest> finish(long correlation, long now) {
+    PendingClientObjectRequest p;
     synchronized (this) {
       p = inFlight.remove(correlation);
       AbandonedRequest late = abandoned.remove(correlation);
@@ -250,18 +250,18 @@ final class OsdFlowControlWindow {
   }
 
   /** Removes and returns the expired requests. */
-  List<PendingObjectRequest> expire(long now) {
-    List<PendingObjectRequest> late = removeExpired(now);
+  List<PendingClientObjectRequest> expire(long now) {
+    List<PendingClientObjectRequest> late = removeExpired(now);
     runDeferredCompletions();
     return late;
   }
 
-  private synchronized List<PendingObjectRequest> removeExpired(long now) {
-    List<PendingObjectRequest> late = new ArrayList<>(0);
-    for (Iterator<Map.Entry<Long, PendingObjectRequest>> i = inFlight.entrySet().iterator();
+  private synchronized List<PendingClientObjectRequest> removeExpired(long now) {
+    List<PendingClientObjectRequest> late = new ArrayList<>(0);
+    for (Iterator<Map.Entry<Long, PendingClientObjectRequest>> i = inFlight.entrySet().iterator();
         i.hasNext(); ) {
-      Map.Entry<Long, PendingObjectRequest> e = i.next();
-      PendingObjectRequest p = e.getValue();
+      Map.Entry<Long, PendingClientObjectRequest> e = i.next();
+      PendingClientObjectRequest p = e.getValue();
       if (now - p.deadlineNanos > 0) {
         i.remove();
         late.add(p);
@@ -290,9 +290,9 @@ final class OsdFlowControlWindow {
   }
 
   /** Removes and returns all pending requests, and refuses further ones. */
-  synchronized List<PendingObjectRequest> end() {
+  synchronized List<PendingClientObjectRequest> end() {
     ended = true;
-    List<PendingObjectRequest> all = new ArrayList<>(inFlight.values());
+    List<PendingClientObjectRequest> all = new ArrayList<>(inFlight.values());
     all.addAll(queued);
     inFlight.clear();
     abandoned.clear();

@@ -12,7 +12,7 @@ interface OsdLink {
    *
    * @return false if the link was closed for being idle; the caller must submit to a new link
    */
-  boolean submit(PendingObjectRequest pending);
+  boolean submit(PendingClientObjectRequest pending);
 
   /** Runs one duty cycle, and returns the amount of work done. */
   long poll(long now);

@@ -36,9 +36,9 @@ public record ReadRedirect(NodeId member, long load, ObjectIoResult reply, List<
   /** Bounded because each run is a separate request. */
   public static final int MAX_RUNS = 8;
 
-  private static final int MAX_BLOCKS = FrameHeader.MAX_PAYLOAD / BLOCK;
+  private static final int MAX_BLOCKS = ObjectStreamFrameHeader.MAX_PAYLOAD / BLOCK;
   private static final MemorySegment ZEROS = MemorySegment.ofArray(new byte[BLOCK]);
-  private static final int CHECKSUM_OF_ZEROS = FrameHeader.checksum(ZEROS);
+  private static final int CHECKSUM_OF_ZEROS = ObjectStreamFrameHeader.checksum(ZEROS);
 
   /**
    * Consecutive blocks of a segment.
@@ -134,7 +134,7 @@ public record ReadRedirect(NodeId member, long load, ObjectIoResult reply, List<
     for (BlockRun r : runs) {
       for (int checksum : r.checksums) {
         MemorySegment block = at < whole ? memory.asSlice(at, BLOCK) : last;
-        if (FrameHeader.checksum(block) != checksum) {
+        if (ObjectStreamFrameHeader.checksum(block) != checksum) {
           return FetchResult.WRONG;
         }
         if (checksum == CHECKSUM_OF_ZEROS && block.mismatch(ZEROS) < 0) {
@@ -150,7 +150,7 @@ public record ReadRedirect(NodeId member, long load, ObjectIoResult reply, List<
 
   /** Encodes the redirect in at most 2 KiB. */
   public String encode() {
-    ByteBuffer out = ByteBuffer.allocate(FrameHeader.MAX_TEXT / 2);
+    ByteBuffer out = ByteBuffer.allocate(ObjectStreamFrameHeader.MAX_TEXT / 2);
     out.putLong(member.uuid().getMostSignificantBits());
     out.putLong(member.uuid().getLeastSignificantBits());
     out.putLong(load).putLong(reply.incarnation()).putLong(reply.end()).putLong(reply.sequence());

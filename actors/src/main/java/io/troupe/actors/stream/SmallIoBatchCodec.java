@@ -86,7 +86,8 @@ public final class SmallIoBatchCodec {
     int length = member.request().lengthBytes();
     int request = requestBytes + ENTRY_BYTES + (member.isWrite() ? length : 0);
     int reply = replyBytes + ENTRY_BYTES + (member.isWrite() ? 0 : length);
-    if (members.size() == MAX_MEMBERS || Math.max(request, reply) > FrameHeader.MAX_PAYLOAD) {
+    if (members.size() == MAX_MEMBERS
+        || Math.max(request, reply) > ObjectStreamFrameHeader.MAX_PAYLOAD) {
       return false;
     }
     members.add(member);

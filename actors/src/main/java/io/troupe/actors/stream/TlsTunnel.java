@@ -41,7 +41,7 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
     /** Decodes a preamble; empty for any other message. */
     static Optional<Preamble> of(DirectBuffer message, int at, int length) {
       if (length <= CHANNEL
-          || length > FrameHeader.MAX_GREETING
+          || length > ObjectStreamFrameHeader.MAX_GREETING
           || message.getLong(at, ByteOrder.BIG_ENDIAN) != MAGIC) {
         return Optional.empty();
       }
@@ -75,7 +75,7 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
   private ByteBuffer view = ByteBuffer.allocate(0);
 
   // Guarded by this.
-  private @Nullable DatagramSender out;
+  private @Nullable FragmentingDatagramSender out;
 
   /** Encrypted data that must be sent first, because TLS records have implicit sequence numbers. */
   private final Deque<ByteBuffer> unsent = new ArrayDeque<>();
@@ -105,7 +105,10 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
 
   /** Creates a client's end, and starts the handshake. */
   static TlsTunnel connect(
-      StreamSettings settings, Preamble preamble, DatagramSender out, FrameAssembler frameAssembler)
+      ObjectStreamSettings settings,
+      Preamble preamble,
+      FragmentingDatagramSender out,
+      FrameAssembler frameAssembler)
       throws IOException {
     TlsTunnel tunnel =
         new TlsTunnel(settings.tlsContext()::connecting, settings.datagram(), frameAssembler);
@@ -116,13 +119,13 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
   }
 
   /** Creates an OSD's end, which has no reply stream yet. */
-  static TlsTunnel accept(StreamSettings settings, FrameAssembler frameAssembler) {
+  static TlsTunnel accept(ObjectStreamSettings settings, FrameAssembler frameAssembler) {
     return new TlsTunnel(
         settings.tlsContext()::acceptingUntrusted, settings.datagram(), frameAssembler);
   }
 
   /** Takes ownership of the outgoing stream. */
-  synchronized void setSender(DatagramSender sender) {
+  synchronized void setSender(FragmentingDatagramSender sender) {
     out = sender;
   }
 
@@ -141,7 +144,7 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
   // ---- sending
 
   @Override
-  public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+  public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
     if (closed) {
       return SendResult.GONE;
     }
@@ -150,7 +153,7 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
     if (capacity != SendResult.DONE) {
       return capacity;
     }
-    byte[] header = new byte[FrameHeader.BYTES];
+    byte[] header = new byte[ObjectStreamFrameHeader.BYTES];
     frame.encode(new UnsafeBuffer(header));
     try {
       if (payload.byteSize() == 0) {
@@ -235,14 +238,15 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
     int length = plain.remaining();
     record.wrap(plain.array(), plain.arrayOffset() + plain.position(), length);
     boolean begins = missingBytes <= 0;
-    missingBytes = (begins ? FrameHeader.length(record, length) : missingBytes) - length;
+    missingBytes =
+        (begins ? ObjectStreamFrameHeader.length(record, length) : missingBytes) - length;
     frameAssembler.acceptFragment(record, 0, length, session, begins, missingBytes <= 0);
   }
 
   @Override
   public void close() {
     closed = true;
-    DatagramSender former;
+    FragmentingDatagramSender former;
     synchronized (this) {
       former = out;
       out = null;

@@ -29,22 +29,22 @@ final class TlsTunnelAcceptor implements FragmentHandler {
   /** If a reply stream takes longer to set up, the client is distant or blocked. */
   private static final long URGENT_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-  /** Creates streams to clients, like {@link StreamServerProtocol.ReplyStreamFactory}. */
+  /** Creates streams to clients, like {@link ObjectStreamServerProtocol.ReplyStreamFactory}. */
   interface PublicationFactory {
-    String source(ConnectedStreamClient.Origin origin);
+    String source(OsdPerClientState.Origin origin);
 
-    long begin(ConnectedStreamClient.Origin origin, String channel, int stream);
+    long begin(OsdPerClientState.Origin origin, String channel, int stream);
 
     Optional<FrameSink> pollIpc(long registrationId, int stream);
 
-    Optional<DatagramSender> pollUdp(long registrationId);
+    Optional<FragmentingDatagramSender> pollUdp(long registrationId);
 
     void abandon(long registrationId);
   }
 
   private record TunnelEntry(TlsTunnel tunnel, long registrationId, long sinceNanos) {}
 
-  private final StreamSettings settings;
+  private final ObjectStreamSettings settings;
   private final TlsContext tlsContext;
   private final int maxTunnels;
   private final PublicationFactory publications;
@@ -65,7 +65,9 @@ final class TlsTunnelAcceptor implements FragmentHandler {
   private final List<TunnelEntry> handshaking = new ArrayList<>();
 
   TlsTunnelAcceptor(
-      StreamSettings settings, PublicationFactory publications, Supplier<FrameAssembler> plain) {
+      ObjectStreamSettings settings,
+      PublicationFactory publications,
+      Supplier<FrameAssembler> plain) {
     this.settings = settings;
     this.tlsContext = settings.tlsContext();
     this.maxTunnels = 2 * settings.maxPeers();
@@ -107,10 +109,10 @@ final class TlsTunnelAcceptor implements FragmentHandler {
         throw new IllegalStateException(
             "this OSD has reached its limit of " + maxTunnels + " TLS streams");
       }
-      if (preamble.stream() < FrameHeader.FIRST_REPLY_STREAM) {
+      if (preamble.stream() < ObjectStreamFrameHeader.FIRST_REPLY_STREAM) {
         throw new IllegalArgumentException("stream " + preamble.stream());
       }
-      ConnectedStreamClient.Origin origin = new ConnectedStreamClient.Origin(false, session);
+      OsdPerClientState.Origin origin = new OsdPerClientState.Origin(false, session);
       ClientReplyChannel.check(preamble.channel(), publications.source(origin));
       long registrationId = publications.begin(origin, preamble.channel(), preamble.stream());
       TunnelEntry k =
@@ -147,7 +149,7 @@ final class TlsTunnelAcceptor implements FragmentHandler {
 
   private boolean tryAttachSender(TunnelEntry k) {
     try {
-      Optional<DatagramSender> created = publications.pollUdp(k.registrationId);
+      Optional<FragmentingDatagramSender> created = publications.pollUdp(k.registrationId);
       created.ifPresent(k.tunnel::setSender);
       return created.isPresent();
     } catch (IllegalStateException e) {
@@ -181,26 +183,26 @@ final class TlsTunnelAcceptor implements FragmentHandler {
   }
 
   /**
-   * Returns the factory for the {@link StreamServerProtocol}. A client with a tunnel gets its
+   * Returns the factory for the {@link ObjectStreamServerProtocol}. A client with a tunnel gets its
    * replies through it.
    */
-  StreamServerProtocol.ReplyStreamFactory replyStreamFactory() {
-    return new StreamServerProtocol.ReplyStreamFactory() {
+  ObjectStreamServerProtocol.ReplyStreamFactory replyStreamFactory() {
+    return new ObjectStreamServerProtocol.ReplyStreamFactory() {
       private final Map<Long, TlsTunnel> chosen = new HashMap<>();
 
       @Override
-      public Optional<CertificateSubject> untrustedClient(ConnectedStreamClient.Origin origin) {
+      public Optional<CertificateSubject> untrustedClient(OsdPerClientState.Origin origin) {
         TunnelEntry k = origin.sameHost() ? null : bySession.get(origin.session());
         return k == null ? Optional.empty() : k.tunnel.untrustedClient();
       }
 
       @Override
-      public String source(ConnectedStreamClient.Origin origin) {
+      public String source(OsdPerClientState.Origin origin) {
         return publications.source(origin);
       }
 
       @Override
-      public long begin(ConnectedStreamClient.Origin origin, String channel, int stream) {
+      public long begin(OsdPerClientState.Origin origin, String channel, int stream) {
         TunnelEntry k = origin.sameHost() ? null : bySession.get(origin.session());
         if (k == null && (origin.sameHost() || tlsContext.mode().acceptsPlaintext())) {
           return publications.begin(origin, channel, stream);

@@ -53,7 +53,7 @@ final class UdpReplySender extends SendChannelEndpoint {
       InetSocketAddress from,
       DriverConductorProxy conductor) {
     int stream = message.streamId();
-    if (stream < FrameHeader.FIRST_REPLY_STREAM || message.sessionId() != stream) {
+    if (stream < ObjectStreamFrameHeader.FIRST_REPLY_STREAM || message.sessionId() != stream) {
       return;
     }
     if ((message.flags() & StatusMessageFlyweight.SEND_SETUP_FLAG) != 0) {

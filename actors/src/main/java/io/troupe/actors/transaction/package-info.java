@@ -1,6 +1,6 @@
 /**
  * Messages of the two-phase commit between the partitions of a volume. Start with {@link
- * io.troupe.actors.transaction.ParticipantOperation}.
+ * io.troupe.actors.transaction.TransactionParticipantOperation}.
  */
 @NullMarked
 package io.troupe.actors.transaction;

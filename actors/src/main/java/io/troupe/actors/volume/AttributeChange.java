@@ -1,7 +1,7 @@
 package io.troupe.actors.volume;
 
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -24,8 +24,8 @@ public record AttributeChange(
     Optional<FileTime> mtime,
     Optional<FileTime> ctime,
     boolean clearPrivileges,
-    @Added boolean clearSetGid,
-    @Added int newFileReplicas) {
+    @AddedInLaterRelease boolean clearSetGid,
+    @AddedInLaterRelease int newFileReplicas) {
 
   public static final AttributeChange NONE =
       new AttributeChange(

@@ -2,7 +2,7 @@ package io.troupe.actors.volume;
 
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocationList;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.Optional;
 
 /**
@@ -19,8 +19,8 @@ public record AttributesAndLayout(
     Attributes attributes,
     Optional<ReplicaLocationList> xlocs,
     Optional<PendingTruncate> pendingCut,
-    @Added int newFileReplicas,
-    @Added boolean hasNoOtherOpener) {
+    @AddedInLaterRelease int newFileReplicas,
+    @AddedInLaterRelease boolean hasNoOtherOpener) {
   /** Creates a description without information on opens. */
   public AttributesAndLayout(
       Attributes attributes,

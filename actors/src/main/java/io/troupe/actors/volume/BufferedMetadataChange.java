@@ -7,7 +7,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -100,7 +100,7 @@ public sealed interface BufferedMetadataChange {
     }
   }
 
-  record Link(FileTime at, long parent, Name name, long inode, @Added OptionalInt uid)
+  record Link(FileTime at, long parent, Name name, long inode, @AddedInLaterRelease OptionalInt uid)
       implements Mutation {
     public Link(FileTime at, long parent, Name name, long inode) {
       this(at, parent, name, inode, OptionalInt.empty());
@@ -117,7 +117,8 @@ public sealed interface BufferedMetadataChange {
     }
   }
 
-  record Unlink(FileTime at, long parent, Name name, long inode, @Added OptionalInt uid)
+  record Unlink(
+      FileTime at, long parent, Name name, long inode, @AddedInLaterRelease OptionalInt uid)
       implements Mutation {
     public Unlink(FileTime at, long parent, Name name, long inode) {
       this(at, parent, name, inode, OptionalInt.empty());
@@ -160,7 +161,7 @@ public sealed interface BufferedMetadataChange {
       long newParent,
       Name newName,
       long replaced,
-      @Added OptionalInt uid)
+      @AddedInLaterRelease OptionalInt uid)
       implements Mutation {
     public Rename(
         FileTime at,
@@ -186,7 +187,8 @@ public sealed interface BufferedMetadataChange {
     }
   }
 
-  record SetAttributes(FileTime at, long inode, AttributeChange change, @Added OptionalInt uid)
+  record SetAttributes(
+      FileTime at, long inode, AttributeChange change, @AddedInLaterRelease OptionalInt uid)
       implements Mutation {
     public SetAttributes(FileTime at, long inode, AttributeChange change) {
       this(at, inode, change, OptionalInt.empty());

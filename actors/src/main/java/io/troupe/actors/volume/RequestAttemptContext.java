@@ -1,6 +1,6 @@
 package io.troupe.actors.volume;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -26,13 +26,13 @@ import java.util.Optional;
 public record RequestAttemptContext(
     OperationId operation,
     boolean again,
-    @Added long incarnation,
-    @Added long untilMicros,
-    @Added Optional<MetadataDurability> durability,
-    @Added long holder,
-    @Added boolean alone,
-    @Added Optional<Requester> requester,
-    @Added List<DentryPrecondition> sightings) {
+    @AddedInLaterRelease long incarnation,
+    @AddedInLaterRelease long untilMicros,
+    @AddedInLaterRelease Optional<MetadataDurability> durability,
+    @AddedInLaterRelease long holder,
+    @AddedInLaterRelease boolean alone,
+    @AddedInLaterRelease Optional<Requester> requester,
+    @AddedInLaterRelease List<DentryPrecondition> sightings) {
   public RequestAttemptContext {
     sightings = List.copyOf(sightings);
   }

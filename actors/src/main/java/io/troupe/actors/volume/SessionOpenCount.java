@@ -1,6 +1,6 @@
 package io.troupe.actors.volume;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 
 /**
  * The number of a session's opens of a file.
@@ -10,7 +10,8 @@ import io.troupe.actors.schema.Added;
  *     VolumeCommand.ClaimLocks}, and may hold some
  * @param shares whether it hands lock management to the Volume when other clients request locks
  */
-public record SessionOpenCount(long inode, int opens, boolean locks, @Added boolean shares) {
+public record SessionOpenCount(
+    long inode, int opens, boolean locks, @AddedInLaterRelease boolean shares) {
   /** Creates the count of a client that supports locks across clients. */
   public SessionOpenCount(long inode, int opens, boolean locks) {
     this(inode, opens, locks, locks);

@@ -2,12 +2,12 @@ package io.troupe.actors.volume;
 
 import io.troupe.actors.access.InodePermissions;
 import io.troupe.actors.access.WriteBackAuthorizationContext;
-import io.troupe.actors.ask.FailableRequest;
+import io.troupe.actors.ask.RequestWithErrorReply;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.delegation.DelegationLease;
+import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.delegation.ExclusiveDelegationGrant;
-import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.ReservedInodeRange;
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Done;
@@ -24,20 +24,20 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.notice.Notices;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.quota.QuotaGrantReply;
 import io.troupe.actors.quota.QuotaReclaimReply;
-import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.WriteQuotaVoucher;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
 import io.troupe.actors.transaction.AncestorWalkResult;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +53,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 public sealed interface VolumeCommand {
 
   /** A command that gets a reply. */
-  sealed interface Asked extends VolumeCommand, FailableRequest {}
+  sealed interface Asked extends VolumeCommand, RequestWithErrorReply {}
 
   // ---- volume lifecycle
 
@@ -206,7 +206,7 @@ public sealed interface VolumeCommand {
       long reachBytes,
       long spareBytes,
       ActorRef<Result<WriteQuotaVoucher>> replyTo,
-      @Added boolean preallocates)
+      @AddedInLaterRelease boolean preallocates)
       implements Asked {
     public Vouch(
         Writer writer,
@@ -233,7 +233,7 @@ public sealed interface VolumeCommand {
       long holder,
       long number,
       long inode,
-      QuotaScope scope,
+      InodeQuotaOwnership scope,
       Amount wanted,
       ActorRef<Result<Amount>> replyTo)
       implements Asked {}
@@ -321,7 +321,7 @@ public sealed interface VolumeCommand {
    * @param number increases with each renewal
    * @param session receives the recalls
    * @param most how many delegations the holder can cache
-   * @param heard the numbers of the acknowledged {@link Recall}s
+   * @param heard the numbers of the acknowledged {@link DelegationRecall}s
    * @param done the numbers of the completed recalls
    * @param handsOver whether the holder is flushing its write-back queue for a recall
    * @param releasedClaims the holder no longer uses the {@link Claim}s up to this number, and has
@@ -336,7 +336,7 @@ public sealed interface VolumeCommand {
       List<Long> done,
       boolean handsOver,
       ActorRef<Result<DelegationLease>> replyTo,
-      @Added long releasedClaims)
+      @AddedInLaterRelease long releasedClaims)
       implements Asked {
     public RenewTerm {
       heard = List.copyOf(heard);
@@ -383,7 +383,7 @@ public sealed interface VolumeCommand {
       long holder,
       List<Long> inodes,
       ActorRef<Result<ExclusiveDelegationGrant>> replyTo,
-      @Added long number)
+      @AddedInLaterRelease long number)
       implements Asked {
     public Claim {
       inodes = List.copyOf(inodes);
@@ -401,9 +401,9 @@ public sealed interface VolumeCommand {
    */
   record Reserve(
       ActorRef<Result<ReservedInodeRange>> replyTo,
-      @Added boolean usesAllowances,
-      @Added long previous,
-      @Added String grant)
+      @AddedInLaterRelease boolean usesAllowances,
+      @AddedInLaterRelease long previous,
+      @AddedInLaterRelease String grant)
       implements Asked {
     public Reserve(ActorRef<Result<ReservedInodeRange>> replyTo) {
       this(replyTo, false, 0, "");
@@ -425,7 +425,7 @@ public sealed interface VolumeCommand {
       List<Long> opens,
       ActorRef<SessionEvent> session,
       ActorRef<Result<WriteBackBatchAck>> replyTo,
-      @Added Optional<WriteBackAuthorizationContext> restriction)
+      @AddedInLaterRelease Optional<WriteBackAuthorizationContext> restriction)
       implements Repeatable {
     public HandOver {
       changes = List.copyOf(changes);
@@ -527,7 +527,7 @@ public sealed interface VolumeCommand {
       ActorRef<SessionEvent> session,
       List<SessionOpenCount> files,
       ActorRef<Result<Done>> replyTo,
-      @Added long epoch)
+      @AddedInLaterRelease long epoch)
       implements Asked {
     public Reopen(
         PartitionServerIncarnation incarnation,
@@ -585,9 +585,9 @@ public sealed interface VolumeCommand {
       long inode,
       ActorRef<SessionEvent> session,
       ActorRef<Result<Done>> replyTo,
-      @Added boolean shares,
-      @Added long number,
-      @Added long epoch)
+      @AddedInLaterRelease boolean shares,
+      @AddedInLaterRelease long number,
+      @AddedInLaterRelease long epoch)
       implements Asked {
     public ClaimLocks(
         long inode,
@@ -618,7 +618,7 @@ public sealed interface VolumeCommand {
       List<Lock> held,
       List<FileLockRequest> wishes,
       ActorRef<Result<FileLockReply>> replyTo,
-      @Added long epoch)
+      @AddedInLaterRelease long epoch)
       implements Asked {
     public TellLocks(
         long inode,
@@ -746,8 +746,8 @@ public sealed interface VolumeCommand {
    * may still be discarded.
    *
    * @param clearPrivileges whether the write cleared setuid and setgid
-   * @param handsBack whether the report answers a {@link Recall}; it then waits neither for other
-   *     clients nor for a truncate
+   * @param handsBack whether the report answers a {@link DelegationRecall}; it then waits neither
+   *     for other clients nor for a truncate
    * @param setsMark identifies a size mark to set. While the file has it, its OSDs may have a newer
    *     size than the MRC, which asks them if the writer loses its delegation. EAGAIN while the
    *     file has the mark of another client
@@ -762,10 +762,10 @@ public sealed interface VolumeCommand {
       FileTime mtime,
       boolean clearPrivileges,
       ActorRef<Result<Attributes>> replyTo,
-      @Added boolean handsBack,
-      @Added Optional<FileTime> setsMark,
-      @Added Optional<FileTime> removesMark,
-      @Added long deadHolder)
+      @AddedInLaterRelease boolean handsBack,
+      @AddedInLaterRelease Optional<FileTime> setsMark,
+      @AddedInLaterRelease Optional<FileTime> removesMark,
+      @AddedInLaterRelease long deadHolder)
       implements Change {
     public ReportSize(
         long inode,
@@ -834,7 +834,7 @@ public sealed interface VolumeCommand {
       Optional<ActorRef<SessionEvent>> session,
       long writtenBytes,
       ActorRef<Result<AttributesAndLayout>> replyTo,
-      @Added boolean repeats)
+      @AddedInLaterRelease boolean repeats)
       implements Repeatable {
     public BeginTruncate(
         long inode,
@@ -859,7 +859,7 @@ public sealed interface VolumeCommand {
    *     no effect after the data has moved back
    */
   record Relocate(
-      long inode, int view, OsdId from, OsdId to, ActorRef<Result<LocationUpdateAck>> replyTo)
+      long inode, int view, OsdId from, OsdId to, ActorRef<Result<FileLocationUpdateAck>> replyTo)
       implements Asked {}
 
   /**
@@ -874,11 +874,11 @@ public sealed interface VolumeCommand {
    * Scans this partition for a few milliseconds for a name of an inode. For a directory of this
    * partition, the first reply names its parent.
    *
-   * @param directory {@link ReverseLookupResult#directory}; 0 to start
-   * @param cookie {@link ReverseLookupResult#cookie}
+   * @param directory {@link InodeNameLookupResult#directory}; 0 to start
+   * @param cookie {@link InodeNameLookupResult#cookie}
    */
   record FindName(
-      long inode, long directory, long cookie, ActorRef<Result<ReverseLookupResult>> replyTo)
+      long inode, long directory, long cookie, ActorRef<Result<InodeNameLookupResult>> replyTo)
       implements Asked {}
 
   /**
@@ -909,13 +909,13 @@ public sealed interface VolumeCommand {
    */
   record Prepare(
       TransactionId transaction,
-      List<ParticipantOperation> shares,
+      List<TransactionParticipantOperation> shares,
       ActorRef<Result<PrepareVote>> replyTo,
-      @Added long holder)
+      @AddedInLaterRelease long holder)
       implements Across {
     public Prepare(
         TransactionId transaction,
-        List<ParticipantOperation> shares,
+        List<TransactionParticipantOperation> shares,
         ActorRef<Result<PrepareVote>> replyTo) {
       this(transaction, shares, replyTo, 0);
     }
@@ -936,7 +936,7 @@ public sealed interface VolumeCommand {
       long ticket,
       boolean carryOut,
       ActorRef<Result<Done>> replyTo,
-      @Added long holder)
+      @AddedInLaterRelease long holder)
       implements Across {
     public Conclude(
         TransactionId transaction, long ticket, boolean commit, ActorRef<Result<Done>> replyTo) {

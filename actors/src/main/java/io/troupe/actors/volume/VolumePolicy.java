@@ -1,7 +1,7 @@
 package io.troupe.actors.volume;
 
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -22,9 +22,9 @@ public record VolumePolicy(
     int rootMode,
     int rootUid,
     int rootGid,
-    @Added Optional<MetadataDurability> durability,
-    @Added int replicas,
-    @Added Set<VolumeFeature> features) {
+    @AddedInLaterRelease Optional<MetadataDurability> durability,
+    @AddedInLaterRelease int replicas,
+    @AddedInLaterRelease Set<VolumeFeature> features) {
 
   /**
    * Marks a replica count that the caller has not chosen. It reads and compares as 1. A further

@@ -2,7 +2,7 @@ package io.troupe.actors.permission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.fs.Caller;
 import java.nio.ByteBuffer;
@@ -15,10 +15,10 @@ final class UserIdTranslatorTest {
   private final UidGidMap groups = UidGidMap.parse("1000=100,1000=5000,0=100");
   private final UserIdTranslator translator =
       UserIdTranslator.of(
-              new KeyPermissions(
+              new ClientKeyPermissions(
                   true,
                   Optional.empty(),
-                  Optional.of(new KeyPermissions.Users(UidGidMap.parse("1000=2001"), groups)),
+                  Optional.of(new ClientKeyPermissions.Users(UidGidMap.parse("1000=2001"), groups)),
                   true))
           .orElseThrow();
 

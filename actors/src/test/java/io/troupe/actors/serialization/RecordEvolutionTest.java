@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,7 @@ class RecordEvolutionTest {
 
   record Part(int a) {}
 
-  record GrownPart(int a, @Added String b, @Added List<String> c) {}
+  record GrownPart(int a, @AddedInLaterRelease String b, @AddedInLaterRelease List<String> c) {}
 
   record Whole(Part part, String text, List<Part> more) {}
 
@@ -40,14 +40,14 @@ class RecordEvolutionTest {
       GrownPart part,
       String text,
       List<GrownPart> more,
-      @Added long number,
-      @Added boolean flag,
-      @Added Optional<GrownPart> another,
-      @Added OptionalInt optional,
-      @Added byte[] bytes,
-      @Added Set<Long> set,
-      @Added Duration duration,
-      @Added int last) {}
+      @AddedInLaterRelease long number,
+      @AddedInLaterRelease boolean flag,
+      @AddedInLaterRelease Optional<GrownPart> another,
+      @AddedInLaterRelease OptionalInt optional,
+      @AddedInLaterRelease byte[] bytes,
+      @AddedInLaterRelease Set<Long> set,
+      @AddedInLaterRelease Duration duration,
+      @AddedInLaterRelease int last) {}
 
   @BeforeAll
   static void start() {
@@ -168,12 +168,12 @@ class RecordEvolutionTest {
 
   @Test
   void addedComponentsMustBeLastAndHaveEmptyValue() {
-    record Between(@Added int a, int b) {}
-    record Needed(int a, @Added Part b) {}
+    record Between(@AddedInLaterRelease int a, int b) {}
+    record Needed(int a, @AddedInLaterRelease Part b) {}
 
     assertThatThrownBy(
             () -> new JavaRecordCodec(Between.class, valueCodec, SerializationFormat.NEWEST))
-        .hasMessageContaining("b follows an @Added component");
+        .hasMessageContaining("b follows an @AddedInLaterRelease component");
     assertThatThrownBy(
             () -> new JavaRecordCodec(Needed.class, valueCodec, SerializationFormat.NEWEST))
         .hasMessageContaining("use an Optional");

@@ -36,7 +36,7 @@ final class AppendOffsetAllocatorTest {
               @Override
               public void write() {}
             });
-    return FilePositionCodec.offset(place, SIZE);
+    return PackedFileOffsetCodec.offset(place, SIZE);
   }
 
   @Test

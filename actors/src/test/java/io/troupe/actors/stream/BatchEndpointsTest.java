@@ -64,7 +64,7 @@ final class BatchEndpointsTest {
 
   private MediaDriverLauncher.EmbeddedDriver driver(String settings) {
     MediaDriverLauncher.EmbeddedDriver driver =
-        opened(MediaDriverLauncher.launch(StreamSettingsFixture.of(settings)));
+        opened(MediaDriverLauncher.launch(ObjectStreamSettingsFixture.of(settings)));
     driver.remotePeers.incrementAndGet();
     return driver;
   }
@@ -110,7 +110,7 @@ final class BatchEndpointsTest {
   }
 
   private Predicate<byte[]> sender(MediaDriverLauncher.EmbeddedDriver driver) {
-    DatagramSender sender = driver.sender(publish(driver.directory()), () -> {});
+    FragmentingDatagramSender sender = driver.sender(publish(driver.directory()), () -> {});
     return message -> sender.trySend(ByteBuffer.wrap(message)) == FrameSink.SendResult.DONE;
   }
 

@@ -15,17 +15,17 @@ final class BufferPoolTest {
   void buffersNeverOverlapNorExceedTheLimit(@ForAll long seed) {
     Random random = new Random(seed);
     BufferPool pool = new BufferPool(4 << 20);
-    List<StreamBuffer> taken = new ArrayList<>();
+    List<PooledNativeBuffer> taken = new ArrayList<>();
     for (int step = 0; step < 300; step++) {
       if (random.nextInt(3) > 0) {
-        pool.take(1 + random.nextInt(FrameHeader.MAX_PAYLOAD)).ifPresent(taken::add);
+        pool.take(1 + random.nextInt(ObjectStreamFrameHeader.MAX_PAYLOAD)).ifPresent(taken::add);
       } else if (!taken.isEmpty()) {
         taken.remove(random.nextInt(taken.size())).close();
       }
       assertThat(pool.sizeBytes()).isLessThanOrEqualTo(4 << 20);
     }
-    for (StreamBuffer a : taken) {
-      for (StreamBuffer b : taken) {
+    for (PooledNativeBuffer a : taken) {
+      for (PooledNativeBuffer b : taken) {
         assertThat(a != b && a.segment().asOverlappingSlice(b.segment()).isPresent()).isFalse();
       }
     }
@@ -34,14 +34,14 @@ final class BufferPoolTest {
   @Test
   void wastesLessThanAPageABuffer() {
     BufferPool pool = new BufferPool(1 << 20);
-    List<StreamBuffer> eight = new ArrayList<>();
+    List<PooledNativeBuffer> eight = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       eight.add(pool.take(128 << 10).orElseThrow());
     }
 
     assertThat(pool.take(1)).isEmpty();
-    eight.forEach(StreamBuffer::close);
-    eight.forEach(StreamBuffer::close);
+    eight.forEach(PooledNativeBuffer::close);
+    eight.forEach(PooledNativeBuffer::close);
     assertThat(pool.take(1 << 20)).isPresent();
     assertThat(pool.take(1)).isEqualTo(Optional.empty());
   }
@@ -49,11 +49,11 @@ final class BufferPoolTest {
   @Test
   void trimsFreeSlabsAfterBurst() {
     BufferPool pool = new BufferPool(64 << 20);
-    List<StreamBuffer> burst = new ArrayList<>();
+    List<PooledNativeBuffer> burst = new ArrayList<>();
     for (int i = 0; i < 64; i++) {
       burst.add(pool.take(1 << 20).orElseThrow());
     }
-    burst.forEach(StreamBuffer::close);
+    burst.forEach(PooledNativeBuffer::close);
 
     pool.trim();
 

@@ -14,13 +14,14 @@ final class FairBufferAllocatorTest {
   private static final int DISK_MILLIS = 20;
   private static final int MAX_BACKOFF_MILLIS = 250;
 
-  private record Allocation(int client, StreamBuffer memory) {}
+  private record Allocation(int client, PooledNativeBuffer memory) {}
 
   /** Served clients send again at once, while refused clients back off exponentially. */
   @Test
   void refusedClientsGetPriority() {
     FairBufferAllocator memory =
-        new FairBufferAllocator(new BufferPool((long) BUFFERS * FrameHeader.MAX_PAYLOAD));
+        new FairBufferAllocator(
+            new BufferPool((long) BUFFERS * ObjectStreamFrameHeader.MAX_PAYLOAD));
     Random random = new Random(1);
     Deque<Allocation> disk = new ArrayDeque<>();
     int[] asksAt = new int[CLIENTS];
@@ -42,7 +43,7 @@ final class FairBufferAllocatorTest {
         if (asksAt[c] > now || asksAt[c] < 0) {
           continue;
         }
-        var taken = memory.take(c, FrameHeader.MAX_PAYLOAD, now * 1_000_000L);
+        var taken = memory.take(c, ObjectStreamFrameHeader.MAX_PAYLOAD, now * 1_000_000L);
         if (taken.isPresent()) {
           disk.add(new Allocation(c, taken.get()));
           longest = Math.max(longest, now - waitsSince[c]);

@@ -35,7 +35,7 @@ final class FrameAssemblerTest {
     int completed;
     int damaged;
 
-    RecordingReceiver(FrameHeader frame) {
+    RecordingReceiver(ObjectStreamFrameHeader frame) {
       this.memory = new byte[frame.payloadLength()];
     }
 
@@ -66,9 +66,9 @@ final class FrameAssemblerTest {
     return b;
   }
 
-  private static FrameHeader write(byte[] payload) {
-    return new FrameHeader(
-        FrameHeader.Kind.WRITE,
+  private static ObjectStreamFrameHeader write(byte[] payload) {
+    return new ObjectStreamFrameHeader(
+        ObjectStreamFrameHeader.Kind.WRITE,
         0,
         1,
         2,
@@ -79,7 +79,7 @@ final class FrameAssemblerTest {
         0,
         0,
         payload.length,
-        FrameHeader.checksum(MemorySegment.ofArray(payload)),
+        ObjectStreamFrameHeader.checksum(MemorySegment.ofArray(payload)),
         0);
   }
 
@@ -148,7 +148,7 @@ final class FrameAssemblerTest {
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 5_000) int length) {
     begun.clear();
     byte[] payload = bytes(seed, length);
-    FrameHeader frame = write(payload);
+    ObjectStreamFrameHeader frame = write(payload);
     payload[new Random(seed).nextInt(length)] ^= (byte) (1 << Math.floorMod(seed, 8));
 
     deliver(MessageFragmenter.of(frame, payload, 1_000, SESSION));

@@ -7,7 +7,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class InProcessOsdLinkTest {
   private static final int WINDOW_BYTES = 2 << 20;
   private static final int WINDOW_REQUESTS = 4;
-  private static final StreamSettings SETTINGS =
-      StreamSettingsFixture.of(
+  private static final ObjectStreamSettings SETTINGS =
+      ObjectStreamSettingsFixture.of(
           "window = %d, window-requests = %d, max-queued = 16, request-timeout = 400ms"
                   .formatted(WINDOW_BYTES, WINDOW_REQUESTS)
               + ", connect-timeout = 1s, send-timeout = 900ms");
@@ -126,7 +126,8 @@ final class InProcessOsdLinkTest {
 
   @Test
   void aClientWithAnotherStreamDirectoryUsesAStream(@TempDir Path other) throws Exception {
-    StreamSettings elsewhere = StreamSettingsFixture.of("directory = \"" + other + "\"");
+    ObjectStreamSettings elsewhere =
+        ObjectStreamSettingsFixture.of("directory = \"" + other + "\"");
     try (ObjectStreamClient neighbour = ObjectStreamClient.startWithInProcessLinks(elsewhere)) {
       ObjectRequest one = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, 1, 0, 1);
       CompletionStage<Result<ObjectIoResult>> written =
@@ -327,7 +328,7 @@ final class InProcessOsdLinkTest {
     List<ReceivedRequest> forgotten = new ArrayList<>();
     received.drainTo(forgotten);
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "a write that is taken in",
         Duration.ofSeconds(10),
         () -> {

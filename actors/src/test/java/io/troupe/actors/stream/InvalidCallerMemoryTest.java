@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -23,7 +23,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A request with unusable memory must still complete, and must not affect other requests. */
 final class InvalidCallerMemoryTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
-  private static final StreamSettings SETTINGS = StreamSettingsFixture.of("window = 2MiB");
+  private static final ObjectStreamSettings SETTINGS =
+      ObjectStreamSettingsFixture.of("window = 2MiB");
 
   /** How the OSD is reached. */
   enum Transport {
@@ -79,7 +80,7 @@ final class InvalidCallerMemoryTest {
         }
       }
       // The JDK refuses to close an arena while another thread computes a checksum of its memory.
-      Eventually.holds(
+      TestConditionPoller.holds(
           "the shared arena is closed",
           Duration.ofSeconds(20),
           () -> {

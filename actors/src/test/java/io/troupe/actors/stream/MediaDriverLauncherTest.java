@@ -40,7 +40,8 @@ final class MediaDriverLauncherTest {
   /** Leaks would add up, because each connection retries the launch. */
   @Test
   void failedLaunchLeaksNothing(@TempDir Path directory) throws IOException {
-    StreamSettings settings = StreamSettingsFixture.of("directory = \"" + directory + "\"");
+    ObjectStreamSettings settings =
+        ObjectStreamSettingsFixture.of("directory = \"" + directory + "\"");
     int attempts = 10;
     int before = selectors();
 
@@ -62,7 +63,7 @@ final class MediaDriverLauncherTest {
   void closingSubscriptionFreesPort() {
     String channel = ClientReplyChannel.udp(UdpAddresses.freePort("127.0.0.1"));
     try (MediaDriverLauncher.EmbeddedDriver driver =
-            MediaDriverLauncher.launch(StreamSettingsFixture.of(""));
+            MediaDriverLauncher.launch(ObjectStreamSettingsFixture.of(""));
         SharedAeronClient client = SharedAeronClient.of(driver.directory())) {
       for (int i = 0; i < 10; i++) {
         Subscription s = client.aeron().addSubscription(channel, STREAM);

@@ -28,17 +28,17 @@ final class MessageFragmenter {
 
   private MessageFragmenter() {}
 
-  static List<Fragment> of(FrameHeader frame, byte[] payload, int size, int session) {
-    byte[] all = new byte[FrameHeader.BYTES + payload.length];
+  static List<Fragment> of(ObjectStreamFrameHeader frame, byte[] payload, int size, int session) {
+    byte[] all = new byte[ObjectStreamFrameHeader.BYTES + payload.length];
     frame.encode(new UnsafeBuffer(all));
     MemorySegment.copy(
         MemorySegment.ofArray(payload),
         ValueLayout.JAVA_BYTE,
         0,
         all,
-        FrameHeader.BYTES,
+        ObjectStreamFrameHeader.BYTES,
         payload.length);
-    int n = Math.max(size, FrameHeader.BYTES);
+    int n = Math.max(size, ObjectStreamFrameHeader.BYTES);
     List<Fragment> fragments = new ArrayList<>();
     for (int at = 0; at < all.length; at += n) {
       int end = Math.min(all.length, at + n);

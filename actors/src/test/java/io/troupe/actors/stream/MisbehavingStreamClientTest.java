@@ -37,14 +37,14 @@ final class MisbehavingStreamClientTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
   /** No timeout expires during a test, so only the client's behaviour can end its connection. */
-  private static final StreamSettings SETTINGS =
-      StreamSettingsFixture.of(
+  private static final ObjectStreamSettings SETTINGS =
+      ObjectStreamSettingsFixture.of(
           "window = 2MiB, window-requests = 4, max-queued = 64, max-peers = 2, silence = 1h"
               + ", request-timeout = 1h, connect-timeout = 1h, send-timeout = 1h");
 
   /** For a client that the server refuses, which it does by not answering. */
-  private static final StreamSettings SHORT_TIMEOUTS =
-      StreamSettingsFixture.of("request-timeout = 2s, connect-timeout = 1s");
+  private static final ObjectStreamSettings SHORT_TIMEOUTS =
+      ObjectStreamSettingsFixture.of("request-timeout = 2s, connect-timeout = 1s");
 
   private final MemorySegment content = MemorySegment.ofArray(new byte[1 << 20]);
   private final ObjectStreamServer server =
@@ -58,7 +58,7 @@ final class MisbehavingStreamClientTest {
           PollerWakeupRegistry.waker(PollerWakeupRegistry.Key.ofDriver("none")),
           () -> {});
   private final Subscription replies = aeron.aeron().addSubscription("aeron:ipc", REPLIES);
-  private final List<FrameHeader> received = new ArrayList<>();
+  private final List<ObjectStreamFrameHeader> received = new ArrayList<>();
   private final FrameAssembler frameAssembler =
       new FrameAssembler(
           (frame, session) -> {
@@ -89,16 +89,19 @@ final class MisbehavingStreamClientTest {
     }
   }
 
-  private void send(FrameHeader frame, MemorySegment payload) {
+  private void send(ObjectStreamFrameHeader frame, MemorySegment payload) {
     until(() -> sender.trySend(frame, payload) == FrameSink.SendResult.DONE);
   }
 
   private void hello(long id, String channel) {
-    MemorySegment text = FrameHeader.greeting(channel, server.endpoint().driverDirectory());
-    send(FrameHeader.control(FrameHeader.Kind.HELLO, id, REPLIES, 0, text), text);
+    MemorySegment text =
+        ObjectStreamFrameHeader.greeting(channel, server.endpoint().driverDirectory());
+    send(
+        ObjectStreamFrameHeader.control(ObjectStreamFrameHeader.Kind.HELLO, id, REPLIES, 0, text),
+        text);
   }
 
-  private boolean hasReceived(FrameHeader.Kind kind) {
+  private boolean hasReceived(ObjectStreamFrameHeader.Kind kind) {
     replies.poll(frameAssembler, 10);
     return received.stream().anyMatch(f -> f.kind() == kind);
   }
@@ -111,7 +114,7 @@ final class MisbehavingStreamClientTest {
     until(
         () -> {
           hello(id, "aeron:ipc");
-          return hasReceived(FrameHeader.Kind.WELCOME);
+          return hasReceived(ObjectStreamFrameHeader.Kind.WELCOME);
         });
   }
 
@@ -119,12 +122,12 @@ final class MisbehavingStreamClientTest {
     return System.nanoTime() + LIMIT.toNanos();
   }
 
-  private static FrameHeader read(int bytes, long correlation) {
+  private static ObjectStreamFrameHeader read(int bytes, long correlation) {
     return read(ID, bytes, correlation);
   }
 
-  private static FrameHeader read(long connection, int bytes, long correlation) {
-    return FrameHeader.request(
+  private static ObjectStreamFrameHeader read(long connection, int bytes, long correlation) {
+    return ObjectStreamFrameHeader.request(
         connection,
         correlation,
         new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, bytes, 0, 0),
@@ -152,12 +155,12 @@ final class MisbehavingStreamClientTest {
     for (int i = 0; i < flaws.length; i++) {
       long id = ID + i;
       connect(id);
-      UnsafeBuffer b = new UnsafeBuffer(new byte[FrameHeader.BYTES]);
+      UnsafeBuffer b = new UnsafeBuffer(new byte[ObjectStreamFrameHeader.BYTES]);
       read(id, 100, 1).encode(b);
       b.putByte(flaws[i][0], (byte) flaws[i][1]);
-      FrameHeader.putChecksum(b);
+      ObjectStreamFrameHeader.putChecksum(b);
 
-      until(() -> publication.offer(b, 0, FrameHeader.BYTES) > 0);
+      until(() -> publication.offer(b, 0, ObjectStreamFrameHeader.BYTES) > 0);
 
       // The server closes the stream, so that the sender retries instead of waiting forever.
       until(
@@ -174,23 +177,23 @@ final class MisbehavingStreamClientTest {
   void corruptPayloadGetsEbusyAndReleasesCredit() throws Exception {
     connect();
     MemorySegment payload = MemorySegment.ofArray(new byte[100]);
-    FrameHeader f =
-        FrameHeader.request(
+    ObjectStreamFrameHeader f =
+        ObjectStreamFrameHeader.request(
             ID,
             3,
             new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 100, 0, 0),
             later(),
             payload);
-    UnsafeBuffer b = new UnsafeBuffer(new byte[FrameHeader.BYTES + 100]);
+    UnsafeBuffer b = new UnsafeBuffer(new byte[ObjectStreamFrameHeader.BYTES + 100]);
     f.encode(b);
     b.putInt(76, f.payloadChecksum() ^ 1, ByteOrder.LITTLE_ENDIAN);
-    FrameHeader.putChecksum(b);
+    ObjectStreamFrameHeader.putChecksum(b);
 
     // Exceed the window size to show that each request releases its credit.
     for (int i = 0; i < 20; i++) {
       received.clear();
       until(() -> publication.offer(b, 0, b.capacity()) > 0);
-      until(() -> hasReceived(FrameHeader.Kind.REPLY));
+      until(() -> hasReceived(ObjectStreamFrameHeader.Kind.REPLY));
       assertThat(received.getLast().errno()).isEqualTo(Errno.EBUSY.code());
     }
     assertServesOthers();
@@ -211,53 +214,61 @@ final class MisbehavingStreamClientTest {
       hello(ID, channel);
 
       assertServesOthers();
-      assertThat(hasReceived(FrameHeader.Kind.WELCOME)).isFalse();
+      assertThat(hasReceived(ObjectStreamFrameHeader.Kind.WELCOME)).isFalse();
     }
   }
 
   @Test
   void refusesHelloForOtherIncarnation() throws Exception {
-    MemorySegment meant = FrameHeader.greeting("aeron:ipc", "/dev/shm/troupe-aeron-1-of-before");
-    FrameHeader hello = FrameHeader.control(FrameHeader.Kind.HELLO, ID, REPLIES, 0, meant);
+    MemorySegment meant =
+        ObjectStreamFrameHeader.greeting("aeron:ipc", "/dev/shm/troupe-aeron-1-of-before");
+    ObjectStreamFrameHeader hello =
+        ObjectStreamFrameHeader.control(ObjectStreamFrameHeader.Kind.HELLO, ID, REPLIES, 0, meant);
     send(hello, meant);
     send(hello, meant);
 
     assertServesOthers();
-    assertThat(hasReceived(FrameHeader.Kind.WELCOME)).isFalse();
+    assertThat(hasReceived(ObjectStreamFrameHeader.Kind.WELCOME)).isFalse();
   }
 
   @Test
   void acceptsExtraLinesInHello() {
     MemorySegment text =
-        FrameHeader.greeting("aeron:ipc", server.endpoint().driverDirectory() + "\nversions=2-3");
+        ObjectStreamFrameHeader.greeting(
+            "aeron:ipc", server.endpoint().driverDirectory() + "\nversions=2-3");
 
     until(
         () -> {
-          send(FrameHeader.control(FrameHeader.Kind.HELLO, ID, REPLIES, 0, text), text);
-          return hasReceived(FrameHeader.Kind.WELCOME);
+          send(
+              ObjectStreamFrameHeader.control(
+                  ObjectStreamFrameHeader.Kind.HELLO, ID, REPLIES, 0, text),
+              text);
+          return hasReceived(ObjectStreamFrameHeader.Kind.WELCOME);
         });
   }
 
   @Test
   void onlyAClientsNewestConnectionIsServed() {
-    MemorySegment channel = FrameHeader.greeting("aeron:ipc", server.endpoint().driverDirectory());
+    MemorySegment channel =
+        ObjectStreamFrameHeader.greeting("aeron:ipc", server.endpoint().driverDirectory());
     for (long number = 1; number <= 2; number++) {
       long id = ID + number;
       until(
           () -> {
-            send(FrameHeader.hello(id, 5, id, REPLIES, channel), channel);
-            return hasReceived(FrameHeader.Kind.WELCOME) && received.getLast().connection() == id;
+            send(ObjectStreamFrameHeader.hello(id, 5, id, REPLIES, channel), channel);
+            return hasReceived(ObjectStreamFrameHeader.Kind.WELCOME)
+                && received.getLast().connection() == id;
           });
     }
     received.clear();
 
     send(read(ID + 1, 100, 7), MemorySegment.NULL);
-    send(FrameHeader.hello(ID + 1, 5, ID + 1, REPLIES, channel), channel);
+    send(ObjectStreamFrameHeader.hello(ID + 1, 5, ID + 1, REPLIES, channel), channel);
     send(read(ID + 1, 100, 8), MemorySegment.NULL);
     send(read(ID + 2, 100, 9), MemorySegment.NULL);
 
-    until(() -> hasReceived(FrameHeader.Kind.REPLY));
-    assertThat(received).filteredOn(f -> f.kind() == FrameHeader.Kind.REPLY).hasSize(1);
+    until(() -> hasReceived(ObjectStreamFrameHeader.Kind.REPLY));
+    assertThat(received).filteredOn(f -> f.kind() == ObjectStreamFrameHeader.Kind.REPLY).hasSize(1);
     assertThat(received.getLast().correlation()).isEqualTo(9);
   }
 
@@ -282,7 +293,9 @@ final class MisbehavingStreamClientTest {
                   .get(LIMIT.toSeconds(), TimeUnit.SECONDS))
           .isInstanceOf(Result.Failed.class);
 
-      FrameHeader bye = FrameHeader.control(FrameHeader.Kind.BYE, ID, 0, 0, MemorySegment.NULL);
+      ObjectStreamFrameHeader bye =
+          ObjectStreamFrameHeader.control(
+              ObjectStreamFrameHeader.Kind.BYE, ID, 0, 0, MemorySegment.NULL);
       send(bye, MemorySegment.NULL);
 
       until(
@@ -305,7 +318,9 @@ final class MisbehavingStreamClientTest {
 
     replies.close();
 
-    FrameHeader ping = FrameHeader.control(FrameHeader.Kind.PING, ID, 0, 0, MemorySegment.NULL);
+    ObjectStreamFrameHeader ping =
+        ObjectStreamFrameHeader.control(
+            ObjectStreamFrameHeader.Kind.PING, ID, 0, 0, MemorySegment.NULL);
     until(
         () -> {
           send(ping, MemorySegment.NULL);

@@ -38,10 +38,10 @@ final class ObjectStreamSimulator {
   }
 
   final Random random;
-  final StreamSettings settings;
+  final ObjectStreamSettings settings;
   private final SimEventLoop events;
 
-  private final StreamServerProtocol server;
+  private final ObjectStreamServerProtocol server;
   private final FrameAssembler atOsd;
   private final Map<Integer, FrameAssembler> listeners = new HashMap<>();
   private int sessions;
@@ -64,8 +64,8 @@ final class ObjectStreamSimulator {
 
   ObjectStreamSimulator(
       long seed,
-      StreamSettings settings,
-      StreamSafetyRules rules,
+      ObjectStreamSettings settings,
+      ObjectStreamSafetyRules rules,
       long diskNanos,
       ExecutionListener listener) {
     this.random = new Random(seed);
@@ -75,7 +75,7 @@ final class ObjectStreamSimulator {
     this.diskNanos = diskNanos;
     this.listener = listener;
     this.server =
-        new StreamServerProtocol(
+        new ObjectStreamServerProtocol(
             OSD,
             settings,
             rules,
@@ -165,7 +165,7 @@ final class ObjectStreamSimulator {
     }
 
     @Override
-    public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+    public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
       if (closed) {
         return SendResult.GONE;
       }
@@ -202,17 +202,18 @@ final class ObjectStreamSimulator {
     return new SimChannel(atOsd);
   }
 
-  private final class SimReplyStreamFactory implements StreamServerProtocol.ReplyStreamFactory {
+  private final class SimReplyStreamFactory
+      implements ObjectStreamServerProtocol.ReplyStreamFactory {
     private final Map<Long, Long> ready = new HashMap<>();
     private long last;
 
     @Override
-    public String source(ConnectedStreamClient.Origin origin) {
+    public String source(OsdPerClientState.Origin origin) {
       return ClientReplyChannel.IPC;
     }
 
     @Override
-    public long begin(ConnectedStreamClient.Origin origin, String channel, int stream) {
+    public long begin(OsdPerClientState.Origin origin, String channel, int stream) {
       ready.put(++last, now() + random.nextInt(30) * MILLI);
       return last;
     }

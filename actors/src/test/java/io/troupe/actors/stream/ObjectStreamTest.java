@@ -9,7 +9,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -36,7 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Isolated("it counts what the process has open")
 final class ObjectStreamTest {
-  private static final StreamSettings SETTINGS = StreamSettingsFixture.of("request-timeout = 3s");
+  private static final ObjectStreamSettings SETTINGS =
+      ObjectStreamSettingsFixture.of("request-timeout = 3s");
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
 
   private final ExecutorService disk = Executors.newFixedThreadPool(4);
@@ -128,7 +129,7 @@ final class ObjectStreamTest {
     ObjectRequest write = request(ObjectRequest.Kind.WRITE, 1, 0, 100);
     try (ObjectStreamClient hasty =
         ObjectStreamClient.start(
-            StreamSettingsFixture.of("keep-idle = 1ms, request-timeout = 20s"))) {
+            ObjectStreamSettingsFixture.of("keep-idle = 1ms, request-timeout = 20s"))) {
       for (int i = 0; i < 5; i++) {
         assertThat(get(hasty.transfer(endpoint(sameHost), write, data)))
             .isInstanceOf(Result.Ok.class);
@@ -242,7 +243,7 @@ final class ObjectStreamTest {
 
     server.closeAeronClient();
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "a write after the streams were opened anew",
         Duration.ofSeconds(20),
         () -> get(client.transfer(osd, write, m)) instanceof Result.Ok<ObjectIoResult>);

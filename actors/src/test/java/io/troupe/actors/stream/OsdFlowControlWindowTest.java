@@ -20,16 +20,16 @@ final class OsdFlowControlWindowTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(3, 4)), 5);
   private static final long SECOND = 1_000_000_000L;
   private static final int QUEUE = 10;
-  private static final StreamSettings SETTINGS =
-      StreamSettingsFixture.of(
+  private static final ObjectStreamSettings SETTINGS =
+      ObjectStreamSettingsFixture.of(
           "window = 2MiB, window-requests = 4, send-timeout = 2s, max-queued = " + QUEUE);
 
   private static final class RecordingSink implements FrameSink {
-    final List<FrameHeader> sent = new ArrayList<>();
+    final List<ObjectStreamFrameHeader> sent = new ArrayList<>();
     SendResult next = SendResult.DONE;
 
     @Override
-    public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+    public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
       if (next == SendResult.DONE) {
         sent.add(frame);
       }
@@ -43,8 +43,8 @@ final class OsdFlowControlWindowTest {
   private final RecordingSink recordingSink = new RecordingSink();
   private final OsdFlowControlWindow window = new OsdFlowControlWindow(1, SETTINGS, 0);
 
-  private static PendingObjectRequest read(int bytes) {
-    return new PendingObjectRequest(
+  private static PendingClientObjectRequest read(int bytes) {
+    return new PendingClientObjectRequest(
         new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, bytes, 0, 0),
         MemorySegment.ofArray(new byte[bytes]),
         Duration.ofSeconds(5));
@@ -57,15 +57,15 @@ final class OsdFlowControlWindowTest {
     OsdFlowControlWindow w = new OsdFlowControlWindow(1, SETTINGS, 0);
     int windowBytes = 1 << 20;
     int windowRequests = 1 + random.nextInt(6);
-    List<PendingObjectRequest> accepted = new ArrayList<>();
-    List<PendingObjectRequest> answered = new ArrayList<>();
+    List<PendingClientObjectRequest> accepted = new ArrayList<>();
+    List<PendingClientObjectRequest> answered = new ArrayList<>();
     List<Long> correlations = new ArrayList<>();
     long now = 0;
     for (int step = 0; step < 200; step++) {
       now += random.nextInt(100_000_000);
       switch (random.nextInt(5)) {
         case 0, 1 -> {
-          PendingObjectRequest p = read(1 + random.nextInt(400_000));
+          PendingClientObjectRequest p = read(1 + random.nextInt(400_000));
           switch (w.submit(p, now)) {
             case UNDER_WAY, QUEUED -> accepted.add(p);
             case REFUSED, ENDED, RETIRED -> {}
@@ -104,7 +104,9 @@ final class OsdFlowControlWindowTest {
 
     window.open(recordingSink, 1 << 20, 4, 0);
 
-    assertThat(recordingSink.sent).extracting(FrameHeader::length).containsExactly(10, 20);
+    assertThat(recordingSink.sent)
+        .extracting(ObjectStreamFrameHeader::length)
+        .containsExactly(10, 20);
   }
 
   @Test
@@ -113,13 +115,13 @@ final class OsdFlowControlWindowTest {
     FrameSink direct =
         new FrameSink() {
           @Override
-          public SendResult trySend(FrameHeader frame, MemorySegment payload) {
+          public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
             return SendResult.GONE;
           }
 
           @Override
           public SendResult trySend(
-              long connection, long correlation, long startDeadline, PendingObjectRequest p) {
+              long connection, long correlation, long startDeadline, PendingClientObjectRequest p) {
             depth[0]++;
             depth[1] = Math.max(depth[0], depth[1]);
             window
@@ -134,7 +136,7 @@ final class OsdFlowControlWindowTest {
           @Override
           public void close() {}
         };
-    List<PendingObjectRequest> all = new ArrayList<>();
+    List<PendingClientObjectRequest> all = new ArrayList<>();
     for (int i = 0; i < QUEUE; i++) {
       all.add(read(1));
       window.submit(all.get(i), 0);
@@ -158,7 +160,7 @@ final class OsdFlowControlWindowTest {
 
   @Test
   void queuedRequestExpiresWhileConnecting() {
-    PendingObjectRequest p = read(1);
+    PendingClientObjectRequest p = read(1);
     window.submit(p, 0);
 
     assertThat(window.expire(5 * SECOND)).isEmpty();
@@ -168,8 +170,8 @@ final class OsdFlowControlWindowTest {
   @Test
   void abandonedRequestOccupiesWindowUntilReply() {
     window.open(recordingSink, 1 << 20, 1, 0);
-    PendingObjectRequest first = read(1);
-    PendingObjectRequest second = read(2);
+    PendingClientObjectRequest first = read(1);
+    PendingClientObjectRequest second = read(2);
     window.submit(first, 0);
     window.submit(second, 4 * SECOND);
 
@@ -206,16 +208,16 @@ final class OsdFlowControlWindowTest {
 
   @Test
   void memoryThatCannotBeReadFailsItsRequestAlone() {
-    PendingObjectRequest closed;
+    PendingClientObjectRequest closed;
     try (Arena arena = Arena.ofShared()) {
       closed =
-          new PendingObjectRequest(
+          new PendingClientObjectRequest(
               new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 8, 0, 0),
               arena.allocate(8),
               Duration.ofSeconds(5));
       window.submit(closed, 0);
     }
-    PendingObjectRequest other = read(1);
+    PendingClientObjectRequest other = read(1);
     window.submit(other, 0);
 
     window.open(recordingSink, 1 << 20, 4, 0);
@@ -246,10 +248,10 @@ final class OsdFlowControlWindowTest {
   @Test
   void aClosedStreamIsLostAtOnceAndNoRequestForgotten() {
     window.open(recordingSink, 1 << 20, 4, 0);
-    PendingObjectRequest sent = read(1);
+    PendingClientObjectRequest sent = read(1);
     window.submit(sent, 0);
     recordingSink.next = FrameSink.SendResult.GONE;
-    PendingObjectRequest unsent = read(2);
+    PendingClientObjectRequest unsent = read(2);
     window.submit(unsent, 0);
 
     assertThat(window.isLost(0)).isTrue();

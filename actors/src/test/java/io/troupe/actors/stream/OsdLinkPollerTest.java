@@ -2,7 +2,7 @@ package io.troupe.actors.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -22,7 +22,7 @@ final class OsdLinkPollerTest {
     }
 
     @Override
-    public boolean submit(PendingObjectRequest pending) {
+    public boolean submit(PendingClientObjectRequest pending) {
       return true;
     }
 
@@ -82,7 +82,7 @@ final class OsdLinkPollerTest {
       }
       poller.start();
 
-      Eventually.holds(
+      TestConditionPoller.holds(
           "the sound link is polled alone",
           Duration.ofSeconds(10),
           () -> poller.size() == 1 && sound.polls.get() > 10);

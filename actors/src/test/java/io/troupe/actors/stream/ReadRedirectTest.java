@@ -69,7 +69,7 @@ final class ReadRedirectTest {
 
     ReadRedirect r = ReadRedirect.decode(sent.encode(), length).orElseThrow();
 
-    assertThat(sent.encode()).hasSizeLessThan(FrameHeader.MAX_TEXT);
+    assertThat(sent.encode()).hasSizeLessThan(ObjectStreamFrameHeader.MAX_TEXT);
     assertThat(r.member()).isEqualTo(MEMBER);
     assertThat(r.load()).isEqualTo(9);
     assertThat(r.reply()).isEqualTo(sent.reply());
@@ -142,12 +142,14 @@ final class ReadRedirectTest {
   void redirectHintRoundTripsInReadFrame() {
     ObjectRequest plain =
         new ObjectRequest(ObjectRequest.Kind.READ, ReadRedirect.segment(1, 5), 1, 2, 3, 4, 5).of(6);
-    for (ReadRedirectState.Step step : ReadRedirectState.Step.values()) {
-      ObjectRequest r = plain.with(Optional.of(new ReadRedirectState(step, -77, Long.MIN_VALUE)));
-      assertThat(FrameHeader.request(1, 2, r, 3, MemorySegment.NULL).toRequest()).isEqualTo(r);
+    for (ReadRedirectRequestFields.Step step : ReadRedirectRequestFields.Step.values()) {
+      ObjectRequest r =
+          plain.with(Optional.of(new ReadRedirectRequestFields(step, -77, Long.MIN_VALUE)));
+      assertThat(ObjectStreamFrameHeader.request(1, 2, r, 3, MemorySegment.NULL).toRequest())
+          .isEqualTo(r);
     }
-    assertThat(FrameHeader.request(1, 2, plain, 3, MemorySegment.NULL).toRequest())
+    assertThat(ObjectStreamFrameHeader.request(1, 2, plain, 3, MemorySegment.NULL).toRequest())
         .isEqualTo(plain);
-    assertThat(ReadRedirectState.of(200, 1)).as("a step of a later version").isEmpty();
+    assertThat(ReadRedirectRequestFields.of(200, 1)).as("a step of a later version").isEmpty();
   }
 }

@@ -12,22 +12,22 @@ final class SimStreamClient {
   private final long id;
   private final int firstStream;
   private long connections;
-  private StreamClientProtocol streamClientProtocol;
+  private ObjectStreamClientProtocol streamClientProtocol;
   private FrameSink out;
 
   SimStreamClient(ObjectStreamSimulator sim, long id) {
     this.sim = sim;
     this.id = id;
-    this.firstStream = FrameHeader.FIRST_REPLY_STREAM + (int) id * 10_000;
+    this.firstStream = ObjectStreamFrameHeader.FIRST_REPLY_STREAM + (int) id * 10_000;
     connect();
     sim.every(10 * ObjectStreamSimulator.MILLI, this::round);
   }
 
   private void connect() {
     int stream = firstStream + (int) connections;
-    StreamClientProtocol c =
-        new StreamClientProtocol(
-            new StreamClientProtocol.ConnectionIdentity(
+    ObjectStreamClientProtocol c =
+        new ObjectStreamClientProtocol(
+            new ObjectStreamClientProtocol.ConnectionIdentity(
                 id, ++connections, id * 1_000_000 + connections, stream, "sim"),
             sim.settings,
             sim::now);
@@ -36,7 +36,7 @@ final class SimStreamClient {
             new FrameAssembler.FrameHandler() {
               @Override
               public java.util.Optional<FrameAssembler.PayloadReceiver> begin(
-                  FrameHeader frame, int session) {
+                  ObjectStreamFrameHeader frame, int session) {
                 c.onReceived(sim.now());
                 return c.begin(frame, session);
               }
@@ -44,7 +44,9 @@ final class SimStreamClient {
     streamClientProtocol = c;
     out = sim.connect(stream, in);
     c.begin(
-        out, FrameHeader.greeting(ClientReplyChannel.IPC, ObjectStreamSimulator.OSD), sim.now());
+        out,
+        ObjectStreamFrameHeader.greeting(ClientReplyChannel.IPC, ObjectStreamSimulator.OSD),
+        sim.now());
   }
 
   /** Returns the number of connections opened so far. */
@@ -53,7 +55,7 @@ final class SimStreamClient {
   }
 
   private void round() {
-    StreamClientProtocol c = streamClientProtocol;
+    ObjectStreamClientProtocol c = streamClientProtocol;
     c.sendPending(sim.now());
     c.tick(sim.now());
     if (c.hasEnded()) {
@@ -77,7 +79,8 @@ final class SimStreamClient {
       long pause,
       Consumer<Boolean> outcome) {
     long left = Math.max(0, end - sim.now());
-    PendingObjectRequest p = new PendingObjectRequest(request, memory, Duration.ofNanos(left / 2));
+    PendingClientObjectRequest p =
+        new PendingClientObjectRequest(request, memory, Duration.ofNanos(left / 2));
     var unused =
         p.done()
             .thenAccept(

@@ -48,7 +48,7 @@ final class SmallIoBatchCodecTest {
   @ParameterizedTest
   @ValueSource(strings = {"in-process", "shared-memory", "udp"})
   void eachMemberGetsItsOwnOutcome(String transport) throws Exception {
-    StreamSettings settings = StreamSettingsFixture.of("request-timeout = 20s");
+    ObjectStreamSettings settings = ObjectStreamSettingsFixture.of("request-timeout = 20s");
     SmallIoBatchCodec batch = new SmallIoBatchCodec();
     batch.add(member(ObjectRequest.Kind.WRITE, 11, 5_000));
     batch.add(member(ObjectRequest.Kind.READ, 13, 60_000));
@@ -88,7 +88,8 @@ final class SmallIoBatchCodecTest {
       while (batch.add(member(kind, 2, SmallIoBatchCodec.MAX_MEMBER_BYTES))) {}
 
       assertThat(batch.members()).hasSize(15);
-      assertThat(batch.request().lengthBytes()).isLessThanOrEqualTo(FrameHeader.MAX_PAYLOAD);
+      assertThat(batch.request().lengthBytes())
+          .isLessThanOrEqualTo(ObjectStreamFrameHeader.MAX_PAYLOAD);
     }
   }
 

@@ -14,7 +14,8 @@ final class StreamServerProcess implements AutoCloseable {
   /** Writes to this object get no reply. */
   static final long SILENT_OBJECT = 14;
 
-  static final StreamSettings SETTINGS = StreamSettingsFixture.of("request-timeout = 20s");
+  static final ObjectStreamSettings SETTINGS =
+      ObjectStreamSettingsFixture.of("request-timeout = 20s");
 
   private final Process process;
   private final StreamEndpoint endpoint;

@@ -40,7 +40,7 @@ final class StreamSimTest {
   private static final long RUN_NANOS = 6 * ObjectStreamSimulator.SECOND;
 
   /** Silenced, because injected corruption is logged every simulated second. */
-  private static final Logger LOG = LogbackLoggers.of(StreamServerProtocol.class);
+  private static final Logger LOG = LogbackLoggers.of(ObjectStreamServerProtocol.class);
 
   @BeforeAll
   static void disableLogging() {
@@ -54,8 +54,8 @@ final class StreamSimTest {
 
   /** Clients that each write increasing versions to their own object. */
   private static final class VersionedWriteWorkload {
-    private static final StreamSettings SHORT_TIMEOUTS =
-        StreamSettingsFixture.of(
+    private static final ObjectStreamSettings SHORT_TIMEOUTS =
+        ObjectStreamSettingsFixture.of(
             "silence = 300ms, connect-timeout = 300ms, send-timeout = 300ms, request-timeout ="
                 + " 200ms");
     private static final Duration LIMIT = Duration.ofSeconds(2);
@@ -65,7 +65,7 @@ final class StreamSimTest {
     private final Map<Long, Set<Long>> failed = new HashMap<>();
     private int writes;
 
-    VersionedWriteWorkload(long seed, StreamSafetyRules rules, boolean faultyNetwork) {
+    VersionedWriteWorkload(long seed, ObjectStreamSafetyRules rules, boolean faultyNetwork) {
       this.sim =
           new ObjectStreamSimulator(seed, SHORT_TIMEOUTS, rules, DISK_NANOS, this::onExecute);
       if (faultyNetwork) {
@@ -124,21 +124,22 @@ final class StreamSimTest {
     SeededSimulationRunner.each(
         SEEDS,
         seed ->
-            assertThat(new VersionedWriteWorkload(seed, StreamSafetyRules.ALL, true).run())
+            assertThat(new VersionedWriteWorkload(seed, ObjectStreamSafetyRules.ALL, true).run())
                 .isGreaterThan(5));
   }
 
   @ParameterizedTest
   @EnumSource
-  void detectsEachDisabledRule(StreamSafetyRules.Rule rule) {
+  void detectsEachDisabledRule(ObjectStreamSafetyRules.Rule rule) {
     // Few seeds detect this rule's absence, so the search starts near the first one.
-    long first = rule == StreamSafetyRules.Rule.NEWEST_CONNECTION ? 1_540 : 1;
+    long first = rule == ObjectStreamSafetyRules.Rule.NEWEST_CONNECTION ? 1_540 : 1;
     assertThat(
             SeededSimulationRunner.anyFails(
                 first,
                 SEEDS_WITHOUT_A_RULE,
                 seed ->
-                    new VersionedWriteWorkload(seed, StreamSafetyRules.without(rule), true).run()))
+                    new VersionedWriteWorkload(seed, ObjectStreamSafetyRules.without(rule), true)
+                        .run()))
         .isTrue();
   }
 
@@ -148,7 +149,7 @@ final class StreamSimTest {
         4,
         seed -> {
           VersionedWriteWorkload versionedWriteWorkload =
-              new VersionedWriteWorkload(seed, StreamSafetyRules.ALL, false);
+              new VersionedWriteWorkload(seed, ObjectStreamSafetyRules.ALL, false);
           ObjectStreamSimulator sim = versionedWriteWorkload.sim;
           // Each stall is too short to end the connection, but their sum exceeds every timeout.
           for (int i = 1; i <= 15; i++) {
@@ -167,9 +168,9 @@ final class StreamSimTest {
    * Returns the useful share of the disk's throughput when clients queue more than it can finish in
    * time.
    */
-  private static double goodput(StreamSafetyRules rules, int clients, Duration pause) {
-    StreamSettings shipped =
-        StreamSettingsFixture.of("window = 6MiB, silence = 3s, connect-timeout = 3s");
+  private static double goodput(ObjectStreamSafetyRules rules, int clients, Duration pause) {
+    ObjectStreamSettings shipped =
+        ObjectStreamSettingsFixture.of("window = 6MiB, silence = 3s, connect-timeout = 3s");
     long[] answered = {0};
     ObjectStreamSimulator sim =
         new ObjectStreamSimulator(
@@ -204,11 +205,11 @@ final class StreamSimTest {
 
   @Test
   void answersKeepUpWithTheDiskUnderAnyLoad() {
-    assertThat(goodput(StreamSafetyRules.ALL, 7, Duration.ofSeconds(6))).isGreaterThan(0.95);
-    assertThat(goodput(StreamSafetyRules.ALL, 40, Duration.ofSeconds(6))).isGreaterThan(0.95);
+    assertThat(goodput(ObjectStreamSafetyRules.ALL, 7, Duration.ofSeconds(6))).isGreaterThan(0.95);
+    assertThat(goodput(ObjectStreamSafetyRules.ALL, 40, Duration.ofSeconds(6))).isGreaterThan(0.95);
     assertThat(
             goodput(
-                StreamSafetyRules.without(StreamSafetyRules.Rule.DEADLINE),
+                ObjectStreamSafetyRules.without(ObjectStreamSafetyRules.Rule.DEADLINE),
                 40,
                 Duration.ofSeconds(6)))
         .isLessThan(0.5);

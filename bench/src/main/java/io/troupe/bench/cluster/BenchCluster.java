@@ -2,7 +2,7 @@ package io.troupe.bench.cluster;
 
 import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.actors.time.Deadline;
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.node.keys.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,7 +58,7 @@ public final class BenchCluster implements AutoCloseable {
   private final List<BenchNodeProcess> gateways = new ArrayList<>();
   private final List<Path> mounts = new ArrayList<>();
   private final List<String> seeds = new ArrayList<>();
-  private @Nullable SupervisedMount supervisedMount;
+  private @Nullable BenchSupervisedMount supervisedMount;
   private int nextPort = FIRST_PORT;
 
   private BenchCluster(
@@ -195,12 +195,12 @@ public final class BenchCluster implements AutoCloseable {
     String name = "gateway" + mounts.size();
     List<String> subcommand = List.of("mount", volume, mount.toString());
     BenchNodeProcess process = client(name, host(name), layout == Layout.FOR_FAULTS, subcommand);
-    supervisedMount = new SupervisedMount(process.host(), mount);
+    supervisedMount = new BenchSupervisedMount(process.host(), mount);
     return mounted(mount, process);
   }
 
   /** The latest mount made by {@link #mountByClient}. */
-  public SupervisedMount supervisedMount() {
+  public BenchSupervisedMount supervisedMount() {
     return Objects.requireNonNull(supervisedMount);
   }
 
@@ -239,14 +239,14 @@ public final class BenchCluster implements AutoCloseable {
   /**
    * Waits until all data is fully replicated.
    *
-   * @throws VerificationException if that takes too long
+   * @throws DataMismatchException if that takes too long
    */
   public void awaitFullReplication() throws IOException, InterruptedException {
     Deadline deadline = Deadline.after(Duration.ofSeconds(RECOVERY_TIMEOUT_SECONDS));
     String status = status();
     while (status.contains("! content")) {
       if (deadline.hasExpired()) {
-        throw new VerificationException(
+        throw new DataMismatchException(
             "replicas are still missing after " + RECOVERY_TIMEOUT_SECONDS + " s: " + status);
       }
       TimeUnit.SECONDS.sleep(3);
@@ -269,7 +269,7 @@ public final class BenchCluster implements AutoCloseable {
    *
    * @return the output of the first check
    * @throws IllegalStateException if data is unreadable
-   * @throws VerificationException if the replicas do not stay equal
+   * @throws DataMismatchException if the replicas do not stay equal
    */
   public String scrubUntilConsistent(String volume) throws IOException, InterruptedException {
     awaitFullReplication();
@@ -277,14 +277,14 @@ public final class BenchCluster implements AutoCloseable {
     String last = found;
     for (int retries = 0; last.contains(REPAIRED) || last.contains(NOT_COMPARED); retries++) {
       if (retries == MAX_RECHECKS) {
-        throw new VerificationException("replicas still differ or are unverified: " + last);
+        throw new DataMismatchException("replicas still differ or are unverified: " + last);
       }
       boolean hasSeenAll = !last.contains(NOT_COMPARED);
       awaitFullReplication();
       last = run("check", volume).strip();
       System.out.println("scrubbing the replicas again: " + last);
       if (hasSeenAll && last.contains(REPAIRED)) {
-        throw new VerificationException("replicas differ after their repair: " + last);
+        throw new DataMismatchException("replicas differ after their repair: " + last);
       }
     }
     return found;
@@ -295,7 +295,7 @@ public final class BenchCluster implements AutoCloseable {
     Deadline deadline = Deadline.after(Duration.ofSeconds(RECOVERY_TIMEOUT_SECONDS));
     while (run("osd", "list").lines().noneMatch(l -> isOffline(l, osd))) {
       if (deadline.hasExpired()) {
-        throw new VerificationException(
+        throw new DataMismatchException(
             osd.name() + " is still shown as online after " + RECOVERY_TIMEOUT_SECONDS + " s");
       }
       TimeUnit.SECONDS.sleep(1);

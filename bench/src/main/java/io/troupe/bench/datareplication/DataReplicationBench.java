@@ -4,8 +4,8 @@ import io.troupe.bench.cluster.BenchCluster;
 import io.troupe.bench.report.BenchDirectoryOption;
 import io.troupe.bench.report.BenchRunOptions;
 import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.BenchmarkComparison;
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
+import io.troupe.bench.report.InterleavedBenchmarkRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,10 +63,10 @@ public final class DataReplicationBench implements Callable<Integer> {
         writes(volume(cluster, "one", 1), three);
       }
       if (works.contains(Scenario.MEMORY)) {
-        new OsdMemoryWorkload(cluster, three).run(files);
+        new OsdMemoryUsageWorkload(cluster, three).run(files);
       }
       System.out.println("copies: " + cluster.scrubUntilConsistent("three"));
-    } catch (VerificationException | IOException | IllegalStateException e) {
+    } catch (DataMismatchException | IOException | IllegalStateException e) {
       System.out.println("WRONG: " + e.getMessage());
       System.out.println("data and logs of the nodes are in " + scratch.root());
       return 1;
@@ -83,7 +83,8 @@ public final class DataReplicationBench implements Callable<Integer> {
 
   private void writes(Path one, Path three) throws Exception {
     Duration limit = options.limit(5);
-    BenchmarkComparison comparison = new BenchmarkComparison("copies", "1 copy", "3 copies");
+    InterleavedBenchmarkRunner comparison =
+        new InterleavedBenchmarkRunner("copies", "1 copy", "3 copies");
     comparison.add(
         "4 KiB write and fsync",
         () -> SequentialWriteWorkload.small(one, limit),

@@ -2,9 +2,9 @@ package io.troupe.bench.datareplication;
 
 import io.troupe.bench.cluster.BenchCluster;
 import io.troupe.bench.cluster.BenchNodeProcess;
+import io.troupe.bench.report.BenchPassTimer;
 import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.Stopwatch;
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,14 +89,14 @@ record OsdRecoveryWorkload(BenchCluster cluster, Path mount, Path disk) {
   }
 
   private void recoverUnderLoad(Duration time) throws IOException, InterruptedException {
-    Stopwatch unusedWarming =
+    BenchPassTimer unusedWarming =
         SequentialWriteWorkload.small(mount, time.multipliedBy(WARMUP_FACTOR), () -> true);
-    Stopwatch before = SequentialWriteWorkload.small(mount, time, () -> true);
+    BenchPassTimer before = SequentialWriteWorkload.small(mount, time, () -> true);
     BenchNodeProcess victim = fullest();
     OsdLoss loss = new OsdLoss(victim);
     FutureTask<RecoveryTiming> rebuild = new FutureTask<>(loss::await);
     Thread.ofPlatform().daemon().start(rebuild);
-    Stopwatch during = SequentialWriteWorkload.small(mount, LIMIT, () -> !rebuild.isDone());
+    BenchPassTimer during = SequentialWriteWorkload.small(mount, LIMIT, () -> !rebuild.isDone());
     try {
       System.out.printf("rebuild in use: %s%n", rebuild.get());
     } catch (ExecutionException e) {
@@ -107,7 +107,7 @@ record OsdRecoveryWorkload(BenchCluster cluster, Path mount, Path disk) {
     replace(victim);
   }
 
-  private static String summary(Stopwatch watch) {
+  private static String summary(BenchPassTimer watch) {
     return "%.0f a second, p50 %.1f ms, p99 %.1f ms"
         .formatted(watch.perSecond(), watch.microsAt(0.5) / 1e3, watch.microsAt(0.99) / 1e3);
   }
@@ -198,7 +198,7 @@ record OsdRecoveryWorkload(BenchCluster cluster, Path mount, Path disk) {
           return now;
         }
       }
-      throw new VerificationException(
+      throw new DataMismatchException(
           "replicas are still missing after " + LIMIT.toMinutes() + " minutes");
     }
   }

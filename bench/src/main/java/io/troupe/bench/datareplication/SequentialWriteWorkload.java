@@ -1,9 +1,9 @@
 package io.troupe.bench.datareplication;
 
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.BenchPassTimer;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.Stopwatch;
-import io.troupe.bench.report.VerificationException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -25,20 +25,20 @@ final class SequentialWriteWorkload {
 
   private SequentialWriteWorkload() {}
 
-  static List<Measurement> small(Path directory, Duration limit) throws IOException {
-    Stopwatch watch = small(directory, limit, () -> true);
+  static List<BenchMeasurement> small(Path directory, Duration limit) throws IOException {
+    BenchPassTimer watch = small(directory, limit, () -> true);
     return List.of(
-        new Measurement("", MeasurementUnit.OPERATIONS, watch.perSecond()),
-        new Measurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)),
-        new Measurement("p99", MeasurementUnit.MICROSECONDS, watch.microsAt(0.99)));
+        new BenchMeasurement("", MeasurementUnit.OPERATIONS, watch.perSecond()),
+        new BenchMeasurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)),
+        new BenchMeasurement("p99", MeasurementUnit.MICROSECONDS, watch.microsAt(0.99)));
   }
 
   /** Writes and fsyncs 4 KiB at a time, and finally deletes the file. */
-  static Stopwatch small(Path directory, Duration limit, BooleanSupplier shouldContinue)
+  static BenchPassTimer small(Path directory, Duration limit, BooleanSupplier shouldContinue)
       throws IOException {
     Path path = directory.resolve("small");
     ByteBuffer piece = piece(SMALL);
-    Stopwatch watch = new Stopwatch(MAX_SMALL_WRITES, limit);
+    BenchPassTimer watch = new BenchPassTimer(MAX_SMALL_WRITES, limit);
     try (FileChannel file = create(path)) {
       do {
         watch.start();
@@ -52,12 +52,12 @@ final class SequentialWriteWorkload {
     return watch;
   }
 
-  static List<Measurement> large(Path directory) throws IOException {
+  static List<BenchMeasurement> large(Path directory) throws IOException {
     Path path = directory.resolve("large");
     double speed = large(path, LARGE_MIB);
     verify(path, MIB, LARGE_MIB);
     Files.delete(path);
-    return List.of(new Measurement("", MeasurementUnit.MEBIBYTES, speed));
+    return List.of(new BenchMeasurement("", MeasurementUnit.MEBIBYTES, speed));
   }
 
   /** Writes 1 MiB at a time with one final fsync, and returns the MiB per second. */
@@ -95,7 +95,7 @@ final class SequentialWriteWorkload {
     try (var in = Files.newInputStream(path)) {
       for (int i = 0; i < pieces; i++) {
         if (!ByteBuffer.wrap(in.readNBytes(pieceBytes)).equals(expected.clear().putInt(0, i))) {
-          throw new VerificationException(path + ": block " + i + " is not what was written");
+          throw new DataMismatchException(path + ": block " + i + " is not what was written");
         }
       }
     }

@@ -1,8 +1,8 @@
 package io.troupe.bench.engine;
 
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.BenchPassTimer;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.Stopwatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,16 +20,16 @@ final class ConcurrentCommitRunner {
 
   private ConcurrentCommitRunner() {}
 
-  static List<Measurement> run(int threads, int maxOperations, Duration limit, Commit commit)
+  static List<BenchMeasurement> run(int threads, int maxOperations, Duration limit, Commit commit)
       throws Exception {
     try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
-      List<Future<Stopwatch>> running = new ArrayList<>();
+      List<Future<BenchPassTimer>> running = new ArrayList<>();
       for (int i = 0; i < threads; i++) {
         running.add(
             pool.submit(
                 () -> {
-                  Stopwatch watch =
-                      new Stopwatch(Math.min(MAX_OPERATIONS, maxOperations / threads), limit);
+                  BenchPassTimer watch =
+                      new BenchPassTimer(Math.min(MAX_OPERATIONS, maxOperations / threads), limit);
                   while (watch.shouldContinue()) {
                     watch.start();
                     commit.run();
@@ -40,14 +40,14 @@ final class ConcurrentCommitRunner {
       }
       double rate = 0;
       List<Double> medians = new ArrayList<>();
-      for (Future<Stopwatch> r : running) {
+      for (Future<BenchPassTimer> r : running) {
         rate += r.get().perSecond();
         medians.add(r.get().microsAt(0.5));
       }
       medians.sort(Double::compare);
       return List.of(
-          new Measurement("", MeasurementUnit.COMMITS, rate),
-          new Measurement("p50", MeasurementUnit.MICROSECONDS, medians.get(threads / 2)));
+          new BenchMeasurement("", MeasurementUnit.COMMITS, rate),
+          new BenchMeasurement("p50", MeasurementUnit.MICROSECONDS, medians.get(threads / 2)));
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.troupe.bench.engine;
 
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.BenchPassTimer;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.Stopwatch;
-import io.troupe.bench.report.VerificationException;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
@@ -62,9 +62,9 @@ final class LsmCommitWorkload implements AutoCloseable {
     commit.get(WAIT_SECONDS, TimeUnit.SECONDS);
   }
 
-  List<Measurement> oneAtATime(int records, Duration limit) throws Exception {
+  List<BenchMeasurement> oneAtATime(int records, Duration limit) throws Exception {
     long first = next.get();
-    Stopwatch watch = new Stopwatch(MAX_COMMITS, limit);
+    BenchPassTimer watch = new BenchPassTimer(MAX_COMMITS, limit);
     while (watch.shouldContinue()) {
       WriteBatch batch = batch(records);
       watch.start();
@@ -73,13 +73,13 @@ final class LsmCommitWorkload implements AutoCloseable {
     }
     verifyFrom(first);
     return List.of(
-        new Measurement("", MeasurementUnit.COMMITS, watch.perSecond()),
-        new Measurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)));
+        new BenchMeasurement("", MeasurementUnit.COMMITS, watch.perSecond()),
+        new BenchMeasurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)));
   }
 
-  List<Measurement> threads(int threads, int records, Duration limit) throws Exception {
+  List<BenchMeasurement> threads(int threads, int records, Duration limit) throws Exception {
     long first = next.get();
-    List<Measurement> measurements =
+    List<BenchMeasurement> measurements =
         ConcurrentCommitRunner.run(
             threads,
             threads * MAX_COMMITS,
@@ -90,7 +90,7 @@ final class LsmCommitWorkload implements AutoCloseable {
   }
 
   /** Keeps the given number of commits in flight from one thread. */
-  List<Measurement> window(int commits, Duration limit) throws Exception {
+  List<BenchMeasurement> window(int commits, Duration limit) throws Exception {
     long first = next.get();
     Deque<Future<Long>> inFlight = new ArrayDeque<>(commits);
     long startNanos = System.nanoTime();
@@ -106,13 +106,14 @@ final class LsmCommitWorkload implements AutoCloseable {
     }
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     verifyFrom(first);
-    return List.of(new Measurement("", MeasurementUnit.COMMITS, (next.get() - first) / seconds));
+    return List.of(
+        new BenchMeasurement("", MeasurementUnit.COMMITS, (next.get() - first) / seconds));
   }
 
   private void verifyFrom(long first) {
     for (long number = first; number < next.get(); number += 97) {
       byte[] key = BenchRecordGenerator.key(number);
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           store.get(index, key).filter(v -> BenchRecordGenerator.matches(key, v)).isPresent(),
           "record " + number + " is not in the store");
     }
@@ -126,13 +127,13 @@ final class LsmCommitWorkload implements AutoCloseable {
     long found = 0;
     try (Cursor cursor = store.cursor(index, KeyRange.all())) {
       while (cursor.next()) {
-        VerificationException.throwUnless(
+        DataMismatchException.throwUnless(
             BenchRecordGenerator.matches(cursor.key(), cursor.value()),
             "a value does not match its key");
         found++;
       }
     }
-    VerificationException.throwUnless(
+    DataMismatchException.throwUnless(
         found == next.get(), found + " records of " + next.get() + " were found");
   }
 

@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 
 /** The baseline for reads: an ordered in-memory map. */
-record MapLookupBaseline(ConcurrentSkipListMap<byte[], byte[]> map) implements LookupBenchTarget {
+record MapLookupBaseline(ConcurrentSkipListMap<byte[], byte[]> map) implements LookupBenchStore {
   static MapLookupBaseline load(int records) {
     ConcurrentSkipListMap<byte[], byte[]> map =
         new ConcurrentSkipListMap<>(Arrays::compareUnsigned);

@@ -4,10 +4,10 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.BenchPassTimer;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.Stopwatch;
-import io.troupe.bench.report.VerificationException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -42,23 +42,23 @@ final class RawAppendBaseline implements AutoCloseable {
     return new RawAppendBaseline(file);
   }
 
-  List<Measurement> oneAtATime(int records, Duration limit) throws IOException {
-    Stopwatch watch = appends(records * BenchRecordGenerator.BYTES, limit);
+  List<BenchMeasurement> oneAtATime(int records, Duration limit) throws IOException {
+    BenchPassTimer watch = appends(records * BenchRecordGenerator.BYTES, limit);
     return List.of(
-        new Measurement("", MeasurementUnit.COMMITS, watch.perSecond()),
-        new Measurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)));
+        new BenchMeasurement("", MeasurementUnit.COMMITS, watch.perSecond()),
+        new BenchMeasurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)));
   }
 
   /** Syncs once per the given number of commits, which models ideal group commit. */
-  List<Measurement> groups(int commits, Duration limit) throws IOException {
-    Stopwatch watch = appends(commits * BenchRecordGenerator.BYTES, limit);
-    return List.of(new Measurement("", MeasurementUnit.COMMITS, watch.perSecond() * commits));
+  List<BenchMeasurement> groups(int commits, Duration limit) throws IOException {
+    BenchPassTimer watch = appends(commits * BenchRecordGenerator.BYTES, limit);
+    return List.of(new BenchMeasurement("", MeasurementUnit.COMMITS, watch.perSecond() * commits));
   }
 
-  private Stopwatch appends(int bytes, Duration limit) throws IOException {
+  private BenchPassTimer appends(int bytes, Duration limit) throws IOException {
     long first = stamps;
     ByteBuffer buffer = ByteBuffer.allocateDirect(bytes);
-    Stopwatch watch = new Stopwatch(FILE_BYTES / bytes, limit);
+    BenchPassTimer watch = new BenchPassTimer(FILE_BYTES / bytes, limit);
     while (watch.shouldContinue()) {
       stamp(buffer, stamps++);
       long at = (long) watch.count() * bytes;
@@ -72,11 +72,11 @@ final class RawAppendBaseline implements AutoCloseable {
   }
 
   /** Runs threads that append and sync independently. */
-  List<Measurement> threads(int threads, int records, Duration limit) throws Exception {
+  List<BenchMeasurement> threads(int threads, int records, Duration limit) throws Exception {
     int bytes = records * BenchRecordGenerator.BYTES;
     AtomicInteger next = new AtomicInteger();
     long first = stamps;
-    List<Measurement> measurements =
+    List<BenchMeasurement> measurements =
         ConcurrentCommitRunner.run(
             threads,
             FILE_BYTES / bytes,
@@ -110,7 +110,7 @@ final class RawAppendBaseline implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       buffer.clear();
       int n = file.read(buffer, (long) i * bytes);
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           n == bytes
               && buffer.getLong(0) == first + i
               && buffer.getLong(bytes - Long.BYTES) == first + i,

@@ -58,7 +58,7 @@ final class BulkLoadWorkload implements EngineWorkload {
     for (long i = 0; i < data.records; i++) {
       sum += KeyValueGenerator.sumOf(i);
     }
-    ScanVerifier all = ScanVerifier.ordered();
+    RangeScanResultVerifier all = RangeScanResultVerifier.ordered();
     engine.scan(new byte[] {0}, KeyValueGenerator.prefixEnd(new byte[0]), all);
     all.expect("load", data.records, sum);
   }

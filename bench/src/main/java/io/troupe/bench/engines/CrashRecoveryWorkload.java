@@ -1,7 +1,7 @@
 package io.troupe.bench.engines;
 
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.VerificationException;
 
 /**
  * Measures opening the store of a killed process, with 64 MiB of synced log. Another store is
@@ -42,7 +42,7 @@ final class CrashRecoveryWorkload implements EngineWorkload {
     try (BenchKeyValueStore other = setup.synced().memtable(MEMTABLE_BYTES).in("other").open()) {
       other.write(
           new BenchWriteBatch().put(JournalEventGenerator.key(0, 0), KeyValueGenerator.value(0)));
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           other.get(JournalEventGenerator.key(0, 0)) != null,
           "a written record is missing from the store");
     }
@@ -52,14 +52,14 @@ final class CrashRecoveryWorkload implements EngineWorkload {
       boolean lastEventFound =
           engine.get(JournalEventGenerator.key(entity(events - 1), events - 1)) != null;
       double seconds = (System.nanoTime() - startNanos) / 1e9;
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           lastEventFound, "the last synced event is missing after crash recovery");
       measurements.add("open after a kill", MeasurementUnit.SECONDS, seconds);
       long sum = 0;
       for (long n = 0; n < events; n++) {
         sum += JournalEventGenerator.sumOf(entity(n), n);
       }
-      ScanVerifier all = ScanVerifier.ordered();
+      RangeScanResultVerifier all = RangeScanResultVerifier.ordered();
       engine.scan(new byte[] {0}, KeyValueGenerator.prefixEnd(new byte[0]), all);
       all.expect("after the kill", events, sum);
     }

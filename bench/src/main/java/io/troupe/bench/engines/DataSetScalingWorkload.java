@@ -1,7 +1,7 @@
 package io.troupe.bench.engines;
 
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.VerificationException;
 import java.util.SplittableRandom;
 
 /** Measures the cost of a get, a scanned entry and an append at one data set size. */
@@ -45,7 +45,7 @@ final class DataSetScalingWorkload implements EngineWorkload {
     for (; System.nanoTime() < deadline; done++) {
       long number = random.nextLong(data.records);
       byte[] value = engine.get(data.key(number));
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           value != null && KeyValueGenerator.sum(value) == KeyValueGenerator.sumOf(number),
           "a written record is missing from the store");
     }
@@ -55,7 +55,7 @@ final class DataSetScalingWorkload implements EngineWorkload {
   private static long scans(BenchKeyValueStore engine, BenchDataSet data, long deadline)
       throws Exception {
     SplittableRandom random = new SplittableRandom(deadline);
-    ScanVerifier scanVerifier = ScanVerifier.unordered();
+    RangeScanResultVerifier scanVerifier = RangeScanResultVerifier.unordered();
     long entries = 0;
     while (System.nanoTime() < deadline) {
       long directory = data.middle.firstDirectory() + random.nextInt(data.middle.count());

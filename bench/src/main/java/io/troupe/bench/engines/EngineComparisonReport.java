@@ -25,8 +25,8 @@ final class EngineComparisonReport {
       return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
     }
 
-    List<PerformanceTarget.Attainment> standing() {
-      return PerformanceTarget.of(name, unit, medians());
+    List<EnginePerformanceGoal.Attainment> standing() {
+      return EnginePerformanceGoal.of(name, unit, medians());
     }
   }
 
@@ -58,7 +58,7 @@ final class EngineComparisonReport {
         Double value = medians.get(engine);
         line.add(value == null ? "-" : BenchmarkReport.formatNumber(value));
       }
-      List<PerformanceTarget.Attainment> standing = row.standing();
+      List<EnginePerformanceGoal.Attainment> standing = row.standing();
       line.add(standing.isEmpty() ? "" : standing.getFirst().text());
       line.add(
           standing.isEmpty() ? "" : BenchmarkReport.formatNumber(standing.getFirst().reached()));
@@ -82,7 +82,7 @@ final class EngineComparisonReport {
       shown.put("work", row.name());
       shown.put("unit", row.unit().label());
       shown.put("values", values);
-      for (PerformanceTarget.Attainment s : row.standing()) {
+      for (EnginePerformanceGoal.Attainment s : row.standing()) {
         shown.put("goal", s.text());
         shown.put("reached", s.reached());
       }

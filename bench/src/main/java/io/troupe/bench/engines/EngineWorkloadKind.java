@@ -42,7 +42,7 @@ enum EngineWorkloadKind {
       case READS -> new PointReadWorkload();
       case SCANS -> new RangeScanWorkload();
       case MIXED -> new MixedReadWriteWorkload();
-      case CHURN -> new FileChurnWorkload();
+      case CHURN -> new ShortLivedRecordsWorkload();
       case OPEN -> new CrashRecoveryWorkload();
       case REPLAY -> new JournalReplayWorkload();
       case GROWTH -> new DataSetScalingWorkload();

@@ -71,7 +71,8 @@ final class JournalAppendWorkload implements EngineWorkload {
         sum += JournalEventGenerator.sumOf(entity, n);
       }
     }
-    ScanVerifier all = unordered ? ScanVerifier.unordered() : ScanVerifier.ordered();
+    RangeScanResultVerifier all =
+        unordered ? RangeScanResultVerifier.unordered() : RangeScanResultVerifier.ordered();
     engine.scan(new byte[] {0}, KeyValueGenerator.prefixEnd(new byte[0]), all);
     all.expect("append", count, sum);
   }

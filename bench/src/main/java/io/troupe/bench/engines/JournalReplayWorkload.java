@@ -72,12 +72,12 @@ final class JournalReplayWorkload implements EngineWorkload {
   private static double replay(BenchKeyValueStore engine, long[] counts) throws Exception {
     long startNanos = System.nanoTime();
     long events = 0;
-    ScanVerifier[] checks = new ScanVerifier[counts.length];
+    RangeScanResultVerifier[] checks = new RangeScanResultVerifier[counts.length];
     for (int i = 0; i < counts.length; i++) {
       // Avoid key order.
       int entity = (int) (i * 617L % counts.length);
       byte[] prefix = JournalEventGenerator.prefix(entity);
-      checks[entity] = ScanVerifier.ordered();
+      checks[entity] = RangeScanResultVerifier.ordered();
       engine.scan(prefix, KeyValueGenerator.prefixEnd(prefix), checks[entity]);
       events += counts[entity];
     }

@@ -1,7 +1,7 @@
 package io.troupe.bench.engines;
 
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.VerificationException;
 import java.util.SplittableRandom;
 import org.HdrHistogram.Histogram;
 
@@ -74,7 +74,7 @@ final class MixedReadWriteWorkload implements EngineWorkload {
         before = System.nanoTime();
         byte[] value = engine.get(key);
         threadStats.reads.recordValue(System.nanoTime() - before);
-        VerificationException.throwUnless(
+        DataMismatchException.throwUnless(
             value != null && KeyValueGenerator.sum(value) == KeyValueGenerator.sumOf(number),
             "a written record is missing from the store");
       } else {
@@ -106,7 +106,7 @@ final class MixedReadWriteWorkload implements EngineWorkload {
       throws Exception {
     for (long i = threadStats.firstAdded; i < threadStats.firstAdded + threadStats.added; i++) {
       byte[] value = engine.get(data.key(i));
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           value != null && KeyValueGenerator.sum(value) == KeyValueGenerator.sumOf(i),
           "a record added during the run is missing from the store");
     }

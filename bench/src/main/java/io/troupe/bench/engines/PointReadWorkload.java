@@ -1,7 +1,7 @@
 package io.troupe.bench.engines;
 
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.VerificationException;
 import java.util.SplittableRandom;
 
 /** Measures gets of a hot 1 % of the data set, of uniformly chosen keys, and of missing keys. */
@@ -37,7 +37,7 @@ final class PointReadWorkload implements EngineWorkload {
         TimedParallelRunner.run(1, setup.nanos(3), (t, end) -> hits(engine, data, any, t, end));
     double misses =
         TimedParallelRunner.run(1, setup.nanos(1), (t, end) -> misses(engine, data, t, end));
-    VerificationException.throwUnless(hits > 0 && misses > 0, "nothing was read");
+    DataMismatchException.throwUnless(hits > 0 && misses > 0, "nothing was read");
   }
 
   private static long hot(BenchDataSet data, SplittableRandom random) {
@@ -90,7 +90,7 @@ final class PointReadWorkload implements EngineWorkload {
     for (; done % OPS_PER_CLOCK_CHECK != 0 || System.nanoTime() < deadline; done++) {
       long number = keyDistribution.of(data, random);
       byte[] value = engine.get(data.key(number));
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           value != null && KeyValueGenerator.sum(value) == KeyValueGenerator.sumOf(number),
           "a written record is missing from the store");
     }
@@ -103,7 +103,7 @@ final class PointReadWorkload implements EngineWorkload {
     long done = 0;
     for (; done % OPS_PER_CLOCK_CHECK != 0 || System.nanoTime() < deadline; done++) {
       byte[] value = engine.get(data.absentKey(random.nextLong(data.records)));
-      VerificationException.throwUnless(value == null, "found a record that was never written");
+      DataMismatchException.throwUnless(value == null, "found a record that was never written");
     }
     return done;
   }

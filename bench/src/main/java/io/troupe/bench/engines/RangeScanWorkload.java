@@ -23,7 +23,7 @@ final class RangeScanWorkload implements EngineWorkload {
       BenchKeyValueStore engine, BenchDataSet data, BenchDataSet.DirectoryGroup all)
       throws Exception {
     for (int i = 0; i < all.count(); i += Math.max(1, all.count() / 100)) {
-      ScanVerifier scanVerifier = ScanVerifier.ordered();
+      RangeScanResultVerifier scanVerifier = RangeScanResultVerifier.ordered();
       scan(engine, all, i, scanVerifier);
       scanVerifier.expect("directory " + i + " of " + all.size(), all.size(), data.sumOf(all, i));
     }
@@ -33,7 +33,7 @@ final class RangeScanWorkload implements EngineWorkload {
       BenchKeyValueStore engine,
       BenchDataSet.DirectoryGroup all,
       int directoryIndex,
-      ScanVerifier scanVerifier)
+      RangeScanResultVerifier scanVerifier)
       throws Exception {
     byte[] prefix = BenchDataSet.prefix(all.firstDirectory() + directoryIndex);
     engine.scan(prefix, KeyValueGenerator.prefixEnd(prefix), scanVerifier);
@@ -63,7 +63,7 @@ final class RangeScanWorkload implements EngineWorkload {
         1,
         nanos,
         (thread, deadline) -> {
-          ScanVerifier scanVerifier = ScanVerifier.unordered();
+          RangeScanResultVerifier scanVerifier = RangeScanResultVerifier.unordered();
           long entries = 0;
           do {
             scan(engine, all, random.nextInt(all.count()), scanVerifier);

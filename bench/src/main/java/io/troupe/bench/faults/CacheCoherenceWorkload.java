@@ -1,6 +1,6 @@
 package io.troupe.bench.faults;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * Makes a change through one mount, and reads it at once through the other, which has cached the
  * old state. It covers data, the size of a shared append log, a mode and a name.
  */
-final class CacheCoherenceWorkload extends VerifyingWorkload {
+final class CacheCoherenceWorkload extends SelfVerifyingMountWorkload {
   private static final int KINDS = 4;
 
   private final List<Path> roots;
@@ -81,7 +81,7 @@ final class CacheCoherenceWorkload extends VerifyingWorkload {
     long seen = observe(kind, 1 - writer);
     // A failed append may be applied late, and an append may be duplicated after an OSD restart.
     if (kind == 1 ? seen < changed : seen != changed) {
-      throw new VerificationException(
+      throw new DataMismatchException(
           "pair %d of kind %d: %s shows %d, but %s changed it to %d from %d"
               .formatted(
                   number, kind, roots.get(1 - writer), seen, roots.get(writer), changed, before));

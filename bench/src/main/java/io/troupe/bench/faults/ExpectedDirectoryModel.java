@@ -1,6 +1,6 @@
 package io.troupe.bench.faults;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,7 +105,7 @@ final class ExpectedDirectoryModel {
    * Compares the directory with the model.
    *
    * @param mountedRoot the directory on one of the mounts
-   * @throws VerificationException with all differences
+   * @throws DataMismatchException with all differences
    */
   void verify(Path mountedRoot) throws IOException {
     Map<String, String> missing = new TreeMap<>();
@@ -123,7 +123,7 @@ final class ExpectedDirectoryModel {
       }
     }
     if (!missing.isEmpty() || !surplus.isEmpty()) {
-      throw new VerificationException(
+      throw new DataMismatchException(
           mountedRoot + ": missing " + missing + ", not expected " + surplus);
     }
   }

@@ -2,7 +2,7 @@ package io.troupe.bench.faults;
 
 import io.troupe.bench.cluster.BenchCluster;
 import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -139,7 +139,7 @@ public final class FaultInjectionBench implements Callable<Integer> {
       cluster.mountByNode(VOLUME);
       cluster.mountByClient(VOLUME);
       passed = run(cluster, faultRoundResults, end);
-    } catch (VerificationException | IOException | IllegalStateException e) {
+    } catch (DataMismatchException | IOException | IllegalStateException e) {
       System.out.println("WRONG: " + e.getMessage());
     }
     System.out.print(faultRoundResults.table());
@@ -176,7 +176,7 @@ public final class FaultInjectionBench implements Callable<Integer> {
   private boolean run(BenchCluster cluster, FaultRoundResults faultRoundResults, long end)
       throws Exception {
     Random random = new Random(seed);
-    List<VerifyingWorkload> workloads = new ArrayList<>();
+    List<SelfVerifyingMountWorkload> workloads = new ArrayList<>();
     for (Path mount : cluster.mounts()) {
       for (int i = 0; i < PER_MOUNT; i++) {
         Path root = mount.resolve("work" + workloads.size());
@@ -214,12 +214,12 @@ public final class FaultInjectionBench implements Callable<Integer> {
       if (fault.endsMounts()) { // afterwards, a loss of unsynced data could not be attributed
         verify(cluster, workloads);
       }
-      workloads.forEach(VerifyingWorkload::takeLongestPauseSeconds);
+      workloads.forEach(SelfVerifyingMountWorkload::takeLongestPauseSeconds);
       workloads.forEach(a -> a.expectMountFailure(fault.endsMounts()));
       Instant begun = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-      List<VerifyingWorkload> watched =
+      List<SelfVerifyingMountWorkload> watched =
           workloads.stream().filter(a -> a.measuresPauses() && !fault.endsMounts()).toList();
-      try (var _ = new StallWatchdog(cluster, watched)) {
+      try (var _ = new StallThreadDumper(cluster, watched)) {
         fault.inject(cluster, faultRandomizer);
         // External tools take seconds to show progress. Verification detects one that hangs.
         awaitProgress(
@@ -230,13 +230,14 @@ public final class FaultInjectionBench implements Callable<Integer> {
         verify(cluster, workloads);
       }
     }
-    workloads.forEach(VerifyingWorkload::stop);
+    workloads.forEach(SelfVerifyingMountWorkload::stop);
     verify(cluster, workloads);
     filling.ifPresent(work -> System.out.println("quota: " + work.summary()));
     System.out.println("copies: " + cluster.scrubUntilConsistent(VOLUME));
     workloads.forEach(
         a -> a.failures().forEach(f -> System.out.println("final verification: " + f)));
-    return faultRoundResults.failed() + workloads.stream().mapToInt(VerifyingWorkload::failed).sum()
+    return faultRoundResults.failed()
+            + workloads.stream().mapToInt(SelfVerifyingMountWorkload::failed).sum()
         == 0;
   }
 
@@ -244,8 +245,9 @@ public final class FaultInjectionBench implements Callable<Integer> {
     return cluster.mounts().stream().map(mount -> mount.resolve(name)).toList();
   }
 
-  private static void awaitProgress(List<VerifyingWorkload> workloads) throws InterruptedException {
-    int[] before = workloads.stream().mapToInt(VerifyingWorkload::calls).toArray();
+  private static void awaitProgress(List<SelfVerifyingMountWorkload> workloads)
+      throws InterruptedException {
+    int[] before = workloads.stream().mapToInt(SelfVerifyingMountWorkload::calls).toArray();
     for (int i = 0; i < before.length; i++) {
       workloads.get(i).awaitProgress(before[i], CALL_TIMEOUT_SECONDS);
       workloads.get(i).expectMountFailure(false);
@@ -256,13 +258,13 @@ public final class FaultInjectionBench implements Callable<Integer> {
       int round,
       Instant begun,
       ClusterFaultKind fault,
-      List<VerifyingWorkload> workloads,
+      List<SelfVerifyingMountWorkload> workloads,
       FaultRoundResults faultRoundResults) {
     double longest = 0;
     int failed = 0;
     int calls = 0;
     List<String> slow = new ArrayList<>();
-    for (VerifyingWorkload a : workloads) {
+    for (SelfVerifyingMountWorkload a : workloads) {
       double pause = a.takeLongestPauseSeconds();
       longest = a.measuresPauses() ? Math.max(longest, pause) : longest;
       if (a.measuresPauses() && pause > LONG_PAUSE_SECONDS) {
@@ -283,21 +285,21 @@ public final class FaultInjectionBench implements Callable<Integer> {
    * Verifies each workload through each mount. All workloads pause, since on a small machine they
    * would take most of the CPU.
    */
-  private static void verify(BenchCluster cluster, List<VerifyingWorkload> workloads)
+  private static void verify(BenchCluster cluster, List<SelfVerifyingMountWorkload> workloads)
       throws Exception {
-    List<VerifyingWorkload> paused = new ArrayList<>();
+    List<SelfVerifyingMountWorkload> paused = new ArrayList<>();
     try {
-      for (VerifyingWorkload a : workloads) {
+      for (SelfVerifyingMountWorkload a : workloads) {
         a.pause(CALL_TIMEOUT_SECONDS);
         paused.add(a);
       }
-      for (VerifyingWorkload a : workloads) {
+      for (SelfVerifyingMountWorkload a : workloads) {
         for (Path mount : a.mountsToVerify(cluster.mounts())) {
           a.verify(mount);
         }
       }
     } finally {
-      paused.forEach(VerifyingWorkload::resume);
+      paused.forEach(SelfVerifyingMountWorkload::resume);
     }
   }
 }

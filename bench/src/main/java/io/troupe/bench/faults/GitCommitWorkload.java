@@ -1,6 +1,6 @@
 package io.troupe.bench.faults;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Repeatedly changes a file in a Git repository and commits it. */
-final class GitCommitWorkload extends VerifyingWorkload {
+final class GitCommitWorkload extends SelfVerifyingMountWorkload {
   private static final Logger LOG = LoggerFactory.getLogger(GitCommitWorkload.class);
   private static final int FILES = 10;
 
@@ -93,7 +93,7 @@ final class GitCommitWorkload extends VerifyingWorkload {
           committed.add(subject);
           String seen = git(otherRoot, "log", "-1", "--format=%s").strip();
           if (!seen.equals(subject)) {
-            throw new VerificationException(otherRoot + " is at " + seen + ", not at " + subject);
+            throw new DataMismatchException(otherRoot + " is at " + seen + ", not at " + subject);
           }
         },
         () -> {},
@@ -109,7 +109,7 @@ final class GitCommitWorkload extends VerifyingWorkload {
     found.removeAll(committed);
     found.removeAll(indeterminate);
     if (!missing.isEmpty() || !found.isEmpty()) {
-      throw new VerificationException(
+      throw new DataMismatchException(
           "%s: missing %s, not expected %s; %s".formatted(mountedRoot, missing, found, checked));
     }
   }

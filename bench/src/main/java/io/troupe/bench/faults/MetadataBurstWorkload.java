@@ -1,6 +1,6 @@
 package io.troupe.bench.faults;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * Creates, renames and removes files in bursts without a sync, which exercises metadata write-back,
  * and verifies at once through the other mount.
  */
-final class MetadataBurstWorkload extends VerifyingWorkload {
+final class MetadataBurstWorkload extends SelfVerifyingMountWorkload {
   private static final int FILES = 12;
 
   private final Path otherRoot;
@@ -70,7 +70,7 @@ final class MetadataBurstWorkload extends VerifyingWorkload {
       }
     }
     if (!seen.equals(created)) {
-      throw new VerificationException(
+      throw new DataMismatchException(
           otherRoot + " shows " + seen + " of " + name + ", not " + created);
     }
     for (String file : created.keySet()) {

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Creates, renames, links and removes files and directories. Each call fails if it is applied
  * twice, or if an earlier one was lost. One file stays open for continual appends.
  */
-final class NamespaceChangeWorkload extends VerifyingWorkload {
+final class NamespaceChangeWorkload extends SelfVerifyingMountWorkload {
   private static final Logger LOG = LoggerFactory.getLogger(NamespaceChangeWorkload.class);
 
   private static final int MAX_NAMES = 100;

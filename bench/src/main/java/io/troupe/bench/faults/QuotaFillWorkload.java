@@ -1,6 +1,6 @@
 package io.troupe.bench.faults;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  * Repeatedly fills a group quota with writers on all mounts, checks the total written, and frees it
  * again.
  */
-final class QuotaFillWorkload extends VerifyingWorkload {
+final class QuotaFillWorkload extends SelfVerifyingMountWorkload {
   static final long LIMIT_BYTES = 24 << 20;
 
   /** No other workload uses this group. */
@@ -99,7 +99,7 @@ final class QuotaFillWorkload extends VerifyingWorkload {
     }
     if (written > LIMIT_BYTES + WRITERS * SLACK_BYTES
         || System.nanoTime() - filledAt > QUOTA_RELEASE_TIMEOUT.toNanos()) {
-      throw new VerificationException(
+      throw new DataMismatchException(
           written + " bytes were written under a quota of " + LIMIT_BYTES);
     }
   }

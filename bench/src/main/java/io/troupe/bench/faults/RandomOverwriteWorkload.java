@@ -1,6 +1,6 @@
 package io.troupe.bench.faults;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.LongBuffer;
@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Overwrites, syncs and reads random parts of one file that spans several objects. Each write fills
  * its part with the write's number.
  */
-final class RandomOverwriteWorkload extends VerifyingWorkload {
+final class RandomOverwriteWorkload extends SelfVerifyingMountWorkload {
   private static final Logger LOG = LoggerFactory.getLogger(RandomOverwriteWorkload.class);
   private static final int PARTS = 48;
 
@@ -116,7 +116,7 @@ final class RandomOverwriteWorkload extends VerifyingWorkload {
     ByteBuffer bytes = ByteBuffer.allocate(PART_BYTES);
     while (bytes.hasRemaining()) {
       if (from.read(bytes, (long) part * PART_BYTES + bytes.position()) < 0) {
-        throw new VerificationException(path + " ends in part " + part);
+        throw new DataMismatchException(path + " ends in part " + part);
       }
     }
     LongBuffer numbers = bytes.flip().asLongBuffer();
@@ -124,7 +124,7 @@ final class RandomOverwriteWorkload extends VerifyingWorkload {
       long number = numbers.get(i);
       boolean isOfPart = number % STEP == part || number == 0;
       if (!isOfPart || number < synced[part] || number > attempted[part]) {
-        throw new VerificationException(
+        throw new DataMismatchException(
             "%s: part %d has write %d at byte %d, expected one from %d (last synced) to %d (last attempted)"
                 .formatted(path, part, number, 8 * i, synced[part], attempted[part]));
       }

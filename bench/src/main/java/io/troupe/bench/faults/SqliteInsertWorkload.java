@@ -1,6 +1,6 @@
 package io.troupe.bench.faults;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /** Inserts consecutive numbers into an SQLite database, one per transaction. */
-final class SqliteInsertWorkload extends VerifyingWorkload {
+final class SqliteInsertWorkload extends SelfVerifyingMountWorkload {
   private static final String DATABASE = "numbers.db";
 
   private final TreeSet<Long> committed = new TreeSet<>();
@@ -41,7 +41,7 @@ final class SqliteInsertWorkload extends VerifyingWorkload {
         IntStream.range(0, roots.size())
             .mapToObj(i -> new SqliteInsertWorkload(roots.get(i), roots.size(), i, thinkTime))
             .toList();
-    all.forEach(VerifyingWorkload::begin);
+    all.forEach(SelfVerifyingMountWorkload::begin);
     return all;
   }
 
@@ -92,7 +92,7 @@ final class SqliteInsertWorkload extends VerifyingWorkload {
       }
     }
     if (!lines.getFirst().equals("ok") || !missing.isEmpty() || !surplus.isEmpty()) {
-      throw new VerificationException(
+      throw new DataMismatchException(
           "%s: integrity check says %s, missing %s, not expected %s"
               .formatted(mountedRoot.resolve(DATABASE), lines.getFirst(), missing, surplus));
     }

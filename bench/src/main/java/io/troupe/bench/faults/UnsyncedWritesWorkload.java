@@ -1,6 +1,6 @@
 package io.troupe.bench.faults;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Keeps many files open and writes to them, mostly without a sync, so the mount must replay the
  * writes that an OSD loses. No write is overwritten before it has been verified.
  */
-final class UnsyncedWritesWorkload extends VerifyingWorkload {
+final class UnsyncedWritesWorkload extends SelfVerifyingMountWorkload {
   private static final Logger LOG = LoggerFactory.getLogger(UnsyncedWritesWorkload.class);
 
   /** The writes to every second file are too large to be stored inline. */
@@ -149,7 +149,7 @@ final class UnsyncedWritesWorkload extends VerifyingWorkload {
       int end = (part + 1) * file.partBytes;
       for (int at = part * file.partBytes; write.mustSurvive && at < end; at += Long.BYTES) {
         if (end > bytes.limit() || bytes.getLong(at) != write.number) {
-          throw new VerificationException(
+          throw new DataMismatchException(
               "%s of %d bytes lacks write %d, %s, at byte %d"
                   .formatted(
                       path,

@@ -1,7 +1,7 @@
 package io.troupe.bench.leases;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
 import io.troupe.bench.report.MeasurementUnit;
 import java.time.Duration;
 import java.util.List;
@@ -90,7 +90,7 @@ final class ActorMessagingBaseline implements AutoCloseable {
     others.forEach(o -> o.tell(new Message.Ask(left, self)));
   }
 
-  List<Measurement> negotiate(Duration limit) throws Exception {
+  List<BenchMeasurement> negotiate(Duration limit) throws Exception {
     long startNanos = System.nanoTime();
     int count = 0;
     while (System.nanoTime() - startNanos < limit.toNanos()) {
@@ -100,11 +100,11 @@ final class ActorMessagingBaseline implements AutoCloseable {
     acquire(LeaseBenchConfig.IN_FLIGHT);
     free.release(LeaseBenchConfig.IN_FLIGHT);
     double seconds = (System.nanoTime() - startNanos) / 1e9;
-    return List.of(new Measurement("", MeasurementUnit.OPERATIONS, count / seconds));
+    return List.of(new BenchMeasurement("", MeasurementUnit.OPERATIONS, count / seconds));
   }
 
   /** Sends evenly paced requests at the rate of lease renewals. */
-  List<Measurement> measureRenewals(LeaseBenchConfig leaseBenchConfig, Duration limit)
+  List<BenchMeasurement> measureRenewals(LeaseBenchConfig leaseBenchConfig, Duration limit)
       throws Exception {
     double perTick = leaseBenchConfig.renewalsPerSecond() * LeaseBenchConfig.TICK_MICROS / 1e6;
     Thread pace =
@@ -125,7 +125,8 @@ final class ActorMessagingBaseline implements AutoCloseable {
                 });
     try {
       return List.of(
-          new Measurement("", MeasurementUnit.SHARE, ActorSystemCpuMeter.shareOf(NAME, limit)));
+          new BenchMeasurement(
+              "", MeasurementUnit.SHARE, ActorSystemCpuMeter.shareOf(NAME, limit)));
     } finally {
       pace.interrupt();
       pace.join();

@@ -7,9 +7,9 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.lease.LeaseReply;
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.VerificationException;
 import io.troupe.lease.LeaseNodeActor;
 import io.troupe.lease.LeasePeerTransport;
 import io.troupe.lease.LeaseSettings;
@@ -141,7 +141,7 @@ final class LeaseActorWorkload implements AutoCloseable {
     node(leaseBenchConfig.first()).tell(new LeaseNodeActor.Open(cell, 0, MasterEpoch.NONE));
   }
 
-  List<Measurement> negotiate(Duration limit) throws Exception {
+  List<BenchMeasurement> negotiate(Duration limit) throws Exception {
     granted.set(0);
     long startNanos = System.nanoTime();
     int count = 0;
@@ -155,9 +155,9 @@ final class LeaseActorWorkload implements AutoCloseable {
     acquire(LeaseBenchConfig.IN_FLIGHT);
     free.release(LeaseBenchConfig.IN_FLIGHT);
     double seconds = (System.nanoTime() - startNanos) / 1e9;
-    VerificationException.throwUnless(
+    DataMismatchException.throwUnless(
         granted.get() == count && failures.get() == 0, "not all leases were won");
-    return List.of(new Measurement("", MeasurementUnit.OPERATIONS, count / seconds));
+    return List.of(new BenchMeasurement("", MeasurementUnit.OPERATIONS, count / seconds));
   }
 
   private Duration lease() {
@@ -168,7 +168,7 @@ final class LeaseActorWorkload implements AutoCloseable {
    * Measures renewals. The first call acquires the leases and waits until their renewals have
    * spread out.
    */
-  List<Measurement> measureRenewals(Duration limit) throws Exception {
+  List<BenchMeasurement> measureRenewals(Duration limit) throws Exception {
     if (!renewing) {
       renewing = true;
       for (int i = 0; i < leaseBenchConfig.cells(); i++) {
@@ -181,12 +181,12 @@ final class LeaseActorWorkload implements AutoCloseable {
         }
       }
       Thread.sleep(lease().multipliedBy(2).dividedBy(3));
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           granted.get() >= leaseBenchConfig.cells(), "not all leases were won");
     }
     double share = ActorSystemCpuMeter.shareOf(name, limit);
-    VerificationException.throwUnless(failures.get() == 0, "a lease was refused or lost");
-    return List.of(new Measurement("", MeasurementUnit.SHARE, share));
+    DataMismatchException.throwUnless(failures.get() == 0, "a lease was refused or lost");
+    return List.of(new BenchMeasurement("", MeasurementUnit.SHARE, share));
   }
 
   private void acquire(int n) throws InterruptedException, TimeoutException {

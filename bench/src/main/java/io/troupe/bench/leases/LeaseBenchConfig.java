@@ -2,15 +2,18 @@ package io.troupe.bench.leases;
 
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.LeaseParticipantView;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.lease.flease.LeaseResourceLimits;
-import io.troupe.lease.flease.LeaseTiming;
+import io.troupe.lease.flease.LeaseTimingParameters;
 import java.util.List;
 import java.util.UUID;
 
 /** The settings of a three-node lease benchmark, in which the first node acquires all leases. */
 record LeaseBenchConfig(
-    LeaseTiming timing, LeaseResourceLimits limits, int cells, LeaseParticipantView view) {
+    LeaseTimingParameters timing,
+    LeaseResourceLimits limits,
+    int cells,
+    LeaseGroupMembership view) {
   /** The number of concurrent acquisitions. */
   static final int IN_FLIGHT = 1000;
 
@@ -18,12 +21,12 @@ record LeaseBenchConfig(
 
   LeaseBenchConfig(int leaseSeconds, int cells) {
     this(
-        new LeaseTiming(
+        new LeaseTimingParameters(
             leaseSeconds * 1_000_000L, leaseSeconds * 33_000L, leaseSeconds * 33_000L, 3),
         new LeaseResourceLimits(
             Math.max(cells, 2 * IN_FLIGHT), Math.max(cells, 2 * IN_FLIGHT), 50_000, 500),
         cells,
-        new LeaseParticipantView(
+        new LeaseGroupMembership(
             1,
             List.of(
                 new NodeId(new UUID(0, 1)),

@@ -3,9 +3,9 @@ package io.troupe.bench.leases;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.time.Deadline;
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.VerificationException;
 import io.troupe.lease.flease.LeaseEvent;
 import io.troupe.lease.flease.LeaseStateMachine;
 import java.lang.management.ManagementFactory;
@@ -57,15 +57,15 @@ final class LeaseStateMachineWorkload {
         node(n).confirm(e.cell(), now);
       }
       case LeaseEvent.Unopened e -> node(n).open(e.cell(), 0, MasterEpoch.NONE, now);
-      case LeaseEvent.Lost e -> VerificationException.throwUnless(false, "lost " + e.cell());
+      case LeaseEvent.Lost e -> DataMismatchException.throwUnless(false, "lost " + e.cell());
       case LeaseEvent.Outdated e ->
-          VerificationException.throwUnless(false, "unexpected closed view: " + e.cell());
+          DataMismatchException.throwUnless(false, "unexpected closed view: " + e.cell());
       case LeaseEvent.Refused e ->
-          VerificationException.throwUnless(false, e.cell() + ": " + e.reason());
+          DataMismatchException.throwUnless(false, e.cell() + ": " + e.reason());
       case LeaseEvent.ClockSetBack e ->
-          VerificationException.throwUnless(false, "virtual time went backwards");
+          DataMismatchException.throwUnless(false, "virtual time went backwards");
       case LeaseEvent.ClockSkew e ->
-          VerificationException.throwUnless(false, "clock skew with a single clock");
+          DataMismatchException.throwUnless(false, "clock skew with a single clock");
     }
   }
 
@@ -88,7 +88,7 @@ final class LeaseStateMachineWorkload {
         now);
   }
 
-  static List<Measurement> negotiate(LeaseBenchConfig leaseBenchConfig, Duration limit) {
+  static List<BenchMeasurement> negotiate(LeaseBenchConfig leaseBenchConfig, Duration limit) {
     LeaseStateMachineWorkload p = new LeaseStateMachineWorkload(leaseBenchConfig);
     long startNanos = System.nanoTime();
     int won = 0;
@@ -98,7 +98,7 @@ final class LeaseStateMachineWorkload {
       }
       p.deliver();
       won += LeaseBenchConfig.IN_FLIGHT;
-      VerificationException.throwUnless(p.count == won, "not all leases were won");
+      DataMismatchException.throwUnless(p.count == won, "not all leases were won");
       for (int i = 0; i < LeaseBenchConfig.IN_FLIGHT; i++) {
         p.node(leaseBenchConfig.first())
             .release(LeaseBenchConfig.cell(i), p.granted[i], Optional.empty(), p.now);
@@ -107,11 +107,11 @@ final class LeaseStateMachineWorkload {
       p.now += 1000;
     } while (System.nanoTime() - startNanos < limit.toNanos());
     double seconds = (System.nanoTime() - startNanos) / 1e9;
-    return List.of(new Measurement("", MeasurementUnit.OPERATIONS, won / seconds));
+    return List.of(new BenchMeasurement("", MeasurementUnit.OPERATIONS, won / seconds));
   }
 
   /** Measures the CPU share of all three nodes over whole lease periods. */
-  static List<Measurement> measureRenewals(LeaseBenchConfig leaseBenchConfig, Duration limit) {
+  static List<BenchMeasurement> measureRenewals(LeaseBenchConfig leaseBenchConfig, Duration limit) {
     LeaseStateMachineWorkload p = new LeaseStateMachineWorkload(leaseBenchConfig);
     for (int i = 0; i < leaseBenchConfig.cells(); i++) {
       p.acquire(i, true);
@@ -130,10 +130,10 @@ final class LeaseStateMachineWorkload {
       leases++;
     } while (!deadline.hasExpired());
     double used = threads.getCurrentThreadCpuTime() - cpu;
-    VerificationException.throwUnless(
+    DataMismatchException.throwUnless(
         p.count >= leases * leaseBenchConfig.cells(), "leases were not renewed");
     return List.of(
-        new Measurement(
+        new BenchMeasurement(
             "",
             MeasurementUnit.SHARE,
             100 * used / (leases * leaseBenchConfig.timing().maxLease() * 1e3)));

@@ -1,7 +1,7 @@
 package io.troupe.bench.leases;
 
 import io.troupe.bench.report.BenchRunOptions;
-import io.troupe.bench.report.BenchmarkComparison;
+import io.troupe.bench.report.InterleavedBenchmarkRunner;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -41,8 +41,8 @@ public final class LeasesBench implements Callable<Integer> {
     try (ActorMessagingBaseline bare = new ActorMessagingBaseline();
         LeaseActorWorkload negotiating = new LeaseActorWorkload("negotiating", leaseBenchConfig);
         LeaseActorWorkload keeping = new LeaseActorWorkload("keeping", leaseBenchConfig)) {
-      BenchmarkComparison comparison =
-          new BenchmarkComparison("leases", "bare actors", "protocol", "lease actors");
+      InterleavedBenchmarkRunner comparison =
+          new InterleavedBenchmarkRunner("leases", "bare actors", "protocol", "lease actors");
       comparison.add(
           "won and given back",
           () -> bare.negotiate(limit),

@@ -5,7 +5,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.bench.report.BenchDirectoryOption;
 import io.troupe.bench.report.BenchRunOptions;
 import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.BenchmarkComparison;
+import io.troupe.bench.report.InterleavedBenchmarkRunner;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
@@ -39,10 +39,10 @@ public final class MetadataBench implements Callable<Integer> {
     System.setProperty("troupe.log.level", System.getProperty("troupe.log.level", "WARN"));
     Duration limit = options.limit(0.4);
     try (BenchTempDirectory scratch = directory.scratch();
-        MetadataEngineBaseline engine = MetadataEngineBaseline.open(scratch.resolve("engine"));
+        RawLsmMetadataBaseline engine = RawLsmMetadataBaseline.open(scratch.resolve("engine"));
         NodeRuntime node = NodeRuntime.start(node(scratch))) {
-      BenchmarkComparison comparison =
-          new BenchmarkComparison("metadata", "engine alone", "Volume");
+      InterleavedBenchmarkRunner comparison =
+          new InterleavedBenchmarkRunner("metadata", "engine alone", "Volume");
       for (int inFlight : IN_FLIGHT) {
         VolumeMetadataWorkload in = VolumeMetadataWorkload.of(node.client(), inFlight, limit);
         String suffix = ", " + inFlight + " in flight";

@@ -11,9 +11,9 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.VerificationException;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.time.Duration;
@@ -69,12 +69,12 @@ final class VolumeMetadataWorkload {
     return name(file, file < renamed);
   }
 
-  private static List<Measurement> rate(ClosedLoopLoadGenerator.RunResult runResult) {
-    return List.of(new Measurement("", MeasurementUnit.OPERATIONS, runResult.perSecond()));
+  private static List<BenchMeasurement> rate(ClosedLoopLoadGenerator.RunResult runResult) {
+    return List.of(new BenchMeasurement("", MeasurementUnit.OPERATIONS, runResult.perSecond()));
   }
 
   /** Measures creates, including the close. */
-  List<Measurement> create() throws Exception {
+  List<BenchMeasurement> create() throws Exception {
     ClosedLoopLoadGenerator.RunResult runResult =
         ClosedLoopLoadGenerator.run(inFlight, MAX_FILES, limit, this::createOne);
     files = runResult.count();
@@ -88,14 +88,14 @@ final class VolumeMetadataWorkload {
         .thenCompose(opened -> fs.release(opened.orThrow().handle()));
   }
 
-  List<Measurement> stat() throws Exception {
+  List<BenchMeasurement> stat() throws Exception {
     ClosedLoopLoadGenerator.RunResult runResult =
         ClosedLoopLoadGenerator.run(
             inFlight, 10 * MAX_FILES, limit, i -> fs.lookup(ROOT, nameOf(i % files)));
     return rate(runResult);
   }
 
-  List<Measurement> rename() throws Exception {
+  List<BenchMeasurement> rename() throws Exception {
     ClosedLoopLoadGenerator.RunResult runResult =
         ClosedLoopLoadGenerator.run(
             inFlight,
@@ -108,11 +108,11 @@ final class VolumeMetadataWorkload {
   }
 
   /** Unlinks all files, so that the next round begins with an empty directory. */
-  List<Measurement> unlink() throws Exception {
+  List<BenchMeasurement> unlink() throws Exception {
     ClosedLoopLoadGenerator.RunResult runResult =
         ClosedLoopLoadGenerator.run(inFlight, files, UNLIMITED, i -> fs.unlink(ROOT, nameOf(i)));
     Result<Attributes> gone = await(fs.lookup(ROOT, nameOf(0)));
-    VerificationException.throwUnless(
+    DataMismatchException.throwUnless(
         gone instanceof Result.Failed<Attributes>(Errno errno, String _) && errno == Errno.ENOENT,
         "an unlinked file is still there");
     files = 0;
@@ -136,7 +136,7 @@ final class VolumeMetadataWorkload {
       }
       last = page.last();
     }
-    VerificationException.throwUnless(
+    DataMismatchException.throwUnless(
         found.equals(expected), found.size() + " files exist, expected " + expected.size());
   }
 }

@@ -3,7 +3,7 @@ package io.troupe.bench.metadatareplication;
 import io.troupe.bench.report.BenchDirectoryOption;
 import io.troupe.bench.report.BenchRunOptions;
 import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.BenchmarkComparison;
+import io.troupe.bench.report.InterleavedBenchmarkRunner;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -32,7 +32,8 @@ public final class MetadataReplicationBench implements Callable<Integer> {
           new MkdirRenameWorkload(inProcessBenchCluster.volume("alone", 1), limit);
       MkdirRenameWorkload replicated =
           new MkdirRenameWorkload(inProcessBenchCluster.volume("replicated", 3), limit);
-      BenchmarkComparison comparison = new BenchmarkComparison("replicas", "1 MRC", "3 MRCs");
+      InterleavedBenchmarkRunner comparison =
+          new InterleavedBenchmarkRunner("replicas", "1 MRC", "3 MRCs");
       for (int threads : THREADS) {
         comparison.add(
             threads + (threads == 1 ? " thread" : " threads"),

@@ -5,9 +5,9 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.VerificationException;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ final class MkdirRenameWorkload {
     this.limit = limit;
   }
 
-  List<Measurement> run(int threads) throws Exception {
+  List<BenchMeasurement> run(int threads) throws Exception {
     int pass = passes++;
     List<long[]> nanos = new ArrayList<>();
     long startNanos = System.nanoTime();
@@ -49,9 +49,9 @@ final class MkdirRenameWorkload {
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     long[] sorted = nanos.stream().flatMapToLong(LongStream::of).sorted().toArray();
     return List.of(
-        new Measurement("", MeasurementUnit.OPERATIONS, sorted.length / seconds),
-        new Measurement("p50", MeasurementUnit.MILLISECONDS, sorted[sorted.length / 2] / 1e6),
-        new Measurement(
+        new BenchMeasurement("", MeasurementUnit.OPERATIONS, sorted.length / seconds),
+        new BenchMeasurement("p50", MeasurementUnit.MILLISECONDS, sorted[sorted.length / 2] / 1e6),
+        new BenchMeasurement(
             "p99", MeasurementUnit.MILLISECONDS, sorted[(int) (sorted.length * 0.99)] / 1e6));
   }
 
@@ -74,7 +74,7 @@ final class MkdirRenameWorkload {
       created++;
     }
     int links = await(fs.getAttributes(parent)).nlink();
-    VerificationException.throwUnless(
+    DataMismatchException.throwUnless(
         links == created + 2,
         created + " directories were created, but their parent has " + links + " links");
     return nanos.build().toArray();

@@ -1,8 +1,8 @@
 package io.troupe.bench.mount;
 
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.VerificationException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,28 +49,28 @@ final class CreateStatUnlinkWorkload {
     return directory.resolve("file-" + thread + "-" + number);
   }
 
-  List<Measurement> create() throws Exception {
+  List<BenchMeasurement> create() throws Exception {
     Files.createDirectories(directory);
     for (int t = 0; t < threads; t++) {
       created[t] = files / threads;
     }
-    List<Measurement> rate = run(limit, f -> Files.createFile(f));
+    List<BenchMeasurement> rate = run(limit, f -> Files.createFile(f));
     expect(total());
     return rate;
   }
 
-  List<Measurement> stat() throws Exception {
+  List<BenchMeasurement> stat() throws Exception {
     kernelCacheDropper.drop();
     return run(
         UNLIMITED,
         f ->
-            VerificationException.throwUnless(
+            DataMismatchException.throwUnless(
                 Files.readAttributes(f, BasicFileAttributes.class).isRegularFile(),
                 f + " is not a regular file"));
   }
 
-  List<Measurement> unlink() throws Exception {
-    List<Measurement> rate = run(UNLIMITED, Files::delete);
+  List<BenchMeasurement> unlink() throws Exception {
+    List<BenchMeasurement> rate = run(UNLIMITED, Files::delete);
     expect(0);
     return rate;
   }
@@ -84,7 +84,7 @@ final class CreateStatUnlinkWorkload {
   }
 
   /** Applies an operation to each thread's files until the time limit. */
-  private List<Measurement> run(Duration time, Operation operation) throws Exception {
+  private List<BenchMeasurement> run(Duration time, Operation operation) throws Exception {
     long startNanos = System.nanoTime();
     long end = time.equals(UNLIMITED) ? Long.MAX_VALUE : startNanos + time.toNanos();
     try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
@@ -98,7 +98,7 @@ final class CreateStatUnlinkWorkload {
       }
     }
     double seconds = (System.nanoTime() - startNanos) / 1e9;
-    return List.of(new Measurement("", MeasurementUnit.OPERATIONS, total() / seconds));
+    return List.of(new BenchMeasurement("", MeasurementUnit.OPERATIONS, total() / seconds));
   }
 
   private int runThread(int thread, long end, Operation operation) throws IOException {
@@ -112,7 +112,7 @@ final class CreateStatUnlinkWorkload {
   private void expect(int count) throws IOException {
     try (var listed = Files.list(directory)) {
       long found = listed.count();
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           found == count, found + " files in " + directory + ", not " + count);
     }
   }

@@ -5,10 +5,10 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.BenchPassTimer;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.Stopwatch;
-import io.troupe.bench.report.VerificationException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -41,8 +41,8 @@ final class LargeFileWorkload {
     content.put(random);
   }
 
-  List<Measurement> write() throws IOException {
-    Stopwatch watch = new Stopwatch(calls, NO_TIME_LIMIT);
+  List<BenchMeasurement> write() throws IOException {
+    BenchPassTimer watch = new BenchPassTimer(calls, NO_TIME_LIMIT);
     try (FileChannel file = FileChannel.open(path, CREATE, TRUNCATE_EXISTING, WRITE)) {
       while (watch.shouldContinue()) {
         content.clear().putInt(0, watch.count());
@@ -54,12 +54,12 @@ final class LargeFileWorkload {
       file.force(true);
       watch.include(System.nanoTime() - start);
     }
-    return List.of(new Measurement("", MeasurementUnit.MEBIBYTES, watch.perSecond()));
+    return List.of(new BenchMeasurement("", MeasurementUnit.MEBIBYTES, watch.perSecond()));
   }
 
-  List<Measurement> read() throws IOException {
+  List<BenchMeasurement> read() throws IOException {
     kernelCacheDropper.drop();
-    Stopwatch watch = new Stopwatch(calls, NO_TIME_LIMIT);
+    BenchPassTimer watch = new BenchPassTimer(calls, NO_TIME_LIMIT);
     try (FileChannel file = FileChannel.open(path, READ)) {
       while (watch.shouldContinue()) {
         buffer.clear();
@@ -67,16 +67,16 @@ final class LargeFileWorkload {
         while (buffer.hasRemaining() && file.read(buffer) >= 0) {}
         watch.stop();
         content.clear().putInt(0, watch.count() - 1);
-        VerificationException.throwUnless(
+        DataMismatchException.throwUnless(
             buffer.flip().equals(content), path + " differs in MiB " + (watch.count() - 1));
       }
     }
-    return List.of(new Measurement("", MeasurementUnit.MEBIBYTES, watch.perSecond()));
+    return List.of(new BenchMeasurement("", MeasurementUnit.MEBIBYTES, watch.perSecond()));
   }
 
   /** Measures small sequential writes with fsync, in a separate file. */
-  List<Measurement> smallWrites(Duration limit) throws IOException {
-    Stopwatch watch = new Stopwatch(MAX_SMALL, limit);
+  List<BenchMeasurement> smallWrites(Duration limit) throws IOException {
+    BenchPassTimer watch = new BenchPassTimer(MAX_SMALL, limit);
     Path small = path.resolveSibling("small");
     try (FileChannel file = FileChannel.open(small, CREATE, TRUNCATE_EXISTING, READ, WRITE)) {
       while (watch.shouldContinue()) {
@@ -91,13 +91,13 @@ final class LargeFileWorkload {
         buffer.clear().limit(SMALL);
         while (buffer.hasRemaining() && file.read(buffer) >= 0) {}
         content.clear().limit(SMALL).putInt(0, i);
-        VerificationException.throwUnless(
+        DataMismatchException.throwUnless(
             buffer.flip().equals(content), small + " differs in write " + i);
       }
     }
     return List.of(
-        new Measurement("", MeasurementUnit.OPERATIONS, watch.perSecond()),
-        new Measurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)));
+        new BenchMeasurement("", MeasurementUnit.OPERATIONS, watch.perSecond()),
+        new BenchMeasurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)));
   }
 
   private static void writeAll(FileChannel file, ByteBuffer from) throws IOException {

@@ -2,7 +2,7 @@ package io.troupe.bench.mount;
 
 import io.troupe.bench.report.BenchRunOptions;
 import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.BenchmarkComparison;
+import io.troupe.bench.report.InterleavedBenchmarkRunner;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -65,7 +65,8 @@ public final class MountBench implements Callable<Integer> {
           new LargeFileWorkload(a.resolve("big"), mebibytes, kernelCacheDropper);
       LargeFileWorkload measuredFile =
           new LargeFileWorkload(b.resolve("big"), mebibytes, kernelCacheDropper);
-      BenchmarkComparison comparison = new BenchmarkComparison("mount", "peer", "ours");
+      InterleavedBenchmarkRunner comparison =
+          new InterleavedBenchmarkRunner("mount", "peer", "ours");
       String cold = kernelCacheDropper.label();
       comparison.add("write, 1 MiB calls, fsync", baselineFile::write, measuredFile::write);
       comparison.add("read, 1 MiB calls, " + cold, baselineFile::read, measuredFile::read);

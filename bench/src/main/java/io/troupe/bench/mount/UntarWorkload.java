@@ -1,10 +1,10 @@
 package io.troupe.bench.mount;
 
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.BenchPassTimer;
 import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.Stopwatch;
-import io.troupe.bench.report.VerificationException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -47,9 +47,9 @@ final class UntarWorkload {
     return bytes;
   }
 
-  List<Measurement> unpack() throws IOException {
+  List<BenchMeasurement> unpack() throws IOException {
     Files.createDirectory(root);
-    Stopwatch watch = new Stopwatch(files, limit);
+    BenchPassTimer watch = new BenchPassTimer(files, limit);
     while (watch.shouldContinue()) {
       int number = watch.count();
       Path file = file(number);
@@ -62,10 +62,10 @@ final class UntarWorkload {
       watch.stop();
     }
     for (int i = 0; i < watch.count(); i++) {
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           Arrays.equals(Files.readAllBytes(file(i)), content(i)), file(i) + " differs");
     }
     BenchTempDirectory.delete(root);
-    return List.of(new Measurement("", MeasurementUnit.FILES, watch.perSecond()));
+    return List.of(new BenchMeasurement("", MeasurementUnit.FILES, watch.perSecond()));
   }
 }

@@ -1,9 +1,9 @@
 package io.troupe.bench.objects;
 
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.BenchPassTimer;
+import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.Stopwatch;
-import io.troupe.bench.report.VerificationException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -18,19 +18,19 @@ import java.util.Random;
  */
 final class ObjectIoWorkload {
   private static final int BLOCK = 4 << 10;
-  private static final int BLOCKS = ObjectBenchTarget.OBJECT_BYTES / BLOCK;
+  private static final int BLOCKS = BenchObjectStore.OBJECT_BYTES / BLOCK;
   private static final int MAX_SMALL = 20_000;
 
-  private final ObjectBenchTarget objectBenchTarget;
+  private final BenchObjectStore objectBenchTarget;
   private final int objects;
   private final Duration limit;
   private final long[] versions;
   private final MemorySegment object =
-      Arena.ofAuto().allocate(ObjectBenchTarget.OBJECT_BYTES, BLOCK);
+      Arena.ofAuto().allocate(BenchObjectStore.OBJECT_BYTES, BLOCK);
   private final Random random = new Random(42);
   private long nextVersion = 1;
 
-  ObjectIoWorkload(ObjectBenchTarget objectBenchTarget, int objects, Duration limit) {
+  ObjectIoWorkload(BenchObjectStore objectBenchTarget, int objects, Duration limit) {
     this.objectBenchTarget = objectBenchTarget;
     this.objects = objects;
     this.limit = limit;
@@ -52,7 +52,7 @@ final class ObjectIoWorkload {
     for (int i = 0; i < data.byteSize() / BLOCK; i++) {
       long version = versions[firstBlock + i];
       MemorySegment block = data.asSlice((long) i * BLOCK, BLOCK);
-      VerificationException.throwUnless(
+      DataMismatchException.throwUnless(
           block.get(ValueLayout.JAVA_LONG_UNALIGNED, 0) == firstBlock + i
               && block.get(ValueLayout.JAVA_LONG_UNALIGNED, 8) == version
               && block.get(ValueLayout.JAVA_BYTE, BLOCK - 1) == (byte) version,
@@ -61,10 +61,11 @@ final class ObjectIoWorkload {
   }
 
   /** Writes new objects, with one final sync. */
-  List<Measurement> writes() throws Exception {
+  List<BenchMeasurement> writes() throws Exception {
     objectBenchTarget.clear();
     Arrays.fill(versions, 0);
-    Stopwatch watch = new Stopwatch(objects, Duration.ofDays(1)); // later passes read all objects
+    BenchPassTimer watch =
+        new BenchPassTimer(objects, Duration.ofDays(1)); // later passes read all objects
     while (watch.shouldContinue()) {
       int o = watch.count();
       stamp(object, o * BLOCKS);
@@ -75,12 +76,12 @@ final class ObjectIoWorkload {
     long start = System.nanoTime();
     objectBenchTarget.sync();
     watch.include(System.nanoTime() - start);
-    return List.of(new Measurement("", MeasurementUnit.MEBIBYTES, watch.perSecond()));
+    return List.of(new BenchMeasurement("", MeasurementUnit.MEBIBYTES, watch.perSecond()));
   }
 
-  List<Measurement> overwrites() throws Exception {
+  List<BenchMeasurement> overwrites() throws Exception {
     MemorySegment block = object.asSlice(0, BLOCK);
-    Stopwatch watch = new Stopwatch(MAX_SMALL, limit);
+    BenchPassTimer watch = new BenchPassTimer(MAX_SMALL, limit);
     while (watch.shouldContinue()) {
       int b = random.nextInt(objects * BLOCKS);
       stamp(block, b);
@@ -90,34 +91,34 @@ final class ObjectIoWorkload {
       watch.stop();
     }
     return List.of(
-        new Measurement("", MeasurementUnit.OPERATIONS, watch.perSecond()),
-        new Measurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)));
+        new BenchMeasurement("", MeasurementUnit.OPERATIONS, watch.perSecond()),
+        new BenchMeasurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)));
   }
 
-  List<Measurement> coldReads() throws Exception {
+  List<BenchMeasurement> coldReads() throws Exception {
     objectBenchTarget.dropCache();
     return reads();
   }
 
-  List<Measurement> warmReads() throws Exception {
+  List<BenchMeasurement> warmReads() throws Exception {
     var unused = reads();
     return reads();
   }
 
-  private List<Measurement> reads() throws Exception {
-    Stopwatch watch = new Stopwatch(objects, limit);
+  private List<BenchMeasurement> reads() throws Exception {
+    BenchPassTimer watch = new BenchPassTimer(objects, limit);
     while (watch.shouldContinue()) {
       int o = watch.count();
       watch.start();
-      MemorySegment read = objectBenchTarget.read(o, 0, ObjectBenchTarget.OBJECT_BYTES);
+      MemorySegment read = objectBenchTarget.read(o, 0, BenchObjectStore.OBJECT_BYTES);
       watch.stop();
       check(read, o * BLOCKS);
     }
-    return List.of(new Measurement("", MeasurementUnit.MEBIBYTES, watch.perSecond()));
+    return List.of(new BenchMeasurement("", MeasurementUnit.MEBIBYTES, watch.perSecond()));
   }
 
-  List<Measurement> smallReads() throws Exception {
-    Stopwatch watch = new Stopwatch(MAX_SMALL, limit);
+  List<BenchMeasurement> smallReads() throws Exception {
+    BenchPassTimer watch = new BenchPassTimer(MAX_SMALL, limit);
     while (watch.shouldContinue()) {
       int b = random.nextInt(objects * BLOCKS);
       watch.start();
@@ -126,7 +127,7 @@ final class ObjectIoWorkload {
       check(read, b);
     }
     return List.of(
-        new Measurement("", MeasurementUnit.OPERATIONS, watch.perSecond()),
-        new Measurement("p99", MeasurementUnit.MICROSECONDS, watch.microsAt(0.99)));
+        new BenchMeasurement("", MeasurementUnit.OPERATIONS, watch.perSecond()),
+        new BenchMeasurement("p99", MeasurementUnit.MICROSECONDS, watch.microsAt(0.99)));
   }
 }

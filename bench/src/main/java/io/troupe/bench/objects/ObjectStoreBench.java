@@ -3,7 +3,7 @@ package io.troupe.bench.objects;
 import io.troupe.bench.report.BenchDirectoryOption;
 import io.troupe.bench.report.BenchRunOptions;
 import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.BenchmarkComparison;
+import io.troupe.bench.report.InterleavedBenchmarkRunner;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -36,8 +36,8 @@ public final class ObjectStoreBench implements Callable<Integer> {
         ObjectStoreBenchAdapter store = ObjectStoreBenchAdapter.open(scratch.resolve("store"))) {
       ObjectIoWorkload plain = new ObjectIoWorkload(file, objects, limit);
       ObjectIoWorkload stored = new ObjectIoWorkload(store, objects, limit);
-      BenchmarkComparison comparison =
-          new BenchmarkComparison("objects", "plain file", "object store");
+      InterleavedBenchmarkRunner comparison =
+          new InterleavedBenchmarkRunner("objects", "plain file", "object store");
       comparison.add("1 MiB writes, one sync", plain::writes, stored::writes);
       comparison.add("4 KiB overwrite + sync", plain::overwrites, stored::overwrites);
       comparison.add("1 MiB reads, cold", plain::coldReads, stored::coldReads);

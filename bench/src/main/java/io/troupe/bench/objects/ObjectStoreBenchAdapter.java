@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /** Adapts an OSD's object store, with its own LSM store on the same disk. */
-final class ObjectStoreBenchAdapter implements ObjectBenchTarget, AutoCloseable {
+final class ObjectStoreBenchAdapter implements BenchObjectStore, AutoCloseable {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));
   private static final long SEGMENT_BYTES = 256L << 20;

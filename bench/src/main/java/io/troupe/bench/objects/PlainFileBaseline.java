@@ -14,7 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** The baseline: consecutive objects in one file, overwritten in place, without checksums. */
-final class PlainFileBaseline implements ObjectBenchTarget, AutoCloseable {
+final class PlainFileBaseline implements BenchObjectStore, AutoCloseable {
   private final Path path;
   private final MemorySegment scratch = Arena.ofAuto().allocate(OBJECT_BYTES, 4096);
   private FileChannel channel;

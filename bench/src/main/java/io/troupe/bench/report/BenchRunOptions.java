@@ -56,7 +56,7 @@ public final class BenchRunOptions {
   }
 
   /** Runs a comparison and reports its results. */
-  public void run(BenchmarkComparison comparison, boolean warmUp) throws Exception {
+  public void run(InterleavedBenchmarkRunner comparison, boolean warmUp) throws Exception {
     BenchmarkReport report = comparison.run(rounds(3), warmUp);
     System.out.print(report.table());
     write(report.json());

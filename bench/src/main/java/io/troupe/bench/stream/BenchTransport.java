@@ -1,8 +1,8 @@
 package io.troupe.bench.stream;
 
-import io.troupe.bench.report.Measurement;
+import io.troupe.bench.report.BenchMeasurement;
+import io.troupe.bench.report.BenchPassTimer;
 import io.troupe.bench.report.MeasurementUnit;
-import io.troupe.bench.report.Stopwatch;
 import java.time.Duration;
 import java.util.List;
 
@@ -25,9 +25,9 @@ interface BenchTransport {
   /** Waits until the oldest request is answered. */
   void receive() throws Exception;
 
-  static List<Measurement> latency(BenchTransport transport, Kind kind, int bytes, Duration limit)
-      throws Exception {
-    Stopwatch watch = new Stopwatch(MAX_REQUESTS, limit);
+  static List<BenchMeasurement> latency(
+      BenchTransport transport, Kind kind, int bytes, Duration limit) throws Exception {
+    BenchPassTimer watch = new BenchPassTimer(MAX_REQUESTS, limit);
     while (watch.shouldContinue()) {
       watch.start();
       transport.send(kind, bytes, watch.count());
@@ -35,11 +35,11 @@ interface BenchTransport {
       watch.stop();
     }
     return List.of(
-        new Measurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)),
-        new Measurement("p99", MeasurementUnit.MICROSECONDS, watch.microsAt(0.99)));
+        new BenchMeasurement("p50", MeasurementUnit.MICROSECONDS, watch.microsAt(0.5)),
+        new BenchMeasurement("p99", MeasurementUnit.MICROSECONDS, watch.microsAt(0.99)));
   }
 
-  static List<Measurement> throughput(
+  static List<BenchMeasurement> throughput(
       BenchTransport transport, Kind kind, int bytes, Duration limit) throws Exception {
     long startNanos = System.nanoTime();
     long end = startNanos + limit.toNanos();
@@ -57,7 +57,7 @@ interface BenchTransport {
     }
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     return List.of(
-        new Measurement(
+        new BenchMeasurement(
             "", MeasurementUnit.MEBIBYTES, (double) sent * bytes / (1 << 20) / seconds));
   }
 }

@@ -1,6 +1,6 @@
 package io.troupe.bench.stream;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -97,7 +97,7 @@ final class LoopbackTcpBaseline implements BenchTransport, AutoCloseable {
   public void receive() throws IOException {
     InFlightRequest inFlightRequest = inFlight.remove();
     fill(channel, answer.clear());
-    VerificationException.throwUnless(
+    DataMismatchException.throwUnless(
         answer.getLong(0) == inFlightRequest.number(), "the reply belongs to another request");
     if (inFlightRequest.kind() == Kind.READ) {
       MemorySegment part = payload.asSlice(0, inFlightRequest.bytes());

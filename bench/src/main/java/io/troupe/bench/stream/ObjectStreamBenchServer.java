@@ -6,7 +6,7 @@ import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamServer;
-import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.ObjectStreamSettings;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,14 +17,14 @@ final class ObjectStreamBenchServer implements AutoCloseable {
   private static final int MAX_BYTES = 1 << 20;
   private static final long INCARNATION = 1;
 
-  private final StreamSettings settings;
+  private final ObjectStreamSettings settings;
 
   /** The data for reads. Owned by the polling thread. */
   private final MemorySegment content = PayloadStamper.allocate(MAX_BYTES);
 
   private final ObjectStreamServer server;
 
-  private ObjectStreamBenchServer(StreamSettings settings) {
+  private ObjectStreamBenchServer(ObjectStreamSettings settings) {
     this.settings = settings;
     this.server = ObjectStreamServer.start(settings, "127.0.0.1", this::serve);
   }
@@ -32,7 +32,7 @@ final class ObjectStreamBenchServer implements AutoCloseable {
   /** Starts a server with the defaults of application.conf. */
   static ObjectStreamBenchServer start(Path shared, TlsContext tlsContext) {
     return new ObjectStreamBenchServer(
-        new StreamSettings(
+        new ObjectStreamSettings(
             shared,
             WINDOW_BYTES,
             64,
@@ -48,7 +48,7 @@ final class ObjectStreamBenchServer implements AutoCloseable {
             tlsContext));
   }
 
-  StreamSettings settings() {
+  ObjectStreamSettings settings() {
     return settings;
   }
 

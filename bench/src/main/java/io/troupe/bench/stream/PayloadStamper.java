@@ -1,6 +1,6 @@
 package io.troupe.bench.stream;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -26,7 +26,7 @@ final class PayloadStamper {
   }
 
   static void check(MemorySegment payload, long number) {
-    VerificationException.throwUnless(
+    DataMismatchException.throwUnless(
         isStamped(payload, number), "payload " + number + " has wrong data");
   }
 }

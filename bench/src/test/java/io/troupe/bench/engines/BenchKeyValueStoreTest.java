@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.troupe.bench.report.VerificationException;
+import io.troupe.bench.report.DataMismatchException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -137,8 +137,10 @@ final class BenchKeyValueStoreTest {
                 return 200;
               });
 
-      ScanVerifier scanVerifier =
-          kind == BenchEngineKind.LOG ? ScanVerifier.unordered() : ScanVerifier.ordered();
+      RangeScanResultVerifier scanVerifier =
+          kind == BenchEngineKind.LOG
+              ? RangeScanResultVerifier.unordered()
+              : RangeScanResultVerifier.ordered();
       engine.scan(new byte[] {0}, KeyValueGenerator.prefixEnd(new byte[0]), scanVerifier);
       long sum = 0;
       for (long entity = 0; entity < threads; entity++) {
@@ -152,15 +154,15 @@ final class BenchKeyValueStoreTest {
 
   @Test
   void verifierDetectsErrors() {
-    ScanVerifier scanVerifier = ScanVerifier.ordered();
+    RangeScanResultVerifier scanVerifier = RangeScanResultVerifier.ordered();
     scanVerifier.accept(new byte[] {2}, KeyValueGenerator.value(1));
 
     assertThatThrownBy(() -> scanVerifier.accept(new byte[] {2}, KeyValueGenerator.value(2)))
-        .isInstanceOf(VerificationException.class);
+        .isInstanceOf(DataMismatchException.class);
     assertThatThrownBy(() -> scanVerifier.expectCount("all", 2))
-        .isInstanceOf(VerificationException.class);
+        .isInstanceOf(DataMismatchException.class);
     assertThatThrownBy(() -> scanVerifier.expect("all", 1, 5))
-        .isInstanceOf(VerificationException.class);
+        .isInstanceOf(DataMismatchException.class);
   }
 
   @Test

@@ -2,9 +2,9 @@ package io.troupe.bench.faults;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.bench.report.VerificationException;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.bench.report.DataMismatchException;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +19,7 @@ final class ExternalToolWorkloadTest {
   @TempDir Path dir;
 
   @Test
-  @Requires(Prerequisite.SQLITE)
+  @RequiresTestPrerequisite(TestPrerequisite.SQLITE)
   void detectsLostSqliteRow() throws Exception {
     SqliteInsertWorkload work =
         SqliteInsertWorkload.start(List.of(dir.resolve("sqlite")), Duration.ofMillis(1)).getFirst();
@@ -35,12 +35,12 @@ final class ExternalToolWorkloadTest {
             List.of("sqlite3", "numbers.db", "delete from numbers where n = 1"));
 
     assertThatThrownBy(() -> work.compare(dir.resolve("sqlite")))
-        .isInstanceOf(VerificationException.class)
+        .isInstanceOf(DataMismatchException.class)
         .hasMessageContaining("missing [1]");
   }
 
   @Test
-  @Requires(Prerequisite.GIT)
+  @RequiresTestPrerequisite(TestPrerequisite.GIT)
   void detectsLostGitCommit() throws Exception {
     GitCommitWorkload work =
         GitCommitWorkload.start(List.of(dir.resolve("git")), Duration.ofMillis(1));
@@ -55,7 +55,7 @@ final class ExternalToolWorkloadTest {
             dir.resolve("git"), List.of("git", "reset", "--quiet", "--soft", "HEAD~1"));
 
     assertThatThrownBy(() -> work.compare(dir.resolve("git")))
-        .isInstanceOf(VerificationException.class)
+        .isInstanceOf(DataMismatchException.class)
         .hasMessageContaining("missing [change");
     Files.delete(dir.resolve("git/.git/HEAD"));
     assertThatThrownBy(() -> work.compare(dir.resolve("git"))).hasMessageContaining("git");

@@ -4,21 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.bench.BenchMain;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
+import io.troupe.testkit.TestSizeSelector;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of {@code bench faults}: nine processes, of which one dies. */
 @LongTest
-@Requires({
-  Prerequisite.ROOT,
-  Prerequisite.FUSE_DEVICE,
-  Prerequisite.IPROUTE,
-  Prerequisite.GIT,
-  Prerequisite.SQLITE
+@RequiresTestPrerequisite({
+  TestPrerequisite.ROOT,
+  TestPrerequisite.FUSE_DEVICE,
+  TestPrerequisite.IPROUTE,
+  TestPrerequisite.GIT,
+  TestPrerequisite.SQLITE
 })
 final class FaultInjectionBenchTest {
   @TempDir Path dir;
@@ -30,9 +30,9 @@ final class FaultInjectionBenchTest {
             "faults",
             "--rounds=1",
             "--open-files=20",
-            "--think=" + SuiteLength.of(100, 5),
-            "--between=" + SuiteLength.of(3, 6),
-            "--away=" + SuiteLength.of(10, 30),
+            "--think=" + TestSizeSelector.of(100, 5),
+            "--between=" + TestSizeSelector.of(3, 6),
+            "--away=" + TestSizeSelector.of(10, 30),
             "--kinds=MASTER,DIR,DEAF,OSD,BOTH",
             "--dir=" + dir);
 

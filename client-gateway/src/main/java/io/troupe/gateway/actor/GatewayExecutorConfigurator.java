@@ -11,7 +11,7 @@ import org.apache.pekko.dispatch.ExecutorServiceFactory;
 
 /**
  * The {@code executor} of the gateway actors' dispatcher. It runs an actor in a {@link
- * GatewayTurn}, on the sender's thread if that thread allows it, and otherwise in a pool.
+ * GatewayActorRunner}, on the sender's thread if that thread allows it, and otherwise in a pool.
  */
 public final class GatewayExecutorConfigurator extends ExecutorServiceConfigurator {
   /** At least two, so that an actor continues while the effects of its last turn run. */
@@ -30,8 +30,8 @@ public final class GatewayExecutorConfigurator extends ExecutorServiceConfigurat
             THREADS, THREADS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads) {
           @Override
           public void execute(Runnable actor) {
-            if (!GatewayTurn.offer(actor)) {
-              super.execute(() -> GatewayTurn.run(actor));
+            if (!GatewayActorRunner.offer(actor)) {
+              super.execute(() -> GatewayActorRunner.run(actor));
             }
           }
         };

@@ -155,9 +155,9 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     unprocessed.add(command);
     ActorRef<Command> actor = self;
     if (actor == null || isStopped) {
-      GatewayTurn.run(this::drain);
+      GatewayActorRunner.run(this::drain);
     } else if (mayRunActor && !Thread.currentThread().isInterrupted()) {
-      GatewayTurn.tellAndRun(actor, command);
+      GatewayActorRunner.tellAndRun(actor, command);
     } else {
       actor.tell(command);
     }
@@ -239,7 +239,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   public <T> CompletionStage<T> offload(Supplier<CompletionStage<T>> work) {
     assert isCurrent() : "a request was sent from outside the gateway actor";
     CompletableFuture<T> delivered = new CompletableFuture<>();
-    GatewayTurn.outside(() -> forward(startOrFail(work), delivered, this::deliver));
+    GatewayActorRunner.outside(() -> forward(startOrFail(work), delivered, this::deliver));
     return delivered;
   }
 
@@ -258,7 +258,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
 
   /** The thread may be within another call, whose record the continuation must not see. */
   private static void answer(Runnable continuation) {
-    GatewayTurn.outside(
+    GatewayActorRunner.outside(
         () -> {
           if (IdempotencyRecord.OF_CALL.isBound()) {
             ScopedValue.where(IdempotencyRecord.OF_CALL, IdempotencyRecord.NONE).run(continuation);

@@ -1,9 +1,9 @@
 package io.troupe.gateway.authorization;
 
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
-import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.access.PermissionBits;
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
@@ -42,7 +42,7 @@ record AuthorizedInodeLookup(
     CompletionStage<Result<InodePermissions>> of(FileId file, Name name);
   }
 
-  KeyPermissions grant() {
+  ClientKeyPermissions grant() {
     return client.grant().orElseThrow();
   }
 
@@ -53,13 +53,13 @@ record AuthorizedInodeLookup(
 
   /** Fails with EACCES outside the client's subtree. */
   CompletionStage<Result<InodePermissions>> findInSubtree(long inode, Name name) {
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         source.of(new FileId(volume, inode), name),
         found ->
             grant().root() == FileId.ROOT_INODE
                     || found.attributes().trees().contains(grant().root())
-                ? AsyncResults.ok(found)
-                : AsyncResults.denied(
+                ? AsyncResultCombinators.ok(found)
+                : AsyncResultCombinators.denied(
                     "inode "
                         + inode
                         + " is outside the directory that this client's key may access: "
@@ -72,14 +72,14 @@ record AuthorizedInodeLookup(
   @Override
   public CompletionStage<Result<InodePermissions>> find(
       UserIdentity identity, long inode, Name name) {
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         findInSubtree(inode, name),
         found -> {
           // The caller may have inherited its working directory from another user of the same key.
           UserIdentity walker =
               identity.isNobody() ? identity : UserIdentity.of(grant(), OptionalInt.empty());
           return walker.isRoot()
-              ? AsyncResults.ok(found)
+              ? AsyncResultCombinators.ok(found)
               : checkAncestors(walker, found, 0).thenApply(checked -> checked.map(since -> found));
         });
   }
@@ -88,7 +88,7 @@ record AuthorizedInodeLookup(
   private CompletionStage<Result<Long>> checkAncestors(
       UserIdentity identity, InodePermissions child, int depth) {
     if (requiresParents && child.lacksParent()) {
-      return AsyncResults.failed(
+      return AsyncResultCombinators.failed(
           Errno.EAGAIN,
           "cannot check access yet: the parent directory of inode "
               + child.attributes().inode()
@@ -98,7 +98,7 @@ record AuthorizedInodeLookup(
         && child.parent() == 0
         && child.attributes().nlink() == 0
         && !identity.users().test(child.attributes().uid())) {
-      return AsyncResults.denied(
+      return AsyncResultCombinators.denied(
           "cannot check access: the parent directory of the deleted inode "
               + child.attributes().inode()
               + " is unknown");
@@ -107,14 +107,14 @@ record AuthorizedInodeLookup(
     if (child.attributes().inode() == grant().root()
         || child.attributes().inode() == FileId.ROOT_INODE
         || child.parent() == 0) {
-      return AsyncResults.ok(now);
+      return AsyncResultCombinators.ok(now);
     }
     SearchPermissionCache.Key key =
         new SearchPermissionCache.Key(
             client.id(), identity.name(), new FileId(volume, child.parent()));
     OptionalLong verifiedAt = searchPermissions.verifiedAt(key);
     if (verifiedAt.isPresent()) {
-      return AsyncResults.ok(verifiedAt.getAsLong());
+      return AsyncResultCombinators.ok(verifiedAt.getAsLong());
     }
     return findUnchecked(child.parent())
         .thenCompose(
@@ -123,7 +123,7 @@ record AuthorizedInodeLookup(
                 return onMissingParent(child, found, now);
               }
               if (!PosixPermissions.may(identity, found.orThrow(), PermissionBits.SEARCH)) {
-                return AsyncResults.denied(
+                return AsyncResultCombinators.denied(
                     "no search (x) permission on directory inode " + child.parent());
               }
               return checkAncestors(identity, found.orThrow(), depth + 1)
@@ -147,8 +147,8 @@ record AuthorizedInodeLookup(
     boolean isGone =
         parent instanceof Result.Failed<InodePermissions> f && f.errno() == Errno.ENOENT;
     return isGone && !child.attributes().isDirectory()
-        ? AsyncResults.ok(now)
-        : AsyncResults.failed(
+        ? AsyncResultCombinators.ok(now)
+        : AsyncResultCombinators.failed(
             Errno.EAGAIN,
             "cannot check access to inode "
                 + child.attributes().inode()

@@ -1,9 +1,9 @@
 package io.troupe.gateway.authorization;
 
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
-import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.access.PermissionBits;
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -42,7 +42,7 @@ import java.util.function.Predicate;
 record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   private static final Name DOT = Name.of(".");
 
-  private KeyPermissions grant() {
+  private ClientKeyPermissions grant() {
     return inodeLookup.grant();
   }
 
@@ -55,8 +55,8 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
     return grant().seesAll();
   }
 
-  private WriteBackAuthorizer batches() {
-    return new WriteBackAuthorizer(inodeLookup);
+  private MetadataWriteBackAuthorizer batches() {
+    return new MetadataWriteBackAuthorizer(inodeLookup);
   }
 
   /** Returns the requester for the audit log. */
@@ -72,27 +72,29 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
     return switch (command) {
       case VolumeCommand.Once c -> authorizeOnce(c.attempt(), c.command());
       case VolumeCommand.Change _, VolumeCommand.Durable _, VolumeCommand.HandOver _ ->
-          AsyncResults.failed(
+          AsyncResultCombinators.failed(
               Errno.EINVAL, "a change from an untrusted client needs an operation id");
       case VolumeCommand.Held c ->
-          AsyncResults.then(
-              read(c.read()), read -> AsyncResults.ok(new VolumeCommand.Held(c.holder(), read)));
+          AsyncResultCombinators.then(
+              read(c.read()),
+              read -> AsyncResultCombinators.ok(new VolumeCommand.Held(c.holder(), read)));
       case VolumeCommand.Relaxed c ->
-          AsyncResults.then(
-              read(c.read()), read -> AsyncResults.ok(new VolumeCommand.Relaxed(c.maxAge(), read)));
-      case VolumeCommand.Read c -> AsyncResults.then(read(c), AsyncResults::ok);
+          AsyncResultCombinators.then(
+              read(c.read()),
+              read -> AsyncResultCombinators.ok(new VolumeCommand.Relaxed(c.maxAge(), read)));
+      case VolumeCommand.Read c -> AsyncResultCombinators.then(read(c), AsyncResultCombinators::ok);
       case VolumeCommand.Claim c when grant().isLimited() -> batches().authorize(c);
       case VolumeCommand.Reserve c when grant().isLimited() -> batches().authorize(c);
       case VolumeCommand.Allow c when grant().isLimited() -> batches().authorize(c);
       case VolumeCommand.Watch c ->
           seesAll()
-              ? AsyncResults.ok(c)
-              : AsyncResults.denied(
+              ? AsyncResultCombinators.ok(c)
+              : AsyncResultCombinators.denied(
                   "watching changes needs a key for the whole volume and all users");
       case VolumeCommand.OpenFile c -> checkAccess(c.inode(), c, found -> true);
       case VolumeCommand.Reopen c when !seesAll() -> reopen(c);
       case VolumeCommand.RenewSession c when grant().isLimited() ->
-          AsyncResults.ok(
+          AsyncResultCombinators.ok(
               new VolumeCommand.RenewSession(
                   scopedSessionId(c.id().toString()),
                   c.session(),
@@ -102,7 +104,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
                   c.replyTo()));
       case VolumeCommand.EndSession c
           when grant().isLimited() && SessionLeaseRenewer.isUuid(c.session()) ->
-          AsyncResults.ok(
+          AsyncResultCombinators.ok(
               new VolumeCommand.EndSession(scopedSessionId(c.session()).toString(), c.replyTo()));
       case VolumeCommand.ClaimLocks c -> checkAccess(c.inode(), c, this::mayLock);
       case VolumeCommand.TellLocks c -> checkAccess(c.inode(), c, this::mayLock);
@@ -114,7 +116,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
                   c,
                   found -> PosixPermissions.may(anyUserOfKey(), found, PermissionBits.WRITE))
               : NamespaceChangeAuthorizer.readOnly();
-      default -> AsyncResults.ok(command);
+      default -> AsyncResultCombinators.ok(command);
     };
   }
 
@@ -133,7 +135,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
    */
   private CompletionStage<Result<VolumeCommand>> reopen(VolumeCommand.Reopen c) {
     if (c.files().size() > VolumeCommand.MAX_REOPENED) {
-      return AsyncResults.failed(
+      return AsyncResultCombinators.failed(
           Errno.EINVAL,
           "one request can reopen at most "
               + VolumeCommand.MAX_REOPENED
@@ -144,10 +146,10 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
         c.files().stream()
             .map(
                 open ->
-                    AsyncResults.then(
+                    AsyncResultCombinators.then(
                             inodeLookup.findInSubtree(open.inode(), Name.NONE),
                             found ->
-                                AsyncResults.okIf(
+                                AsyncResultCombinators.okIf(
                                     !open.locks() || mayLock(found), open, Errno.EACCES))
                         .toCompletableFuture())
             .toList();
@@ -181,7 +183,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   /** Always allows a sync, which reveals nothing and must work without an MRC. */
   CompletionStage<Result<ReplicaCommand>> authorize(long inode, ReplicaCommand command) {
     return command instanceof ReplicaCommand.Sync || command instanceof ReplicaCommand.SyncOf
-        ? AsyncResults.ok(command)
+        ? AsyncResultCombinators.ok(command)
         : checkAccess(inode, command, found -> true);
   }
 
@@ -193,10 +195,10 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   private <C> CompletionStage<Result<C>> checkAccess(
       long inode, C command, Predicate<InodePermissions> rule) {
     return seesAll()
-        ? AsyncResults.ok(command)
-        : AsyncResults.then(
+        ? AsyncResultCombinators.ok(command)
+        : AsyncResultCombinators.then(
             inodeLookup.find(anyUserOfKey(), inode, Name.NONE),
-            found -> AsyncResults.okIf(rule.test(found), command, Errno.EACCES));
+            found -> AsyncResultCombinators.okIf(rule.test(found), command, Errno.EACCES));
   }
 
   private CompletionStage<Result<VolumeCommand.Read>> read(VolumeCommand.Read read) {
@@ -217,7 +219,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
       case VolumeCommand.ReadLink c -> checkAccess(c.inode(), c, found -> true);
       case VolumeCommand.ListXattrs c -> checkAccess(c.inode(), c, found -> true);
       case VolumeCommand.GetQuotas c ->
-          AsyncResults.okIf(
+          AsyncResultCombinators.okIf(
               seesAll()
                   || c.accounts().stream()
                       .allMatch(
@@ -225,12 +227,12 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
               c,
               Errno.EACCES);
       case VolumeCommand.GetUsage _, VolumeCommand.ListQuotas _, VolumeCommand.ReadAudit _ ->
-          AsyncResults.ok(read);
+          AsyncResultCombinators.ok(read);
       case VolumeCommand.Follow _,
           VolumeCommand.FollowAll _,
           VolumeCommand.GetProtection _,
           VolumeCommand.GetReservation _ ->
-          AsyncResults.denied("");
+          AsyncResultCombinators.denied("");
     };
   }
 
@@ -266,7 +268,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
             CompletionStage<Result<VolumeCommand>>>
         pass =
             (passed, preconditions) ->
-                AsyncResults.ok(
+                AsyncResultCombinators.ok(
                     new VolumeCommand.Once(attempt.by(requester(uid), preconditions), passed));
     boolean mayChangeAll = seesAll() && grant().writes() && grant().users().isEmpty();
     if (!grant().isLimited() || (mayChangeAll && !(command instanceof VolumeCommand.HandOver))) {
@@ -275,17 +277,20 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
     NamespaceChangeAuthorizer changes = new NamespaceChangeAuthorizer(grant(), uid, inodeLookup);
     return switch (command) {
       case VolumeCommand.Change c ->
-          AsyncResults.then(changes.authorize(c), p -> pass.apply(p.change(), p.preconditions()));
+          AsyncResultCombinators.then(
+              changes.authorize(c), p -> pass.apply(p.change(), p.preconditions()));
       case VolumeCommand.Durable c ->
-          AsyncResults.then(
+          AsyncResultCombinators.then(
               changes.authorize(c.change()),
               p -> pass.apply(new VolumeCommand.Durable(p.change()), p.preconditions()));
       case VolumeCommand.OpenFile c ->
-          AsyncResults.then(
+          AsyncResultCombinators.then(
               checkAccess(c.inode(), c, found -> true), open -> pass.apply(open, List.of()));
       case VolumeCommand.HandOver c ->
-          AsyncResults.then(batches().authorize(c), passed -> pass.apply(passed, List.of()));
-      case VolumeCommand.OpenFiles _, VolumeCommand.BeginTruncate _ -> AsyncResults.denied("");
+          AsyncResultCombinators.then(
+              batches().authorize(c), passed -> pass.apply(passed, List.of()));
+      case VolumeCommand.OpenFiles _, VolumeCommand.BeginTruncate _ ->
+          AsyncResultCombinators.denied("");
     };
   }
 
@@ -304,10 +309,10 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
     UserIdentity identity =
         c.session().isPresent() ? anyUserOfKey() : UserIdentity.of(grant(), uidOf(c.attempt()));
     return grant().writes()
-        ? AsyncResults.then(
+        ? AsyncResultCombinators.then(
             inodeLookup.find(identity, inode, Name.NONE),
             found ->
-                AsyncResults.okIf(
+                AsyncResultCombinators.okIf(
                     PosixPermissions.may(identity, found, PermissionBits.WRITE),
                     named,
                     Errno.EACCES))
@@ -318,7 +323,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   CompletionStage<Result<Optional<ReplicaLocationList>>> authorize(ClientRequestEnvelope.Use use) {
     boolean writes = (use.rights() & PermissionBits.WRITE) != 0;
     if (use.rights() == 0 || (use.rights() & ~(PermissionBits.READ | PermissionBits.WRITE)) != 0) {
-      return AsyncResults.failed(
+      return AsyncResultCombinators.failed(
           Errno.EINVAL,
           "an open must request read access, write access or both, not access mask "
               + use.rights());
@@ -327,10 +332,10 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
       return NamespaceChangeAuthorizer.readOnly();
     }
     UserIdentity identity = UserIdentity.of(grant(), use.uid());
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         inodeLookup.find(identity, use.file().inode(), Name.NONE),
         found ->
-            AsyncResults.okIf(
+            AsyncResultCombinators.okIf(
                 PosixPermissions.mayOpen(identity, found, use.rights()),
                 found
                     .xlocs()
@@ -342,7 +347,8 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   }
 
   /** Returns the reply as the client may see it. */
-  static Object filterReply(KeyPermissions grant, ClientRequestEnvelope command, Object reply) {
+  static Object filterReply(
+      ClientKeyPermissions grant, ClientRequestEnvelope command, Object reply) {
     if (reply instanceof DirectoryNews n && grant.place().isPresent()) {
       return new DirectoryNews(
           n.since(),

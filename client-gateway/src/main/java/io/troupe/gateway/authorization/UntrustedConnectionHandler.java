@@ -1,9 +1,9 @@
 package io.troupe.gateway.authorization;
 
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
-import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.access.PermissionBits;
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.delegation.ReservedInodeRange;
 import io.troupe.actors.directory.ProtocolVersions;
@@ -57,7 +57,7 @@ record UntrustedConnectionHandler(
   /** The client has retried by then. */
   private static final Duration MRC_TIMEOUT = Duration.ofSeconds(5);
 
-  private KeyPermissions grant() {
+  private ClientKeyPermissions grant() {
     return client.grant().orElseThrow();
   }
 
@@ -254,7 +254,7 @@ record UntrustedConnectionHandler(
                                     new CapabilityScope(use.rights(), xlocs.stream().toList()))),
             run -> new CapabilityScope(PermissionBits.READ | PermissionBits.WRITE, run.places()));
     forwardIfAuthorized(
-        AsyncResults.then(
+        AsyncResultCombinators.then(
             authorized,
             capabilityScope ->
                 audit(partition, () -> entry.apply(capabilityScope))
@@ -374,7 +374,7 @@ record UntrustedConnectionHandler(
                 eagainOnFailure(
                     entities.<Result<Done>>askHere(
                         partition, r -> new VolumeCommand.Audit(e, r), MRC_TIMEOUT)))
-        .orElse(AsyncResults.ok(Done.DONE));
+        .orElse(AsyncResultCombinators.ok(Done.DONE));
   }
 
   /**
@@ -413,7 +413,7 @@ record UntrustedConnectionHandler(
 
   private CompletionStage<Result<InodePermissions>> readFromMaster(FileId file, Name name) {
     return dirViewCache.view().partition(file.partition()).isEmpty()
-        ? AsyncResults.failed(Errno.ENOENT, "")
+        ? AsyncResultCombinators.failed(Errno.ENOENT, "")
         : eagainOnFailure(
             entities.ask(
                 file.partition(),

@@ -1,8 +1,8 @@
 package io.troupe.gateway.backlog;
 
-import static io.troupe.actors.ask.AsyncResults.failed;
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.errors.Errno;

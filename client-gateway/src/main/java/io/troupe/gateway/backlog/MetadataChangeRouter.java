@@ -1,10 +1,10 @@
 package io.troupe.gateway.backlog;
 
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -75,7 +75,7 @@ public record MetadataChangeRouter(
     if (backlogs.isPresent()
         && kind != MetadataWriteBack.Kind.REPORT
         && backlogs.get().refused().isLost(inode)) {
-      return CompletableFuture.completedFuture(WriteBackErrorTracker.error(inode));
+      return CompletableFuture.completedFuture(RejectedMetadataChangeTracker.error(inode));
     }
     if (backlogs.isEmpty() || idempotency.before().filter(note -> !note.isDeferred()).isPresent()) {
       return atMrc.get();
@@ -124,9 +124,9 @@ public record MetadataChangeRouter(
       Runnable beforeMrc,
       Function<ActorRef<Result<Done>>, VolumeCommand.Repeatable> command) {
     if (forgetRefusal(parent, name)) {
-      return CompletableFuture.completedFuture(WriteBackErrorTracker.error(parent));
+      return CompletableFuture.completedFuture(RejectedMetadataChangeTracker.error(parent));
     }
-    AsyncResults.Step<Done, Done> atMrc =
+    AsyncResultCombinators.Step<Done, Done> atMrc =
         checked -> {
           beforeMrc.run();
           return mrc.across().once(partition(parent), idempotency, command);
@@ -140,7 +140,9 @@ public record MetadataChangeRouter(
         inode -> done(),
         () ->
             then(
-                backlogs.map(b -> b.checkRemoval(parent, name)).orElseGet(AsyncResults::done),
+                backlogs
+                    .map(b -> b.checkRemoval(parent, name))
+                    .orElseGet(AsyncResultCombinators::done),
                 atMrc));
   }
 

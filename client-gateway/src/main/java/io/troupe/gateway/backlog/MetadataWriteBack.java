@@ -1,12 +1,12 @@
 package io.troupe.gateway.backlog;
 
-import static io.troupe.actors.ask.AsyncResults.both;
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.both;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
-import io.troupe.actors.access.KeyPermissions;
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.access.ClientKeyPermissions;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.delegation.ExclusiveDelegationGrant;
 import io.troupe.actors.delegation.WriteBackBatchAck;
@@ -72,7 +72,7 @@ public final class MetadataWriteBack {
       DelegationClient holder,
       Timer timer,
       MrcSyncedClock clock,
-      Supplier<WriteBackOpenTracker> opens) {
+      Supplier<WriteBackOpenCounts> opens) {
     boolean hasQuotas() {
       return cluster.has(volume, VolumeFeature.QUOTAS);
     }
@@ -109,7 +109,7 @@ public final class MetadataWriteBack {
   private final WriteBackContext context;
   private final Map<Integer, Optional<PartitionState>> partitions = new HashMap<>();
 
-  private final WriteBackErrorTracker refused = new WriteBackErrorTracker();
+  private final RejectedMetadataChangeTracker refused = new RejectedMetadataChangeTracker();
   private volatile Optional<Configuration> configuration = Optional.empty();
 
   public MetadataWriteBack(WriteBackContext context) {
@@ -156,7 +156,7 @@ public final class MetadataWriteBack {
 
   /** MRCs of release 0.2 neither authorize, charge nor audit buffered changes. */
   private boolean mayDefer() {
-    return context.cluster().grant().map(KeyPermissions::writes).orElse(true)
+    return context.cluster().grant().map(ClientKeyPermissions::writes).orElse(true)
         && (context.cluster().view().protocol() >= ProtocolVersions.BULK_TRANSFERS
             || !(context.mrc().isWatched(context.volume()) || context.hasQuotas()));
   }
@@ -329,7 +329,9 @@ public final class MetadataWriteBack {
 
   /** See {@link io.troupe.gateway.delegation.ClientDirtyState#handOver}. */
   public CompletionStage<Result<Done>> flush(int partition) {
-    return flusher(partition).map(MetadataWriteBackFlusher::flush).orElseGet(AsyncResults::done);
+    return flusher(partition)
+        .map(MetadataWriteBackFlusher::flush)
+        .orElseGet(AsyncResultCombinators::done);
   }
 
   /** See {@link MetadataWriteBackFlusher#flushAndSync}. */
@@ -401,7 +403,7 @@ public final class MetadataWriteBack {
     return flusher(PartitionId.numberOf(inode)).filter(c -> c.isUnsent(inode)).isPresent();
   }
 
-  public WriteBackErrorTracker refused() {
+  public RejectedMetadataChangeTracker refused() {
     return refused;
   }
 
@@ -415,7 +417,10 @@ public final class MetadataWriteBack {
             ? flush(PartitionId.numberOf(directory))
             : done();
     return flushed.thenApply(
-        r -> refused.forgetName(directory, name) ? WriteBackErrorTracker.error(directory) : r);
+        r ->
+            refused.forgetName(directory, name)
+                ? RejectedMetadataChangeTracker.error(directory)
+                : r);
   }
 
   private MetadataWriteBackFlusher flusher(BacklogShelf.Entry entry) {

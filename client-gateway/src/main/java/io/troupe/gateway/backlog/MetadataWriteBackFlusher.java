@@ -4,7 +4,7 @@ import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.BufferedMetadataChange;
@@ -64,7 +64,7 @@ final class MetadataWriteBackFlusher {
   private boolean isClosed;
   private long pausedUntilNanos;
   private boolean isDirty;
-  private final WriteBackErrorTracker refused;
+  private final RejectedMetadataChangeTracker refused;
 
   /**
    * Starts with the changes that are in the file.
@@ -74,7 +74,7 @@ final class MetadataWriteBackFlusher {
   MetadataWriteBackFlusher(
       MetadataWriteBack.WriteBackContext context,
       BacklogShelf.Entry entry,
-      WriteBackErrorTracker refused) {
+      RejectedMetadataChangeTracker refused) {
     this.refused = refused;
     this.context = context;
     this.partition = new PartitionId(context.volume(), entry.partition());
@@ -247,7 +247,7 @@ final class MetadataWriteBackFlusher {
   }
 
   private void send(MetadataWriteBackQueue.Batch batch) {
-    WriteBackOpenTracker opens = context.opens().get();
+    WriteBackOpenCounts opens = context.opens().get();
     opens.flushCloses(partition);
     Map<Long, Consumer<Boolean>> counting = new HashMap<>();
     batch.opens().forEach((inode, number) -> counting.put(number, opens.beginOpen(inode)));
@@ -317,7 +317,8 @@ final class MetadataWriteBackFlusher {
     // The answer to a recall ends the eviction, so it has to follow all dependent changes.
     waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
     for (String reason : ack.conflicts()) {
-      LOG.error("partition={} event=conflict detail={}", partition, FileNameEncoding.quote(reason));
+      LOG.error(
+          "partition={} event=conflict detail={}", partition, FileNameTextEncoding.quote(reason));
     }
     if (isCertain) {
       for (BufferedMetadataChange.Mutation c : changes) {
@@ -325,7 +326,7 @@ final class MetadataWriteBackFlusher {
             "partition={} inode={} event=change-refused change={}",
             partition,
             c.inode(),
-            FileNameEncoding.quote(c.describe()));
+            FileNameTextEncoding.quote(c.describe()));
       }
     }
   }

@@ -4,7 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.QuotaScope;
+import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.delegation.PredictedMetadataChange;
 import java.util.HashMap;
@@ -28,7 +28,7 @@ final class QuotaAllowancePool {
 
   private static final long VALID_NANOS = VolumeCommand.ALLOWANCE_VALIDITY.toNanos();
 
-  private record Key(QuotaScope scope, Amount wanted) {
+  private record Key(InodeQuotaOwnership scope, Amount wanted) {
     static Key of(PredictedMetadataChange.Cost cost) {
       return new Key(cost.scope(), WANTED.within(cost.amount()));
     }

@@ -1,7 +1,7 @@
 package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -91,7 +91,7 @@ final class ClientCredentials implements AutoCloseable {
                                     && certificateSubject.isClient()
                                     && certificateSubject
                                         .grant()
-                                        .filter(KeyPermissions::isLogin)
+                                        .filter(ClientKeyPermissions::isLogin)
                                         .isEmpty()
                                 ? CertificateAuthorityClient.renew(view.get(), tlsContext)
                                 : Optional.empty()));

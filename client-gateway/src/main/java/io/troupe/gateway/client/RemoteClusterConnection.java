@@ -7,12 +7,12 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.GatewaySettings;
-import io.troupe.gateway.rpc.ClientConnectionContext;
+import io.troupe.gateway.rpc.ClientConnectionDependencies;
 import io.troupe.gateway.rpc.ClientRequestRouter;
 import io.troupe.gateway.rpc.HedgedRequest;
 import io.troupe.gateway.rpc.RemoteRpcClient;
 import io.troupe.gateway.rpc.SeedAddresses;
-import io.troupe.sharding.LatestClusterView;
+import io.troupe.sharding.LatestClusterViewHolder;
 import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.link.NodeHandshakeInfo;
 import io.troupe.sharding.link.TcpLivenessProbe;
@@ -55,12 +55,12 @@ final class RemoteClusterConnection implements AutoCloseable {
     this.seeds = seeds;
     this.key = key;
     this.system = hasSessions ? Optional.of(localSystem(key)) : Optional.empty();
-    ClientConnectionContext context =
+    ClientConnectionDependencies context =
         system.isPresent()
-            ? new ClientConnectionContext.WithActorSystem(system.get(), key.config())
-            : new ClientConnectionContext.Standalone(
+            ? new ClientConnectionDependencies.WithActorSystem(system.get(), key.config())
+            : new ClientConnectionDependencies.Standalone(
                 key.security(), KryoSerializer.withoutActorSystem(), key.config());
-    LatestClusterView view = new LatestClusterView();
+    LatestClusterViewHolder view = new LatestClusterViewHolder();
     this.links = new ClientRequestRouter(context, view::get, seeds);
     this.port =
         new RemoteRpcClient(
@@ -263,6 +263,6 @@ final class RemoteClusterConnection implements AutoCloseable {
   public void close() {
     port.close();
     key.close();
-    system.ifPresent(ClientConnectionContext::terminate);
+    system.ifPresent(ClientConnectionDependencies::terminate);
   }
 }

@@ -2,7 +2,7 @@ package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
@@ -21,7 +21,7 @@ import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.stream.ObjectStreamClient;
-import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
@@ -29,7 +29,7 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.actor.VolumeGatewayActor;
 import io.troupe.gateway.backlog.BacklogShelf;
-import io.troupe.gateway.backlog.WriteBackQueueDirectory;
+import io.troupe.gateway.backlog.WriteBackQueueFileStore;
 import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.io.BackgroundExceptionHandler;
@@ -130,7 +130,7 @@ public final class TroupeClient implements AutoCloseable {
     this.sessions = remote.map(o -> new SessionHeartbeatSender(system, o.links()));
     this.cluster = cluster;
     this.reportInterval = settings.reportInterval();
-    this.streams = ObjectStreamClient.startWithInProcessLinks(StreamSettings.of(system));
+    this.streams = ObjectStreamClient.startWithInProcessLinks(ObjectStreamSettings.of(system));
     this.clock = remote.map(o -> o.links().clock()).orElseGet(SuspendExcludingClock::start);
     this.admin = new TroupeAdmin(cluster, config, clock, () -> {});
     Timer timer = Timer.of(system, clock);
@@ -528,7 +528,7 @@ public final class TroupeClient implements AutoCloseable {
         + name
         + cluster
             .grant()
-            .flatMap(KeyPermissions::place)
+            .flatMap(ClientKeyPermissions::place)
             .map(p -> " for this key, which is restricted to " + p.label())
             .orElse("");
   }
@@ -538,9 +538,9 @@ public final class TroupeClient implements AutoCloseable {
    * VolumeFileSystem#keepBacklogsIn}.
    */
   public BacklogShelf shelf(VolumeId volume, Path directory) {
-    return new WriteBackQueueDirectory(
+    return new WriteBackQueueFileStore(
         directory,
-        WriteBackQueueDirectory.idFor(volume, cluster.grant()),
+        WriteBackQueueFileStore.idFor(volume, cluster.grant()),
         remote.map(o -> o.links().serializer()).orElseGet(() -> KryoSerializer.of(system)));
   }
 
@@ -550,7 +550,7 @@ public final class TroupeClient implements AutoCloseable {
    */
   public JournalStore journals(VolumeId volume, Path directory) {
     return new WriteJournalDirectory(
-        directory, WriteBackQueueDirectory.idFor(volume, cluster.grant()));
+        directory, WriteBackQueueFileStore.idFor(volume, cluster.grant()));
   }
 
   private synchronized VolumeFileSystem fileSystem(VolumeRecord v, Consistency consistency) {

@@ -74,7 +74,7 @@ public final class TroupeFile implements AutoCloseable {
 
   /** Reads into the segment from its start. */
   public CompletionStage<Integer> read(MemorySegment destination, long offset) {
-    return ApplicationBufferAdapter.readInto(destination, memory -> fs.read(handle, offset, memory))
+    return CrossThreadBufferAdapter.readInto(destination, memory -> fs.read(handle, offset, memory))
         .thenApplyAsync(this::value);
   }
 
@@ -93,7 +93,7 @@ public final class TroupeFile implements AutoCloseable {
 
   /** Writes the whole segment. Durable after a flush. */
   public CompletionStage<Integer> write(MemorySegment source, long offset) {
-    return fs.write(handle, offset, ApplicationBufferAdapter.toWriteFrom(source), false)
+    return fs.write(handle, offset, CrossThreadBufferAdapter.toWriteFrom(source), false)
         .thenApplyAsync(this::value);
   }
 
@@ -114,7 +114,7 @@ public final class TroupeFile implements AutoCloseable {
 
   /** Appends the whole segment, like {@link #append(ByteBuffer)}. */
   public CompletionStage<Long> append(MemorySegment source) {
-    return fs.append(handle, ApplicationBufferAdapter.toWriteFrom(source), false)
+    return fs.append(handle, CrossThreadBufferAdapter.toWriteFrom(source), false)
         .thenApplyAsync(this::value);
   }
 

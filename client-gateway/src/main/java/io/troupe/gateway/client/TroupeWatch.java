@@ -58,7 +58,7 @@ public final class TroupeWatch implements AutoCloseable {
 
   /**
    * As {@link #next}, but paths keep the bytes that are not UTF-8, as unpaired surrogates. {@link
-   * io.troupe.actors.fs.FileNameEncoding#encode} returns the bytes of such a path.
+   * io.troupe.actors.fs.FileNameTextEncoding#encode} returns the bytes of such a path.
    */
   public synchronized CompletionStage<List<FileChange>> nextExact() {
     return closed

@@ -1,6 +1,6 @@
 package io.troupe.gateway.data;
 
-import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -69,12 +69,12 @@ final class BufferedWriteSender {
   private final DataWriteBack writeBack;
   private final OpenInode open;
   private final FileWriteState content;
-  private final FileDelegationView leases;
-  private final WriteBackoff backoff;
+  private final WriteBackDelegationView leases;
+  private final WriteRetryBackoff backoff;
   private final long inode;
   private final WriteBuffer buffer;
-  private final ExtentWriter extents;
-  private final SmallFileWriteTracker smallFile = new SmallFileWriteTracker();
+  private final BufferedWriteCoalescer extents;
+  private final SmallFileUnsyncedWrites smallFile = new SmallFileUnsyncedWrites();
   private final List<Barrier> barriers = new ArrayList<>(0);
 
   /** The lease generation in which the buffered writes may be sent. */
@@ -98,11 +98,11 @@ final class BufferedWriteSender {
     this.open = open;
     this.content = open.content();
     this.leases = writeBack.leases();
-    this.backoff = new WriteBackoff(writeBack.content().retry());
+    this.backoff = new WriteRetryBackoff(writeBack.content().retry());
     this.inode = open.file().inode();
     this.buffer =
-        new WriteBuffer(writeBack.isRuleEnabled(WriteBackSafetyRule.ORDER_OVERLAPPING_WRITES));
-    this.extents = new ExtentWriter(writeBack, open, buffer);
+        new WriteBuffer(writeBack.isRuleEnabled(DataWriteBackSafetyRule.ORDER_OVERLAPPING_WRITES));
+    this.extents = new BufferedWriteCoalescer(writeBack, open, buffer);
   }
 
   // ---- accepting writes
@@ -215,7 +215,9 @@ final class BufferedWriteSender {
         .filter(
             tail -> tail.lengthBytes <= MAX_SYNCED_WRITE_BYTES && isHealthy() && !hasLostLease())
         .filter(
-            tail -> !content.hasUnsynced(ExtentWriter.osdOf(content.target().xlocs(), tail.offset)))
+            tail ->
+                !content.hasUnsynced(
+                    BufferedWriteCoalescer.osdOf(content.target().xlocs(), tail.offset)))
         .ifPresent(
             tail -> {
               tail.carriesSync = true;
@@ -229,7 +231,7 @@ final class BufferedWriteSender {
   /** Whether a close may return now; if so, the next report includes the buffered writes. */
   boolean closesInBackground() {
     if (!smallFile.isComplete()
-        || content.sizeBytes() > SmallFileWriteTracker.MAX_FILE_BYTES
+        || content.sizeBytes() > SmallFileUnsyncedWrites.MAX_FILE_BYTES
         || error.isPresent()
         || !isHealthy()
         || !leases.isExclusive(inode)
@@ -379,7 +381,7 @@ final class BufferedWriteSender {
           return;
         }
         if (leaseGeneration != NO_LEASE_GENERATION
-            && writeBack.isRuleEnabled(WriteBackSafetyRule.DEADLINE_WITHIN_TERM)) {
+            && writeBack.isRuleEnabled(DataWriteBackSafetyRule.DEADLINE_WITHIN_TERM)) {
           long remaining = leases.leaseRemainingNanos(inode);
           if (remaining < MIN_LEASE_NANOS || leaseGeneration != leases.leaseGeneration(inode)) {
             failed(false, "no MRC has renewed the delegation lease");
@@ -395,7 +397,7 @@ final class BufferedWriteSender {
 
   private Runnable attempt(Extent extent, Duration timeout) {
     ReplicaLocationList xlocs = content.target().xlocs();
-    OsdId osd = ExtentWriter.osdOf(xlocs, extent.offset);
+    OsdId osd = BufferedWriteCoalescer.osdOf(xlocs, extent.offset);
     ObjectRequest plain = extents.request(extent, xlocs);
     ObjectRequest request = extent.carriesSync ? plain.withSync(content.mtimeForOsd()) : plain;
     extent.carriesSync = false; // a slow disk is waited for by a separate sync
@@ -582,7 +584,7 @@ final class BufferedWriteSender {
     AttributesAndLayout file = reply.orThrow();
     if (file.attributes().truncateEpoch() != extents.truncateEpoch()
         || (isAfterLastWrite(file.attributes().mtime())
-            && writeBack.isRuleEnabled(WriteBackSafetyRule.VERIFY_AFTER_LOST_TERM))) {
+            && writeBack.isRuleEnabled(DataWriteBackSafetyRule.VERIFY_AFTER_LOST_TERM))) {
       discard(
           Optional.of(
               new Result.Failed<>(
@@ -597,7 +599,7 @@ final class BufferedWriteSender {
     }
     if (leases.expectsDelegations()
         && !file.hasNoOtherOpener()
-        && writeBack.isRuleEnabled(WriteBackSafetyRule.VERIFY_AFTER_LOST_TERM)) {
+        && writeBack.isRuleEnabled(DataWriteBackSafetyRule.VERIFY_AFTER_LOST_TERM)) {
       // That client may write at any time, and the MRC shows a write only after its report.
       failed(false, "another client has had the file open since this mount lost its lease");
       return Optional.empty();

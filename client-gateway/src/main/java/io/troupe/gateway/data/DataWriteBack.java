@@ -1,6 +1,6 @@
 package io.troupe.gateway.data;
 
-import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -47,9 +47,9 @@ public final class DataWriteBack {
 
   private final OpenFileIo content;
   private final WriteMemoryBudget memory;
-  private final FileDelegationView leases;
+  private final WriteBackDelegationView leases;
   private final Predicate<OsdId> hasAmpleSpace;
-  private final Set<WriteBackSafetyRule> rules;
+  private final Set<DataWriteBackSafetyRule> rules;
 
   // Insertion order keeps simulations repeatable.
   private final Map<OsdId, OsdDirtyDataLimit> windows = new LinkedHashMap<>();
@@ -70,9 +70,9 @@ public final class DataWriteBack {
   public DataWriteBack(
       OpenFileIo content,
       WriteMemoryBudget memory,
-      FileDelegationView leases,
+      WriteBackDelegationView leases,
       Predicate<OsdId> hasAmpleSpace,
-      Set<WriteBackSafetyRule> rules) {
+      Set<DataWriteBackSafetyRule> rules) {
     this.content = content;
     this.memory = memory;
     this.leases = leases;
@@ -299,7 +299,7 @@ public final class DataWriteBack {
 
   boolean mayBuffer(long inode) {
     return isEnabled
-        && (isRuleEnabled(WriteBackSafetyRule.REQUIRE_SOLE_OPENER)
+        && (isRuleEnabled(DataWriteBackSafetyRule.REQUIRE_SOLE_OPENER)
             ? leases.isExclusive(inode)
             : leases.soleWriterSince(inode) != 0);
   }
@@ -341,7 +341,7 @@ public final class DataWriteBack {
     return FileTime.of(content.clock().instant());
   }
 
-  boolean isRuleEnabled(WriteBackSafetyRule rule) {
+  boolean isRuleEnabled(DataWriteBackSafetyRule rule) {
     return rules.contains(rule);
   }
 
@@ -362,7 +362,7 @@ public final class DataWriteBack {
     return memory;
   }
 
-  FileDelegationView leases() {
+  WriteBackDelegationView leases() {
     return leases;
   }
 }

@@ -1,10 +1,10 @@
 package io.troupe.gateway.data;
 
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Syncs writes on their OSDs, detects lost writes, and reports file sizes to the MRC. Executes the
- * steps of each file's {@link FlushStateMachine}, and the syncs in {@link PendingSyncTracker}.
+ * steps of each file's {@link FlushStateMachine}, and the syncs in {@link PostCloseSyncTracker}.
  * Confined to the gateway actor.
  */
 public final class FileFlusher {
@@ -66,10 +66,10 @@ public final class FileFlusher {
   private final RetryExecutor retry;
   private final Predicate<OsdId> isAlive;
   private final FlushSafetyRules rules;
-  private final WriteReplayer writeReplayer;
-  private final MigratedFileSync migratedFileSync;
+  private final UncommittedWriteReplayer writeReplayer;
+  private final PostMigrationWriteSyncer migratedFileSync;
   private final Optional<MetadataWriteBack> backlogs;
-  private final PendingSyncTracker pendingSyncTracker = new PendingSyncTracker();
+  private final PostCloseSyncTracker pendingSyncTracker = new PostCloseSyncTracker();
   private final Set<OsdId> confirming = new HashSet<>();
 
   /**
@@ -83,7 +83,7 @@ public final class FileFlusher {
       RetryExecutor retry,
       Predicate<OsdId> isAlive,
       FlushSafetyRules rules,
-      WriteReplayer writeReplayer) {
+      UncommittedWriteReplayer writeReplayer) {
     this(cluster, mrc, retry, isAlive, rules, writeReplayer, Optional.empty());
   }
 
@@ -94,7 +94,7 @@ public final class FileFlusher {
       RetryExecutor retry,
       Predicate<OsdId> isAlive,
       FlushSafetyRules rules,
-      WriteReplayer writeReplayer,
+      UncommittedWriteReplayer writeReplayer,
       Optional<MetadataWriteBack> backlogs) {
     this.backlogs = backlogs;
     this.cluster = cluster;
@@ -103,7 +103,7 @@ public final class FileFlusher {
     this.isAlive = isAlive;
     this.rules = rules;
     this.writeReplayer = writeReplayer;
-    this.migratedFileSync = new MigratedFileSync(cluster, mrc, retry.timer());
+    this.migratedFileSync = new PostMigrationWriteSyncer(cluster, mrc, retry.timer());
   }
 
   /** See {@link io.troupe.gateway.succession.Succession#logUnsyncedIn}. */
@@ -206,7 +206,7 @@ public final class FileFlusher {
         .map(
             sizeReport ->
                 map(report(open.file(), sizeReport, false, answersRecall), attributes -> Done.DONE))
-        .orElseGet(AsyncResults::done);
+        .orElseGet(AsyncResultCombinators::done);
   }
 
   /** Reports the file size to the MRC while a flush is still waiting for OSDs. */
@@ -419,7 +419,7 @@ public final class FileFlusher {
 
   /** Runs {@link #syncPending()} in the background, except for OSDs where it is already running. */
   public void syncPendingInBackground() {
-    for (PendingSyncTracker.SyncRequest q : pendingSyncTracker.syncRequests()) {
+    for (PostCloseSyncTracker.SyncRequest q : pendingSyncTracker.syncRequests()) {
       if (confirming.add(q.osd())) {
         var unused =
             syncPending(List.of(q)).whenComplete((r, failure) -> confirming.remove(q.osd()));
@@ -455,16 +455,17 @@ public final class FileFlusher {
     return !pendingSyncTracker.isEmpty() || pendingSyncTracker.hasLosses();
   }
 
-  private CompletionStage<Result<Done>> syncPending(List<PendingSyncTracker.SyncRequest> requests) {
+  private CompletionStage<Result<Done>> syncPending(
+      List<PostCloseSyncTracker.SyncRequest> requests) {
     List<CompletionStage<Result<Done>>> replies = new ArrayList<>();
-    for (PendingSyncTracker.SyncRequest q : requests) {
+    for (PostCloseSyncTracker.SyncRequest q : requests) {
       replies.add(sync(q.osd(), q.file(), false).thenApply(reply -> onPendingSynced(q, reply)));
     }
-    return AsyncResults.allOf(replies);
+    return AsyncResultCombinators.allOf(replies);
   }
 
   private Result<Done> onPendingSynced(
-      PendingSyncTracker.SyncRequest q, Result<DataSyncReply> reply) {
+      PostCloseSyncTracker.SyncRequest q, Result<DataSyncReply> reply) {
     if (!(reply instanceof Result.Ok<DataSyncReply>(DataSyncReply s))) {
       return reply.map(x -> Done.DONE);
     }

@@ -360,9 +360,11 @@ public final class FileWriteState {
   }
 
   /** Returns the latest ctime that the MRC has returned. */
-synchronized FileTime changedAt() { return changedAt; }
+  synchronized FileTime changedAt() {
+    return changedAt;
+  }
 
-public synchronized long writesDone() {
+  public synchronized long writesDone() {
     return writesDone;
   }
 

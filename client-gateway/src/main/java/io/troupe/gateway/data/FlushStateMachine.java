@@ -1,10 +1,10 @@
 package io.troupe.gateway.data;
 
-import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
@@ -75,7 +75,7 @@ final class FlushStateMachine {
   private record SyncRequest(
       Optional<UnsyncedWriteSummary> ownWrites,
       boolean soon,
-      Map<FileId, PendingSyncTracker.PendingSync> pending,
+      Map<FileId, PostCloseSyncTracker.PendingSync> pending,
       long until) {}
 
   /**
@@ -94,7 +94,7 @@ final class FlushStateMachine {
 
   private final FileId file;
   private final FileWriteState content;
-  private final PendingSyncTracker pendingSyncTracker;
+  private final PostCloseSyncTracker pendingSyncTracker;
   private final Environment state;
   private final FlushSafetyRules rules;
 
@@ -115,8 +115,8 @@ final class FlushStateMachine {
   /** The flush is checking which size is durable at the MRC, and may have to report it again. */
   private boolean isVerifyingMrc;
 
-/** The file's ctime before the flush asked the MRC to sync; empty once it has asked again. */
-private Optional<FileTime> ctimeBeforeSync = Optional.empty();
+  /** The file's ctime before the flush asked the MRC to sync; empty once it has asked again. */
+  private Optional<FileTime> ctimeBeforeSync = Optional.empty();
 
   private boolean isDraining;
   private boolean reportsAfterDrain;
@@ -137,7 +137,7 @@ private Optional<FileTime> ctimeBeforeSync = Optional.empty();
   FlushStateMachine(
       FileId file,
       FileWriteState content,
-      PendingSyncTracker pendingSyncTracker,
+      PostCloseSyncTracker pendingSyncTracker,
       Environment state,
       FlushSafetyRules rules) {
     this.file = file;
@@ -272,7 +272,7 @@ private Optional<FileTime> ctimeBeforeSync = Optional.empty();
     } else if (level.isDurable()) {
       // Earlier reports may not be durable at the MRC yet, or may have been lost in a crash.
       isVerifyingMrc = true;
-ctimeBeforeSync = Optional.of(content.changedAt());
+      ctimeBeforeSync = Optional.of(content.changedAt());
       send(new FlushAction.SyncMetadata(), steps);
     }
   }
@@ -300,7 +300,7 @@ ctimeBeforeSync = Optional.of(content.changedAt());
 
   private void send(
       OsdId osd, Optional<UnsyncedWriteSummary> ownWrites, boolean soon, List<FlushAction> steps) {
-    Map<FileId, PendingSyncTracker.PendingSync> pending =
+    Map<FileId, PostCloseSyncTracker.PendingSync> pending =
         soon ? Map.of() : pendingSyncTracker.pendingFor(file, osd);
     syncRequests.put(
         osd, new SyncRequest(ownWrites, soon, pending, content.uncommitted().lastNumber()));
@@ -495,20 +495,28 @@ ctimeBeforeSync = Optional.of(content.changedAt());
       if (content.detectLostSize(a)) {
         steps.add(new FlushAction.LogRepeatedReport(content.sizeBytes()));
         report(FlushDurabilityLevel.FSYNC, steps);
-      } else if (mayShowUnsyncedSize(a) ) {
-isVerifyingMrc = true; ctimeBeforeSync = Optional.empty(); send(new FlushAction.SyncMetadata(), steps); }
+      } else if (mayShowUnsyncedSize(a)) {
+        isVerifyingMrc = true;
+        ctimeBeforeSync = Optional.empty();
+        send(new FlushAction.SyncMetadata(), steps);
+      }
     }
     return onReply(reply, steps);
   }
 
   /**
- * If the file has changed, its size may come from a report that followed the sync, and hide that the MRC had lost this client's report. The flush syncs again only once, because other clients may never stop writing.
- */
-private boolean mayShowUnsyncedSize(Attributes a) {
-boolean hasGrown = thisSync.truncateEpoch() != lastSync.truncateEpoch() || thisSync.sizeBytes() > lastSync.sizeBytes();
-return hasGrown && ctimeBeforeSync.filter(before -> !before.equals(a.ctime())).isPresent(); }
+   * If the file has changed, its size may come from a report that followed the sync, and hide that
+   * the MRC had lost this client's report. The flush syncs again only once, because other clients
+   * may never stop writing.
+   */
+  private boolean mayShowUnsyncedSize(Attributes a) {
+    boolean hasGrown =
+        thisSync.truncateEpoch() != lastSync.truncateEpoch()
+            || thisSync.sizeBytes() > lastSync.sizeBytes();
+    return hasGrown && ctimeBeforeSync.filter(before -> !before.equals(a.ctime())).isPresent();
+  }
 
-/** Counts a reply. The outcome of the flush is the first failure, unless data was lost. */
+  /** Counts a reply. The outcome of the flush is the first failure, unless data was lost. */
   private List<FlushAction> onReply(Result<?> reply, List<FlushAction> steps) {
     if (reply instanceof Result.Failed<?> f && outcome instanceof Result.Ok<Done>) {
       outcome = f.as();

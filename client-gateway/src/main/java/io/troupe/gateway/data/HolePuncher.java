@@ -1,9 +1,9 @@
 package io.troupe.gateway.data;
 
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.recover;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.recover;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
  * Zeroes ranges of files, and frees the blocks that they cover completely. An OSD treats a punch as
  * a write of zeros, which is ordered, synced and replayed like any other.
  */
-public record HolePuncher(OpenFileIo content, FileFlusher flusher, FileSpaceQueries space) {
+public record HolePuncher(OpenFileIo content, FileFlusher flusher, FileAllocationQueries space) {
   /** The number of bytes punched at a time. In a longer range, existing holes are skipped. */
   private static final long CHUNK_BYTES = 64L << 20;
 

@@ -1,10 +1,10 @@
 package io.troupe.gateway.data;
 
-import static io.troupe.actors.ask.AsyncResults.both;
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.both;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -40,7 +40,7 @@ public record OpenFileIo(
     StripedIo io,
     RetryExecutor retry,
     Clock clock,
-    WriteReplayer writeReplayer,
+    UncommittedWriteReplayer writeReplayer,
     QuotaVoucherClient quotaVoucherClient) {
   /** Creates an instance for a volume without quotas. */
   public OpenFileIo(
@@ -48,7 +48,7 @@ public record OpenFileIo(
       StripedIo io,
       RetryExecutor retry,
       Clock clock,
-      WriteReplayer writeReplayer) {
+      UncommittedWriteReplayer writeReplayer) {
     this(
         mrc,
         io,
@@ -145,7 +145,7 @@ public record OpenFileIo(
           refreshFromMrc(open, end), done -> readWithinKnownSize(open, offset, destination));
     }
     FileWriteState.Target t = writeState.target();
-    WriteReplayer.ReadObserver replies = writeReplayer.readObserver(open);
+    UncommittedWriteReplayer.ReadObserver replies = writeReplayer.readObserver(open);
     var read =
         io.transfer(
             ObjectRequest.Kind.READ, open.file(), t.xlocs(), t.epoch(), offset, wanted, replies);
@@ -169,7 +169,7 @@ public record OpenFileIo(
       OpenInode open,
       long offset,
       MemorySegment destination,
-      WriteReplayer.ReadObserver replies,
+      UncommittedWriteReplayer.ReadObserver replies,
       Result<Integer> before) {
     return then(
         replies.replayMissing(),

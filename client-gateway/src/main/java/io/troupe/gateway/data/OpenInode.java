@@ -1,8 +1,8 @@
 package io.troupe.gateway.data;
 
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -24,7 +24,7 @@ public final class OpenInode {
   private final FileId file;
   private final FileWriteState content;
   private final FlushStateMachine flushes;
-  private final AppendQueue appendQueue = new AppendQueue();
+  private final PerFileAppendQueue appendQueue = new PerFileAppendQueue();
   private final FileQuotaVoucher voucher;
   private final MetadataRefreshThrottle sizeRefresh = new MetadataRefreshThrottle();
 
@@ -34,7 +34,7 @@ public final class OpenInode {
   /** Throttles the background requests of write-back. */
   private final MetadataRefreshThrottle backgroundRefresh = new MetadataRefreshThrottle();
 
-  private final PendingSyncTracker pendingSyncTracker;
+  private final PostCloseSyncTracker pendingSyncTracker;
 
   /** Created with the first buffered write. */
   private Optional<BufferedWriteSender> sender = Optional.empty();
@@ -48,7 +48,7 @@ public final class OpenInode {
   OpenInode(
       FileId file,
       AttributesAndLayout d,
-      PendingSyncTracker pendingSyncTracker,
+      PostCloseSyncTracker pendingSyncTracker,
       FlushStateMachine.Environment environment,
       FlushSafetyRules rules) {
     this.file = file;
@@ -75,7 +75,7 @@ public final class OpenInode {
     return voucher;
   }
 
-  AppendQueue appender() {
+  PerFileAppendQueue appender() {
     return appendQueue;
   }
 
@@ -114,7 +114,7 @@ public final class OpenInode {
   }
 
   private CompletionStage<Result<Done>> drain(WriteDrainReason reason, long from, long to) {
-    return sender.map(s -> s.drain(reason, from, to)).orElseGet(AsyncResults::done);
+    return sender.map(s -> s.drain(reason, from, to)).orElseGet(AsyncResultCombinators::done);
   }
 
   /** Runs an action after {@link #drain}, unless that fails. */

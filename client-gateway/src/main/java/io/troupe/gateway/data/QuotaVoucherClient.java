@@ -1,10 +1,10 @@
 package io.troupe.gateway.data;
 
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.failed;
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.recover;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;

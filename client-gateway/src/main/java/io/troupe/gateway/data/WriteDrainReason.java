@@ -3,23 +3,23 @@ package io.troupe.gateway.data;
 /** Why a caller waits for the buffered writes of a file. */
 public enum WriteDrainReason {
   /** Before a synchronous write, a truncate or a punch. */
-  CHANGE(WriteBackSafetyRule.DRAIN_BEFORE_CHANGE),
+  CHANGE(DataWriteBackSafetyRule.DRAIN_BEFORE_CHANGE),
   /** Before a sync or an unlock. */
-  SYNC(WriteBackSafetyRule.DRAIN_BEFORE_SYNC),
+  SYNC(DataWriteBackSafetyRule.DRAIN_BEFORE_SYNC),
   /** Before a read, or a search for holes. */
-  READ(WriteBackSafetyRule.DRAIN_BEFORE_READ),
+  READ(DataWriteBackSafetyRule.DRAIN_BEFORE_READ),
   /** Before a recall is answered. */
-  RECALL(WriteBackSafetyRule.DRAIN_BEFORE_RECALL),
+  RECALL(DataWriteBackSafetyRule.DRAIN_BEFORE_RECALL),
   /** Before the metadata write-back queue sends the name or size of the file. */
-  PUBLISH(WriteBackSafetyRule.DATA_BEFORE_NAME),
+  PUBLISH(DataWriteBackSafetyRule.DATA_BEFORE_NAME),
   /**
    * After a close that did not wait; the writes are not sent early, so that files go in batches.
    */
-  BACKGROUND(WriteBackSafetyRule.DRAIN_BEFORE_SYNC);
+  BACKGROUND(DataWriteBackSafetyRule.DRAIN_BEFORE_SYNC);
 
-  final WriteBackSafetyRule rule;
+  final DataWriteBackSafetyRule rule;
 
-  WriteDrainReason(WriteBackSafetyRule rule) {
+  WriteDrainReason(DataWriteBackSafetyRule rule) {
     this.rule = rule;
   }
 

@@ -97,7 +97,7 @@ public final class WriteJournalRecovery {
   /** Reads abandoned journals. */
   public void read(List<JournalFile> abandoned) {
     for (JournalFile file : abandoned) {
-      if (!writeBack.isRuleEnabled(WriteBackSafetyRule.RECOVER_JOURNAL)) {
+      if (!writeBack.isRuleEnabled(DataWriteBackSafetyRule.RECOVER_JOURNAL)) {
         file.close(true);
         continue;
       }

@@ -106,8 +106,8 @@ final class CachedDirectoryListing {
   /**
    * The page after a cookie, which may be shorter than the MRC's.
    *
-   * @param targets the inode of a name: 0 if it was removed, {@link DelegationCache#UNKNOWN} if
-   *     unknown
+   * @param targets the inode of a name: 0 if it was removed, {@link DelegatedMetadataCache#UNKNOWN}
+   *     if unknown
    * @return empty if the MRC has to be asked
    */
   Optional<DirectoryPage> page(

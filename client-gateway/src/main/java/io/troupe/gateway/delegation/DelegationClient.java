@@ -1,11 +1,11 @@
 package io.troupe.gateway.delegation;
 
-import static io.troupe.actors.ask.AsyncResults.both;
-import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.both;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
+import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.delegation.ExclusiveDelegationGrant;
-import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -67,7 +67,7 @@ public final class DelegationClient implements Delegations {
 
   private final Around context;
   private final Set<DelegationClientSafetyRule> rules;
-  private final DelegationCache cache;
+  private final DelegatedMetadataCache cache;
 
   /** Guarded by the cache's monitor. */
   private final DelegationPrefetchSizer prefetchSizer = new DelegationPrefetchSizer();
@@ -86,7 +86,7 @@ public final class DelegationClient implements Delegations {
   public DelegationClient(Around context, Set<DelegationClientSafetyRule> rules) {
     this.context = context;
     this.rules = rules;
-    this.cache = new DelegationCache(rules);
+    this.cache = new DelegatedMetadataCache(rules);
     Arrays.fill(sharedUntil, context.timer().nanos());
   }
 
@@ -132,7 +132,7 @@ public final class DelegationClient implements Delegations {
   public OptionalLong target(long directory, Name name) {
     synchronized (cache) {
       long inode = cache.lookup(directory, name, context.timer()::nanos);
-      return inode != DelegationCache.UNKNOWN && remainingNanos(directory) > 0
+      return inode != DelegatedMetadataCache.UNKNOWN && remainingNanos(directory) > 0
           ? OptionalLong.of(inode)
           : OptionalLong.empty();
     }
@@ -158,7 +158,7 @@ public final class DelegationClient implements Delegations {
   /**
    * Records an open; returns empty if the file is in no cached listing, or has buffered changes.
    */
-  public Optional<ListedFileOpenEvent> noteOpen(long file) {
+  public Optional<DirectoryScanOpenEvent> noteOpen(long file) {
     synchronized (cache) {
       return cache.recordOpen(file).filter(open -> remainingNanos(file) > 0);
     }
@@ -177,11 +177,11 @@ public final class DelegationClient implements Delegations {
    * Returns the entries that the current pass over a directory has not opened, beginning after a
    * position.
    */
-  public PrefetchCandidates unopened(long directory, long afterCookie) {
+  public FilePrefetchCandidates unopened(long directory, long afterCookie) {
     synchronized (cache) {
       return remainingNanos(directory) > 0
           ? cache.unopened(directory, afterCookie)
-          : PrefetchCandidates.NOTHING;
+          : FilePrefetchCandidates.NOTHING;
     }
   }
 
@@ -315,8 +315,8 @@ public final class DelegationClient implements Delegations {
           || leases.map(t -> t.remainingNanos(partition)).orElse(0L) <= 0) {
         return new Deferral.None();
       }
-      Optional<LocalPermissionChecker> rights =
-          LocalPermissionChecker.of(cache, context.cluster().grant());
+      Optional<WriteBackPermissionPredictor> rights =
+          WriteBackPermissionPredictor.of(cache, context.cluster().grant());
       MetadataChangePredictor predictor =
           new MetadataChangePredictor(cache, partition, now, uid, rights);
       Optional<PredictedMetadataChange> change =
@@ -513,8 +513,8 @@ public final class DelegationClient implements Delegations {
   }
 
   /** Handles a recall from a Volume entity. */
-  public void recalled(PartitionId partition, Recall recall) {
-    if (recall.cause() != Recall.Cause.ROOM) {
+  public void recalled(PartitionId partition, DelegationRecall recall) {
+    if (recall.cause() != DelegationRecall.Cause.ROOM) {
       synchronized (cache) {
         markShared(recall.alone());
         markShared(recall.subjects());

@@ -1,9 +1,9 @@
 package io.troupe.gateway.delegation;
 
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.delegation.DelegationLease;
-import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -46,7 +46,7 @@ final class DelegationLeaseRenewer {
   private static final int MAX_DELEGATIONS = 1 << 16;
 
   private final DelegationClient.Around context;
-  private final DelegationCache cache;
+  private final DelegatedMetadataCache cache;
   private final OuterCache outer;
   private final Set<DelegationClientSafetyRule> rules;
   private final Map<Integer, DelegationLeaseState> leases = new HashMap<>();
@@ -60,7 +60,7 @@ final class DelegationLeaseRenewer {
 
   DelegationLeaseRenewer(
       DelegationClient.Around context,
-      DelegationCache cache,
+      DelegatedMetadataCache cache,
       OuterCache outer,
       Set<DelegationClientSafetyRule> rules) {
     this.context = context;
@@ -232,7 +232,7 @@ final class DelegationLeaseRenewer {
   private void onRenewed(
       int partition, long requestNumber, DelegationLease grantedLease, long nanos, long millis) {
     boolean recallsAll =
-        grantedLease.recalls().stream().anyMatch(r -> r.cause() == Recall.Cause.ALL);
+        grantedLease.recalls().stream().anyMatch(r -> r.cause() == DelegationRecall.Cause.ALL);
     boolean isNewLease;
     synchronized (cache) {
       DelegationLeaseState lease = leaseOf(partition);
@@ -265,8 +265,8 @@ final class DelegationLeaseRenewer {
 
   // ---- recalls
 
-  void onRecall(int partition, Recall recall) {
-    boolean recallsAll = recall.cause() == Recall.Cause.ALL;
+  void onRecall(int partition, DelegationRecall recall) {
+    boolean recallsAll = recall.cause() == DelegationRecall.Cause.ALL;
     synchronized (cache) {
       if (!leaseOf(partition).activeRecalls.add(recall.number())) {
         return;
@@ -283,7 +283,8 @@ final class DelegationLeaseRenewer {
             .pipeIn(
                 recallsAll
                     ? outer.lost(partition)
-                    : outer.recalled(recall.subjects(), recall.cause() == Recall.Cause.CHANGED))
+                    : outer.recalled(
+                        recall.subjects(), recall.cause() == DelegationRecall.Cause.CHANGED))
             .toCompletableFuture();
     var unused =
         flushBacklog(partition, recallsAll || !recall.alone().isEmpty())
@@ -348,7 +349,7 @@ final class DelegationLeaseRenewer {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  private void acknowledgeRecall(int partition, Recall recall, boolean isDone) {
+  private void acknowledgeRecall(int partition, DelegationRecall recall, boolean isDone) {
     synchronized (cache) {
       DelegationLeaseState lease = leaseOf(partition);
       (isDone ? lease.completedRecalls : lease.acknowledgedRecalls).add(recall.number());

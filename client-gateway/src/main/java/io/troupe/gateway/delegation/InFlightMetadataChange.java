@@ -27,7 +27,7 @@ public final class InFlightMetadataChange {
   final long stamp;
   final List<EntryName> names = new ArrayList<>(2);
 
-  /** The inodes that the names referred to, or {@link DelegationCache#UNKNOWN}. */
+  /** The inodes that the names referred to, or {@link DelegatedMetadataCache#UNKNOWN}. */
   final List<Long> targets = new ArrayList<>(2);
 
   /** The affected inodes, with their attributes if those were cached. */

@@ -12,7 +12,7 @@ import java.util.Optional;
  * The cache updates that follow from a successful change at the MRC.
  *
  * @param targets the inodes that the change's names now refer to, or {@link
- *     DelegationCache#UNKNOWN}
+ *     DelegatedMetadataCache#UNKNOWN}
  * @param attributes the new attributes of inodes that were cached before; those of other inodes may
  *     lack another client's writes
  * @param created a new inode
@@ -23,7 +23,7 @@ record MetadataCacheUpdate(
     List<Attributes> attributes,
     Optional<Attributes> created,
     Optional<Long> written) {
-  private static final long UNKNOWN = DelegationCache.UNKNOWN;
+  private static final long UNKNOWN = DelegatedMetadataCache.UNKNOWN;
 
   static MetadataCacheUpdate of(InFlightMetadataChange change, Object reply) {
     if (change.command.isEmpty()) {

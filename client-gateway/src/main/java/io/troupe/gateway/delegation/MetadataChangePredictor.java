@@ -7,7 +7,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.QuotaScope;
+import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.BufferedMetadataChange;
@@ -30,22 +30,22 @@ public final class MetadataChangePredictor {
   /** The number and data placement for a new inode. */
   public record Place(long inode, ReplicaLocationList xlocs) {}
 
-  private final DelegationCache cache;
+  private final DelegatedMetadataCache cache;
   private final int partition;
   private final FileTime now;
   private final OptionalInt uid;
-  private final Optional<LocalPermissionChecker> rights;
+  private final Optional<WriteBackPermissionPredictor> rights;
   private final Set<Long> unclaimed = new LinkedHashSet<>(0);
 
   /** Supplies inodes to claim in addition to those that the change needs. */
   private IntFunction<List<Long>> prefetchCandidates = max -> List.of();
 
   MetadataChangePredictor(
-      DelegationCache cache,
+      DelegatedMetadataCache cache,
       int partition,
       FileTime now,
       OptionalInt uid,
-      Optional<LocalPermissionChecker> rights) {
+      Optional<WriteBackPermissionPredictor> rights) {
     this.uid = uid;
     this.rights = rights;
     this.cache = cache;
@@ -124,7 +124,8 @@ public final class MetadataChangePredictor {
                   rights
                       .map(r -> r.ownerOfNew(directory.get(), caller))
                       .orElseGet(() -> new Caller(newInode.uid(), newInode.gid()));
-              QuotaScope scope = new QuotaScope(owner.uid(), owner.gid(), newInode.trees());
+              InodeQuotaOwnership scope =
+                  new InodeQuotaOwnership(owner.uid(), owner.gid(), newInode.trees());
               return new PredictedMetadataChange(
                   new BufferedMetadataChange.Make(
                       now, parent, name, newInode.inode(), mode, rdev, caller, xlocs, target),
@@ -132,7 +133,7 @@ public final class MetadataChangePredictor {
                       newInode,
                       AttributeUpdateRules.afterEntryChange(
                           directory.get(), newInode.isDirectory() ? 1 : 0, now)),
-                  List.of(new DelegationCacheTable.Entry(parent, name, newInode.inode())),
+                  List.of(new DelegatedMetadataTable.Entry(parent, name, newInode.inode())),
                   Optional.of(new PredictedMetadataChange.Cost(parent, scope, Amount.ONE_FILE)));
             });
   }
@@ -154,7 +155,7 @@ public final class MetadataChangePredictor {
             List.of(
                 AttributeUpdateRules.afterLinkChange(linked.get(), 1, now),
                 AttributeUpdateRules.afterEntryChange(directory.get(), 0, now)),
-            List.of(new DelegationCacheTable.Entry(parent, name, inode))));
+            List.of(new DelegatedMetadataTable.Entry(parent, name, inode))));
   }
 
   /** Only the MRC knows whether the other names of a file lie outside its subtrees. */
@@ -176,7 +177,7 @@ public final class MetadataChangePredictor {
             List.of(
                 AttributeUpdateRules.afterLinkChange(found.get(), -1, now),
                 AttributeUpdateRules.afterEntryChange(directory.get(), 0, now)),
-            List.of(new DelegationCacheTable.Entry(parent, name, 0))));
+            List.of(new DelegatedMetadataTable.Entry(parent, name, 0))));
   }
 
   public Optional<PredictedMetadataChange> removeDirectory(long parent, Name name) {
@@ -195,7 +196,7 @@ public final class MetadataChangePredictor {
             List.of(
                 found.get().withLinks(0),
                 AttributeUpdateRules.afterEntryChange(directory.get(), -1, now)),
-            List.of(new DelegationCacheTable.Entry(parent, name, 0))));
+            List.of(new DelegatedMetadataTable.Entry(parent, name, 0))));
   }
 
   /**
@@ -240,8 +241,8 @@ public final class MetadataChangePredictor {
                 now, parent, name, moved.inode(), newParent, newName, existing, uid),
             inodes,
             List.of(
-                new DelegationCacheTable.Entry(parent, name, 0),
-                new DelegationCacheTable.Entry(newParent, newName, moved.inode()))));
+                new DelegatedMetadataTable.Entry(parent, name, 0),
+                new DelegatedMetadataTable.Entry(newParent, newName, moved.inode()))));
   }
 
   /**
@@ -273,7 +274,8 @@ public final class MetadataChangePredictor {
                     && reachBytes <= Attributes.MAX_SIZE_BYTES)
         .map(
             a -> {
-              QuotaScope scope = QuotaScope.of(rights.map(r -> r.inCluster(a)).orElse(a));
+              InodeQuotaOwnership scope =
+                  InodeQuotaOwnership.of(rights.map(r -> r.inCluster(a)).orElse(a));
               Amount more =
                   Amount.ofBytes(Math.max(0, reachBytes - Math.max(heldBytes, a.sizeBytes())));
               return new PredictedMetadataChange(

@@ -3,7 +3,7 @@ package io.troupe.gateway.delegation;
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.QuotaScope;
+import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,11 +16,11 @@ public final class PredictedMetadataChange {
    *
    * @param inode the file that grows, or the directory of the new inode
    */
-  public record Cost(long inode, QuotaScope scope, Amount amount) {
+  public record Cost(long inode, InodeQuotaOwnership scope, Amount amount) {
     /** False if the mount does not know the cluster's number of the owner or group. */
     public boolean hasKnownScope() {
-      return scope.uid() != LocalPermissionChecker.UNKNOWN
-          && scope.gid() != LocalPermissionChecker.UNKNOWN;
+      return scope.uid() != WriteBackPermissionPredictor.UNKNOWN
+          && scope.gid() != WriteBackPermissionPredictor.UNKNOWN;
     }
   }
 
@@ -30,20 +30,20 @@ public final class PredictedMetadataChange {
   /** The attributes after the change, beginning with those of its main inode. */
   final List<Attributes> inodes;
 
-  final List<DelegationCacheTable.Entry> entries;
+  final List<DelegatedMetadataTable.Entry> entries;
   private final List<Long> cacheKeys = new ArrayList<>(6);
 
   PredictedMetadataChange(
       BufferedMetadataChange change,
       List<Attributes> inodes,
-      List<DelegationCacheTable.Entry> entries) {
+      List<DelegatedMetadataTable.Entry> entries) {
     this(change, inodes, entries, Optional.empty());
   }
 
   PredictedMetadataChange(
       BufferedMetadataChange change,
       List<Attributes> inodes,
-      List<DelegationCacheTable.Entry> entries,
+      List<DelegatedMetadataTable.Entry> entries,
       Optional<Cost> cost) {
     this.cost = cost;
     this.change = change;

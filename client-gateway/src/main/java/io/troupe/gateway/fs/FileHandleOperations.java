@@ -1,10 +1,10 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.allOf;
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.failed;
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.allOf;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -12,8 +12,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.gateway.data.DataWriteBack;
+import io.troupe.gateway.data.FileAllocationQueries;
 import io.troupe.gateway.data.FileFlusher;
-import io.troupe.gateway.data.FileSpaceQueries;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.HolePuncher;
 import io.troupe.gateway.data.OpenFileIo;
@@ -43,7 +43,7 @@ record FileHandleOperations(
     OpenFileIo content,
     DataWriteBack writeBack,
     FileFlusher flush,
-    FileSpaceQueries space,
+    FileAllocationQueries space,
     WriteMemoryBudget memory,
     LongFunction<CompletionStage<Result<Attributes>>> clearPrivileges) {
   private static final Logger LOG = LoggerFactory.getLogger(FileHandleOperations.class);

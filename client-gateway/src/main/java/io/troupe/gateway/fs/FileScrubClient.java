@@ -1,8 +1,8 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.failed;
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;

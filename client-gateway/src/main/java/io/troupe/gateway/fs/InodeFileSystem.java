@@ -1,7 +1,7 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Done;

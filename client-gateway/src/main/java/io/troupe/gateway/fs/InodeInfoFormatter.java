@@ -1,7 +1,7 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;

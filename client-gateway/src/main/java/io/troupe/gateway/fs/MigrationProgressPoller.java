@@ -1,8 +1,8 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
 
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
@@ -31,7 +31,7 @@ final class MigrationProgressPoller {
       Supplier<CompletionStage<Result<ReplicasStatus>>> ask,
       Consumer<ReplicasStatus> progress,
       Backoff pause) {
-    AsyncResults.Step<ReplicasStatus, Done> onStatus =
+    AsyncResultCombinators.Step<ReplicasStatus, Done> onStatus =
         status -> {
           progress.accept(status);
           return status.isDone()

@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Result;

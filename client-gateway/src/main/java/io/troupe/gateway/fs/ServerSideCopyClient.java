@@ -1,7 +1,7 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.allOf;
-import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.allOf;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;

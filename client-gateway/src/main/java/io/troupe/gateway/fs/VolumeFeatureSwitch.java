@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.ProtocolVersions;

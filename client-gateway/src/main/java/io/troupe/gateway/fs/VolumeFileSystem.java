@@ -1,10 +1,10 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.failed;
-import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.ProtocolVersions;
@@ -57,8 +57,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * A volume of the cluster, as a file system of inodes. Every call is a message to the volume's
- * {@link VolumeGatewayActor}, which owns the {@link VolumeComponents}. The owner closes the file
- * system after its last use.
+ * {@link VolumeGatewayActor}, which owns the {@link ClientVolumeComponents}. The owner closes the
+ * file system after its last use.
  */
 public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
@@ -68,8 +68,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final VolumeId volume;
   private final ClusterRpcClient cluster;
   private final GatewayMailbox gateway;
-  private final VolumeComponents parts;
-  private final VolumeLifecycle lifecycle;
+  private final ClientVolumeComponents parts;
+  private final OpenVolumeLifecycle lifecycle;
 
   /**
    * Creates a file system without write replay.
@@ -137,7 +137,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         clock,
         rules,
         memory,
-        DelegationClientSetup.random());
+        DelegationClientOptions.random());
   }
 
   VolumeFileSystem(
@@ -150,10 +150,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       Clock clock,
       FlushSafetyRules rules,
       WriteMemoryBudget memory,
-      DelegationClientSetup setup) {
+      DelegationClientOptions setup) {
     this.parts =
-        new VolumeComponents(volume, cluster, mrc, io, retry, session, clock, rules, memory, setup);
-    this.lifecycle = new VolumeLifecycle(parts);
+        new ClientVolumeComponents(
+            volume, cluster, mrc, io, retry, session, clock, rules, memory, setup);
+    this.lifecycle = new OpenVolumeLifecycle(parts);
     this.volume = volume;
     this.cluster = parts.cluster;
     this.gateway = parts.gateway;
@@ -202,12 +203,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public void keepCapabilitiesIn(HeldCapabilities capabilities) {
     parts.openAuthorizationClient =
-        new OpenAuthorizationClient(volume, cluster, parts.mrc, capabilities);
+        new FileOpenAuthorizationClient(volume, cluster, parts.mrc, capabilities);
   }
 
   @Override
   public long root() {
-    return cluster.grant().map(KeyPermissions::root).orElse(FileId.ROOT_INODE);
+    return cluster.grant().map(ClientKeyPermissions::root).orElse(FileId.ROOT_INODE);
   }
 
   @Override
@@ -224,7 +225,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public boolean ownsCreatedFiles(int uid) {
     return cluster
         .grant()
-        .flatMap(KeyPermissions::users)
+        .flatMap(ClientKeyPermissions::users)
         .map(users -> users.uids().toClient(users.uids().toCluster(uid)) == uid)
         .orElse(true);
   }

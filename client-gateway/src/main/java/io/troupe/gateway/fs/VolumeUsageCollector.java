@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Done;

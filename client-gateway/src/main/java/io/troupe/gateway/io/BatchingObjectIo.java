@@ -8,7 +8,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.SmallIoBatchCodec;
-import io.troupe.gateway.actor.GatewayTurn;
+import io.troupe.gateway.actor.GatewayActorRunner;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,7 +74,8 @@ public final class BatchingObjectIo implements ObjectIo {
     try {
       ScopedValue.where(COLLECTED, collected).run(issuing);
     } finally {
-      collected.forEach((to, calls) -> GatewayTurn.outside(() -> to.io().sendAll(to.osd(), calls)));
+      collected.forEach(
+          (to, calls) -> GatewayActorRunner.outside(() -> to.io().sendAll(to.osd(), calls)));
     }
   }
 

@@ -1,6 +1,6 @@
 package io.troupe.gateway.io;
 
-import static io.troupe.actors.ask.AsyncResults.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Errno;

@@ -1,7 +1,7 @@
 package io.troupe.gateway.io;
 
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
 import io.troupe.actors.access.FileCapabilityToken;
 import io.troupe.actors.access.PermissionBits;

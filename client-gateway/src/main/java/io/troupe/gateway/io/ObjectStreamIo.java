@@ -50,12 +50,12 @@ public final class ObjectStreamIo implements ObjectIo {
     if (!osd.isSet()) {
       return streams.transfer(endpoint.get(), request, memory, timeout);
     }
-    ReplicaReadRedirector.Master master =
+    ReadRedirectFollower.Master master =
         (r, left) -> sendToMember(osd, node.get(), endpoint.get(), r, memory, left);
     ObjectRequest setRequest = request.of(osd.set());
     // A restricted key is not redirected, because a segment has the blocks of many files.
-    return ReplicaReadRedirector.appliesTo(request) && !cluster.isLimited()
-        ? new ReplicaReadRedirector(cluster::view, streams)
+    return ReadRedirectFollower.appliesTo(request) && !cluster.isLimited()
+        ? new ReadRedirectFollower(cluster::view, streams)
             .read(osd.set(), endpoint.get(), setRequest, memory, timeout, master)
         : master.ask(setRequest, timeout);
   }

@@ -112,7 +112,7 @@ public record RetryExecutor(Timer timer, Duration limit, Duration longest, boole
 
   /** Returns the same policy with retries that run in a gateway actor. */
   public RetryExecutor in(GatewayMailbox mailbox) {
-    return new RetryExecutor(new GatewayTimer(timer, mailbox), limit, longest, isHard);
+    return new RetryExecutor(new GatewayActorTimer(timer, mailbox), limit, longest, isHard);
   }
 
   public Tries begin() {

@@ -1,8 +1,8 @@
 package io.troupe.gateway.io;
 
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
@@ -10,9 +10,9 @@ import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.stream.FilePositionCodec;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.gateway.actor.GatewayMailbox;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -175,7 +175,7 @@ public final class StripedIo {
       PartObserver observer) {
     return map(
         send(osd, request, memory, observer),
-        t -> FilePositionCodec.offset(t.end(), objectSizeBytes));
+        t -> PackedFileOffsetCodec.offset(t.end(), objectSizeBytes));
   }
 
   /**

@@ -61,7 +61,7 @@ public final class ThrottledObjectIo {
   /** See {@link StripedIo#in}. */
   ThrottledObjectIo in(GatewayMailbox mailbox) {
     return new ThrottledObjectIo(
-        new GatewayObjectIo(delegate, mailbox, retry.timer()),
+        new GatewayActorObjectIo(delegate, mailbox, retry.timer()),
         retry.in(mailbox),
         file -> mailbox.pipeIn(fileDataLocator.locate(file)));
   }

@@ -1,9 +1,9 @@
 package io.troupe.gateway.locks;
 
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.failed;
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 
 /**
  * Manages the file locks of one client's programs. The client grants a file's locks locally while
- * no other client locks that file; otherwise the MRC grants them ({@link SharedFileLockState}).
+ * no other client locks that file; otherwise the MRC grants them ({@link MultiClientLockState}).
  * Thread-safe, because FUSE and NIO threads lock, unlock and cancel without entering the gateway
  * actor. Only the actor sends requests to the MRC.
  */
@@ -62,7 +62,7 @@ public final class ClientLocks {
 
   // Guarded by this.
   private final FileLockTable<PendingLockRequest> localLocks = new FileLockTable<>(this::granted);
-  private final Map<Long, SharedFileLockState<PendingLockRequest>> shared = new HashMap<>();
+  private final Map<Long, MultiClientLockState<PendingLockRequest>> shared = new HashMap<>();
 
   /**
    * By request id, the requests that wait for something other than a lock, such as the reply to a
@@ -177,7 +177,7 @@ public final class ClientLocks {
   // ---- files that no other client locks
 
   private void set(PendingLockRequest w) {
-    SharedFileLockState<PendingLockRequest> file = shared.get(w.inode());
+    MultiClientLockState<PendingLockRequest> file = shared.get(w.inode());
     if (file == null) {
       setLocal(w);
       return;
@@ -220,7 +220,7 @@ public final class ClientLocks {
   private void expireNonBlocking(PendingLockRequest w) {
     underMonitor(
         () -> {
-          SharedFileLockState<PendingLockRequest> file =
+          MultiClientLockState<PendingLockRequest> file =
               shared.get(w.inode()); // the file may have become shared
           List<PendingLockRequest> gone =
               file == null ? localLocks.removeWaiters(w::equals) : file.cancel(w::equals);
@@ -243,7 +243,7 @@ public final class ClientLocks {
       return false;
     }
     synchronized (this) {
-      SharedFileLockState<PendingLockRequest> file = shared.get(inode);
+      MultiClientLockState<PendingLockRequest> file = shared.get(inode);
       return file == null ? localLocks.inodes().contains(inode) : file.holdsAny();
     }
   }
@@ -265,8 +265,8 @@ public final class ClientLocks {
     underMonitor(
         () -> {
           revokedUpTo = numbers.get();
-          SharedFileLockState<PendingLockRequest> file =
-              shared.getOrDefault(inode, new SharedFileLockState<>(localLocks.removeFile(inode)));
+          MultiClientLockState<PendingLockRequest> file =
+              shared.getOrDefault(inode, new MultiClientLockState<>(localLocks.removeFile(inode)));
           List<Lock> held = file.revoke();
           if (!held.isEmpty()) {
             shared.remove(inode);
@@ -281,10 +281,10 @@ public final class ClientLocks {
   // ---- files that others lock, too
 
   /** Transfers the granting of the file's locks to the MRC. */
-  private SharedFileLockState<PendingLockRequest> share(long inode) {
+  private MultiClientLockState<PendingLockRequest> share(long inode) {
     used = true;
     return shared.computeIfAbsent(
-        inode, i -> new SharedFileLockState<>(localLocks.removeFile(inode)));
+        inode, i -> new MultiClientLockState<>(localLocks.removeFile(inode)));
   }
 
   /**
@@ -320,7 +320,7 @@ public final class ClientLocks {
   }
 
   private void enqueueShared(PendingLockRequest w) {
-    SharedFileLockState<PendingLockRequest> file = shared.get(w.inode());
+    MultiClientLockState<PendingLockRequest> file = shared.get(w.inode());
     if (file == null) {
       refused(w, port.isLost(w.inode()) ? Errno.EIO : Errno.EBADF); // or closed meanwhile
     } else if (file.count() >= VolumeCommand.MAX_LOCKS) {
@@ -341,8 +341,8 @@ public final class ClientLocks {
   }
 
   private void sendNextUpdate(long inode) {
-    Optional<SharedFileLockState.Update> next;
-    SharedFileLockState<PendingLockRequest> file;
+    Optional<MultiClientLockState.Update> next;
+    MultiClientLockState<PendingLockRequest> file;
     synchronized (this) {
       file = shared.get(inode);
       next = file == null ? Optional.empty() : file.nextUpdate();
@@ -350,7 +350,7 @@ public final class ClientLocks {
     if (file == null || next.isEmpty()) {
       return;
     }
-    SharedFileLockState.Update update = next.get();
+    MultiClientLockState.Update update = next.get();
     CompletionStage<Result<Done>> seen = update.frees() ? port.publish(inode) : done();
     var unused =
         seen.thenCompose(
@@ -366,7 +366,9 @@ public final class ClientLocks {
   }
 
   private CompletionStage<Result<FileLockReply>> sendUpdate(
-      long inode, SharedFileLockState<PendingLockRequest> file, SharedFileLockState.Update update) {
+      long inode,
+      MultiClientLockState<PendingLockRequest> file,
+      MultiClientLockState.Update update) {
     long number;
     synchronized (this) {
       if (shared.get(inode) != file || !file.isCurrent(update)) {
@@ -383,8 +385,8 @@ public final class ClientLocks {
 
   private void onUpdateReply(
       long inode,
-      SharedFileLockState<PendingLockRequest> file,
-      SharedFileLockState.Update update,
+      MultiClientLockState<PendingLockRequest> file,
+      MultiClientLockState.Update update,
       Result<FileLockReply> answer) {
     boolean isSettled =
         answer instanceof Result.Ok<FileLockReply>(FileLockReply t) && t.isSettled();
@@ -424,7 +426,7 @@ public final class ClientLocks {
     }
   }
 
-  private void onOutcome(SharedFileLockState.Outcome<PendingLockRequest> outcome) {
+  private void onOutcome(MultiClientLockState.Outcome<PendingLockRequest> outcome) {
     PendingLockRequest w = outcome.waiter();
     boolean isHeld =
         outcome.failure().equals(Optional.of(Errno.EAGAIN)) && w.lock().owner().flock();
@@ -452,7 +454,7 @@ public final class ClientLocks {
     List<Long> all;
     synchronized (this) {
       mrcRestartNanos = timer.awakeNanos();
-      shared.values().forEach(SharedFileLockState::markUnreported);
+      shared.values().forEach(MultiClientLockState::markUnreported);
       all = List.copyOf(shared.keySet());
     }
     all.forEach(this::pump);
@@ -502,7 +504,7 @@ public final class ClientLocks {
   }
 
   /** Drops a file's locks and requests after its last close. */
-  private boolean closeShared(SharedFileLockState<PendingLockRequest> file) {
+  private boolean closeShared(MultiClientLockState<PendingLockRequest> file) {
     file.close().forEach(this::granted);
     file.cancel(w -> true).forEach(w -> refused(w, Errno.EBADF));
     return true;
@@ -533,7 +535,7 @@ public final class ClientLocks {
   }
 
   private interface SharedUnlock {
-    boolean unlock(SharedFileLockState<PendingLockRequest> file, PendingLockRequest waiter);
+    boolean unlock(MultiClientLockState<PendingLockRequest> file, PendingLockRequest waiter);
   }
 
   private CompletionStage<Result<Done>> release(
@@ -544,7 +546,7 @@ public final class ClientLocks {
     CompletableFuture<Result<Boolean>> done = new CompletableFuture<>();
     underMonitor(
         () -> {
-          SharedFileLockState<PendingLockRequest> file = shared.get(inode);
+          MultiClientLockState<PendingLockRequest> file = shared.get(inode);
           PendingLockRequest waiter =
               new PendingLockRequest(inode, NO_LOCK, true, 0, false, timer.awakeNanos(), done);
           if (file == null) {

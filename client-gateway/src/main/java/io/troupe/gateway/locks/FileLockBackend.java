@@ -1,8 +1,8 @@
 package io.troupe.gateway.locks;
 
-import static io.troupe.actors.ask.AsyncResults.done;
-import static io.troupe.actors.ask.AsyncResults.failed;
-import static io.troupe.actors.ask.AsyncResults.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;

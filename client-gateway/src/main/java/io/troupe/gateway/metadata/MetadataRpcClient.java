@@ -1,9 +1,9 @@
 package io.troupe.gateway.metadata;
 
-import static io.troupe.actors.ask.AsyncResults.failed;
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.recover;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.recover;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
@@ -71,21 +71,21 @@ public final class MetadataRpcClient {
   private final ClusterRpcClient cluster;
   private final RetryExecutor retry;
   private final Supplier<MetadataDurability> durability;
-  private final OperationIdAllocator changes;
+  private final IdempotencyKeyAllocator changes;
   private final MrcIncarnationCache incarnations;
   private final Optional<BoundedStalenessReader> relaxed;
   private final Supplier<Optional<DelegationClient>> holder;
-  private final WriteBackDependency dependency;
+  private final MetadataFlushPrerequisite dependency;
 
   private MetadataRpcClient(
       ClusterRpcClient cluster,
       RetryExecutor retry,
       Supplier<MetadataDurability> durability,
-      OperationIdAllocator changes,
+      IdempotencyKeyAllocator changes,
       MrcIncarnationCache incarnations,
       Optional<BoundedStalenessReader> relaxed,
       Supplier<Optional<DelegationClient>> holder,
-      WriteBackDependency dependency) {
+      MetadataFlushPrerequisite dependency) {
     this.dependency = dependency;
     this.cluster = cluster;
     this.retry = retry;
@@ -108,11 +108,11 @@ public final class MetadataRpcClient {
         cluster,
         retry,
         () -> durability,
-        new OperationIdAllocator(UUID.randomUUID()),
+        new IdempotencyKeyAllocator(UUID.randomUUID()),
         new MrcIncarnationCache(retry.timer()),
         Optional.empty(),
         Optional::empty,
-        new WriteBackDependency.OnPartition());
+        new MetadataFlushPrerequisite.OnPartition());
   }
 
   /**
@@ -129,13 +129,13 @@ public final class MetadataRpcClient {
         cluster,
         retry,
         () -> durability,
-        new OperationIdAllocator(UUID.randomUUID()),
+        new IdempotencyKeyAllocator(UUID.randomUUID()),
         new MrcIncarnationCache(retry.timer()),
         Optional.of(
             new BoundedStalenessReader(
                 cluster, retry, staleness, ThreadLocalRandom.current().nextInt(1 << 16))),
         Optional::empty,
-        new WriteBackDependency.OnPartition());
+        new MetadataFlushPrerequisite.OnPartition());
   }
 
   /** Returns a view of this client that uses the volume's durability from the DIR. */
@@ -198,7 +198,7 @@ public final class MetadataRpcClient {
         dependency);
   }
 
-  private MetadataRpcClient with(WriteBackDependency other) {
+  private MetadataRpcClient with(MetadataFlushPrerequisite other) {
     return new MetadataRpcClient(
         cluster, retry, durability, changes, incarnations, relaxed, holder, other);
   }
@@ -208,12 +208,12 @@ public final class MetadataRpcClient {
    * io.troupe.actors.delegation.DelegationCacheKeys cache key}.
    */
   public MetadataRpcClient about(long cacheKey) {
-    return with(new WriteBackDependency.OnCacheKey(cacheKey));
+    return with(new MetadataFlushPrerequisite.OnCacheKey(cacheKey));
   }
 
   /** Returns a view for requests that may involve partitions other than their target. */
   public MetadataRpcClient across() {
-    return with(new WriteBackDependency.OnVolume());
+    return with(new MetadataFlushPrerequisite.OnVolume());
   }
 
   /**
@@ -223,9 +223,9 @@ public final class MetadataRpcClient {
       PartitionId partition, Supplier<CompletionStage<Result<T>>> ask) {
     Optional<DelegationClient> currentHolder = holder.get();
     // A removal that is queued for another partition may free the quota that this request needs.
-    WriteBackDependency on =
-        dependency instanceof WriteBackDependency.OnPartition && hasQuotas(partition)
-            ? new WriteBackDependency.OnVolume()
+    MetadataFlushPrerequisite on =
+        dependency instanceof MetadataFlushPrerequisite.OnPartition && hasQuotas(partition)
+            ? new MetadataFlushPrerequisite.OnVolume()
             : dependency;
     List<Integer> first =
         currentHolder.isPresent() ? on.partitions(currentHolder.get(), partition) : List.of();
@@ -266,7 +266,7 @@ public final class MetadataRpcClient {
     if (currentHolder.isEmpty() || !currentHolder.get().behind().contains(partition.number())) {
       return read(partition, command);
     }
-    MetadataRpcClient flushingAll = with(new WriteBackDependency.OnPartition());
+    MetadataRpcClient flushingAll = with(new MetadataFlushPrerequisite.OnPartition());
     return read(partition, command)
         .thenCompose(
             answer ->
@@ -394,8 +394,8 @@ public final class MetadataRpcClient {
       IdempotencyRecord idempotency,
       Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
     AtomicBoolean opens = new AtomicBoolean();
-    Optional<InFlightChangeTracker> held =
-        holder.get().map(h -> new InFlightChangeTracker(h, partition));
+    Optional<DelegationRequestProgressNotifier> held =
+        holder.get().map(h -> new DelegationRequestProgressNotifier(h, partition));
     CompletionStage<Result<T>> answer =
         changeAfterFlush(
             partition,
@@ -424,8 +424,8 @@ public final class MetadataRpcClient {
       FileId file,
       IdempotencyRecord idempotency,
       BiFunction<RequestAttemptContext, ActorRef<Result<T>>, FileCommand> command) {
-    Optional<InFlightChangeTracker> held =
-        holder.get().map(h -> new InFlightChangeTracker(h, file.partition()));
+    Optional<DelegationRequestProgressNotifier> held =
+        holder.get().map(h -> new DelegationRequestProgressNotifier(h, file.partition()));
     CompletionStage<Result<T>> answer =
         (hasQuotas(file.partition()) ? across() : about(file.inode()))
             .changeAfterFlush(
@@ -457,7 +457,7 @@ public final class MetadataRpcClient {
   private <T> CompletionStage<Result<T>> changeAfterFlush(
       PartitionId partition,
       IdempotencyRecord idempotency,
-      Optional<InFlightChangeTracker> held,
+      Optional<DelegationRequestProgressNotifier> held,
       Function<RequestAttemptContext, CompletionStage<Result<T>>> ask) {
     return behindDeferred(partition, () -> retryWithOperationId(partition, idempotency, held, ask))
         .whenComplete((result, failure) -> held.ifPresent(h -> h.finish(result)));
@@ -470,7 +470,7 @@ public final class MetadataRpcClient {
   private <T> CompletionStage<Result<T>> retryWithOperationId(
       PartitionId partition,
       IdempotencyRecord idempotency,
-      Optional<InFlightChangeTracker> held,
+      Optional<DelegationRequestProgressNotifier> held,
       Function<RequestAttemptContext, CompletionStage<Result<T>>> ask) {
     Optional<OperationId> before =
         idempotency

@@ -1,6 +1,6 @@
 package io.troupe.gateway.nio;
 
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
@@ -19,7 +19,7 @@ final class PathStringCodec {
 
   static String decode(byte[] bytes) {
     String text = new String(bytes, StandardCharsets.UTF_8);
-    return text.indexOf('\uFFFD') < 0 ? text : FileNameEncoding.decode(bytes);
+    return text.indexOf('\uFFFD') < 0 ? text : FileNameTextEncoding.decode(bytes);
   }
 
   /**

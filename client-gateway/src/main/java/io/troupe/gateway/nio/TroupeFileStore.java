@@ -68,7 +68,7 @@ final class TroupeFileStore extends FileStore {
 
   @Override
   public boolean supportsFileAttributeView(String name) {
-    return NamedAttributeAccessor.VIEWS.contains(name);
+    return NioNamedAttributeAccessor.VIEWS.contains(name);
   }
 
   @Override

@@ -200,7 +200,7 @@ final class TroupeFileSystem extends FileSystem {
 
   @Override
   public Set<String> supportedFileAttributeViews() {
-    return NamedAttributeAccessor.VIEWS;
+    return NioNamedAttributeAccessor.VIEWS;
   }
 
   @Override

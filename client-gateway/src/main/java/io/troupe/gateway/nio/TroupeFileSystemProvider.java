@@ -330,13 +330,14 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
   @Override
   public Map<String, Object> readAttributes(Path path, String attributes, LinkOption... options)
       throws IOException {
-    return NamedAttributeAccessor.read(
+    return NioNamedAttributeAccessor.read(
         TroupePath.of(path), attributes, NioOpenMode.follows(options));
   }
 
   @Override
   public void setAttribute(Path path, String attribute, Object value, LinkOption... options)
       throws IOException {
-    NamedAttributeAccessor.set(TroupePath.of(path), attribute, value, NioOpenMode.follows(options));
+    NioNamedAttributeAccessor.set(
+        TroupePath.of(path), attribute, value, NioOpenMode.follows(options));
   }
 }

@@ -1,11 +1,11 @@
 package io.troupe.gateway.opens;
 
-import static io.troupe.actors.ask.AsyncResults.allOf;
-import static io.troupe.actors.ask.AsyncResults.failed;
-import static io.troupe.actors.ask.AsyncResults.map;
-import static io.troupe.actors.ask.AsyncResults.ok;
-import static io.troupe.actors.ask.AsyncResults.recover;
-import static io.troupe.actors.ask.AsyncResults.then;
+import static io.troupe.actors.ask.AsyncResultCombinators.allOf;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.recover;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -25,7 +25,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
 import io.troupe.gateway.backlog.MetadataChangeRouter.CreateOutcome;
 import io.troupe.gateway.backlog.MetadataWriteBack;
-import io.troupe.gateway.backlog.WriteBackOpenTracker;
+import io.troupe.gateway.backlog.WriteBackOpenCounts;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.OpenInode;
@@ -59,7 +59,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Opens, creates and truncates files. Each open that the MRC has counted either becomes a handle or
  * is closed again. Confined to the gateway actor.
  */
-public final class FileOpener implements WriteBackOpenTracker {
+public final class FileOpener implements WriteBackOpenCounts {
   /** A new handle, and the file's attributes as this client must see them. */
   public record Opened(long handle, Attributes attributes) {}
 
@@ -70,7 +70,7 @@ public final class FileOpener implements WriteBackOpenTracker {
   private final FileFlusher flusher;
   private final OpenFileTable openFileTable;
   private final OpenCountReporter opens;
-  private final CloseBatcher closeBatcher;
+  private final FileCloseBatcher closeBatcher;
   private final TruncateClient truncateClient;
   private final MetadataChangeRouter changes;
   private boolean closed;
@@ -96,7 +96,7 @@ public final class FileOpener implements WriteBackOpenTracker {
     this.flusher = flusher;
     this.openFileTable = openFileTable;
     this.opens = new OpenCountReporter(cluster, leases, this::incarnation, session);
-    this.closeBatcher = new CloseBatcher(timer, opens::close);
+    this.closeBatcher = new FileCloseBatcher(timer, opens::close);
     this.truncateClient = new TruncateClient(mrc, clock, openFileTable, opens);
   }
 

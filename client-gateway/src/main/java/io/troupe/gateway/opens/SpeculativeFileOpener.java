@@ -1,14 +1,14 @@
 package io.troupe.gateway.opens;
 
-import static io.troupe.actors.ask.AsyncResults.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.delegation.DelegationClient;
-import io.troupe.gateway.delegation.ListedFileOpenEvent;
-import io.troupe.gateway.delegation.PrefetchCandidates;
+import io.troupe.gateway.delegation.DirectoryScanOpenEvent;
+import io.troupe.gateway.delegation.FilePrefetchCandidates;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ public final class SpeculativeFileOpener {
   private final Timer timer;
   private final BooleanSupplier isSupported;
 
-  private final OpenAheadBudget budget = new OpenAheadBudget();
+  private final SpeculativeOpenBudget budget = new SpeculativeOpenBudget();
   private final Map<Long, SpeculativeOpen> byInode = new HashMap<>();
 
   /** Spare opens that programs have taken. They may still have prefetched content. */
@@ -117,7 +117,7 @@ public final class SpeculativeFileOpener {
 
   /** Takes the spare open of a file; or plans a new group, of which the file is the first. */
   private Optional<SpeculativeOpen> takeOrPlan(long inode, List<SpeculativeOpenBatch> planned) {
-    Optional<ListedFileOpenEvent> listed = holder.noteOpen(inode);
+    Optional<DirectoryScanOpenEvent> listed = holder.noteOpen(inode);
     Optional<SpeculativeOpen> spare = Optional.ofNullable(byInode.remove(inode));
     if (spare.isPresent()) {
       budget.hit();
@@ -133,7 +133,7 @@ public final class SpeculativeFileOpener {
   }
 
   private Optional<SpeculativeOpen> planSiblings(
-      long inode, ListedFileOpenEvent open, List<SpeculativeOpenBatch> planned) {
+      long inode, DirectoryScanOpenEvent open, List<SpeculativeOpenBatch> planned) {
     int limit =
         Math.min(
             budget.miss(open.openedInPass()),
@@ -141,7 +141,7 @@ public final class SpeculativeFileOpener {
     if (limit <= 0) {
       return Optional.empty();
     }
-    PrefetchCandidates rest = holder.unopened(open.directory(), open.cookie());
+    FilePrefetchCandidates rest = holder.unopened(open.directory(), open.cookie());
     List<Long> files = new ArrayList<>(List.of(inode));
     closed(rest).filter(other -> other != inode).limit(limit).forEach(files::add);
     if (files.size() == 1) {
@@ -165,7 +165,7 @@ public final class SpeculativeFileOpener {
     if (limit <= 0) {
       return List.of();
     }
-    PrefetchCandidates rest = holder.unopened(directory, 0);
+    FilePrefetchCandidates rest = holder.unopened(directory, 0);
     List<Long> files = closed(rest).limit(limit).toList();
     if (!files.isEmpty()) {
       planned.add(register(new SpeculativeOpenBatch(directory, files, rest.directories()), 0));
@@ -177,7 +177,7 @@ public final class SpeculativeFileOpener {
     return MAX_SPARES - byInode.size() - byHandle.size();
   }
 
-  private Stream<Long> closed(PrefetchCandidates entries) {
+  private Stream<Long> closed(FilePrefetchCandidates entries) {
     return entries.files().stream()
         .filter(file -> !byInode.containsKey(file) && openFileTable.ofInode(file) == null);
   }

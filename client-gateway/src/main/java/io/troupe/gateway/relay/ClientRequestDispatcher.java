@@ -7,13 +7,13 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.serialization.ClientActorProxyResolver;
 import io.troupe.actors.serialization.KryoSerializer;
-import io.troupe.actors.serialization.ProxyActorResolver;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.link.ClientRequestHandler;
 import io.troupe.sharding.link.LegacyRequestServer;
-import io.troupe.sharding.link.NodePortServer;
+import io.troupe.sharding.link.NodeConnectionListener;
 import io.troupe.sharding.security.ArteryTlsProvider;
 import java.io.IOException;
 import java.time.Duration;
@@ -57,7 +57,7 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
   }
 
   /** Handles the requests of one client connection. */
-  public interface ConnectionHandler extends ProxyActorResolver {
+  public interface ConnectionHandler extends ClientActorProxyResolver {
     /** Dispatches or refuses a request. The reply goes to the given actor. */
     void handle(ClientRequestEnvelope command, ActorRef<Object> asker);
 
@@ -102,7 +102,7 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
     }
     ClientRequestDispatcher requests =
         new ClientRequestDispatcher(system, entities, gateway, handlerFactory);
-    NodePortServer.of(system).ifPresent(port -> port.serve(requests));
+    NodeConnectionListener.of(system).ifPresent(port -> port.serve(requests));
     try {
       return Optional.of(
           LegacyRequestServer.open(

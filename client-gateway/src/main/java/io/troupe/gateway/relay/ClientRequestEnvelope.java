@@ -9,7 +9,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.schema.KryoSerializable;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.List;
@@ -61,7 +61,7 @@ public sealed interface ClientRequestEnvelope extends KryoSerializable {
       List<String> sessions,
       List<String> ended,
       ActorRef<Result<List<String>>> replyTo,
-      @Added boolean areDurable)
+      @AddedInLaterRelease boolean areDurable)
       implements ToGate {
     public Stay {
       sessions = List.copyOf(sessions);

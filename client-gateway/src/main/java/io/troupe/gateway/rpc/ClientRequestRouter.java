@@ -51,7 +51,7 @@ public final class ClientRequestRouter {
   private static final Set<Errno> NOT_SERVED =
       EnumSet.of(Errno.EAGAIN, Errno.EREMCHG, Errno.ETIMEDOUT);
 
-  private final ClientConnectionContext context;
+  private final ClientConnectionDependencies context;
   private final KryoSerializer serializer;
   private final Supplier<DirectoryView> view;
   private final NodeDialer dialer;
@@ -67,13 +67,13 @@ public final class ClientRequestRouter {
 
   /** Connects on demand. */
   public ClientRequestRouter(
-      ClientConnectionContext context, Supplier<DirectoryView> view, SeedAddresses seeds) {
-    this(sink -> new NetworkDialer(context, sink), context, view, seeds);
+      ClientConnectionDependencies context, Supplier<DirectoryView> view, SeedAddresses seeds) {
+    this(sink -> new LegacyFallbackNodeDialer(context, sink), context, view, seeds);
   }
 
   ClientRequestRouter(
       Function<Consumer<SessionEventEnvelope>, NodeDialer> dialers,
-      ClientConnectionContext context,
+      ClientConnectionDependencies context,
       Supplier<DirectoryView> view,
       SeedAddresses seeds) {
     this.context = context;
@@ -312,7 +312,7 @@ public final class ClientRequestRouter {
                   });
     }
 
-    private CompletableFuture<byte[]> write(NodeLink link) {
+    private CompletableFuture<byte[]> write(ClientToNodeConnection link) {
       if (result.isDone()) {
         throw new FsException(Errno.EIO, "the request timed out before there was a connection");
       }

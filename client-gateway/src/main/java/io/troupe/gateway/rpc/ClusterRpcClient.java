@@ -1,6 +1,6 @@
 package io.troupe.gateway.rpc;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
@@ -81,13 +81,13 @@ public interface ClusterRpcClient {
   default void asked(OsdId osd, NodeId node, boolean refused) {}
 
   /** Returns the grant of this client's key, if the client is untrusted. */
-  default Optional<KeyPermissions> grant() {
+  default Optional<ClientKeyPermissions> grant() {
     return Optional.empty();
   }
 
   /** Whether the key is restricted, so that MRCs and OSDs authorize each file access. */
   default boolean isLimited() {
-    return grant().filter(KeyPermissions::isLimited).isPresent();
+    return grant().filter(ClientKeyPermissions::isLimited).isPresent();
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.troupe.gateway.rpc;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Result;
@@ -91,7 +91,7 @@ public record GatewayActorRpcClient(ClusterRpcClient delegate, GatewayMailbox ma
   }
 
   @Override
-  public Optional<KeyPermissions> grant() {
+  public Optional<ClientKeyPermissions> grant() {
     return delegate.grant();
   }
 

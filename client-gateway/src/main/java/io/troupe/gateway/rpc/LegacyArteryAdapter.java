@@ -43,19 +43,20 @@ final class LegacyArteryAdapter {
   /** A retired system keeps its proxies until the new sessions have reported their opens. */
   private static final Duration LINGER = Duration.ofMinutes(2);
 
-  private final ClientConnectionContext context;
+  private final ClientConnectionDependencies context;
   private final Consumer<SessionEventEnvelope> eventSink;
   private final Set<Generation> running = ConcurrentHashMap.newKeySet();
   private final Set<String> expired = ConcurrentHashMap.newKeySet();
   private boolean closed;
 
-  LegacyArteryAdapter(ClientConnectionContext context, Consumer<SessionEventEnvelope> eventSink) {
+  LegacyArteryAdapter(
+      ClientConnectionDependencies context, Consumer<SessionEventEnvelope> eventSink) {
     this.context = context;
     this.eventSink = eventSink;
   }
 
   /** Blocks for some seconds. */
-  NodeLink connect(String address) throws IOException {
+  ClientToNodeConnection connect(String address) throws IOException {
     Generation generation = current(address);
     // Artery answers only under the node's own --host, which is usually an IP address.
     InetSocketAddress socket = NodeAddresses.socket(address);
@@ -155,7 +156,7 @@ final class LegacyArteryAdapter {
 
   synchronized void close() {
     closed = true;
-    running.forEach(generation -> ClientConnectionContext.terminate(generation.system));
+    running.forEach(generation -> ClientConnectionDependencies.terminate(generation.system));
   }
 
   /** One ActorSystem, with the proxies that nodes watch in it. */

@@ -28,7 +28,7 @@ import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
 import org.jspecify.annotations.Nullable;
 
 /** A link to a node of release 0.2: does in the client what a newer node's gate would do. */
-final class LegacyArteryLink implements NodeLink {
+final class LegacyArteryLink implements ClientToNodeConnection {
   private static final int OVERDUE_PINGS = 2;
   private static final int MAX_PINGS = 4;
 

@@ -41,12 +41,12 @@ final class NodeConnectionPool {
 
   /** A connection, or the attempt to open one. */
   static final class Slot {
-    private final CompletableFuture<NodeLink> link = new CompletableFuture<>();
+    private final CompletableFuture<ClientToNodeConnection> link = new CompletableFuture<>();
     private final long begunNanos = System.nanoTime();
     private final AtomicInteger requests = new AtomicInteger();
     private final AtomicInteger idleTicks = new AtomicInteger();
 
-    CompletableFuture<NodeLink> link() {
+    CompletableFuture<ClientToNodeConnection> link() {
       return link;
     }
 
@@ -73,11 +73,11 @@ final class NodeConnectionPool {
     }
 
     private void close() {
-      var unused = link.thenAccept(NodeLink::close);
+      var unused = link.thenAccept(ClientToNodeConnection::close);
     }
   }
 
-  private record ConnectedLink(String address, NodeLink link) {}
+  private record ConnectedLink(String address, ClientToNodeConnection link) {}
 
   private final NodeDialer dialer;
   private final SeedAddresses seeds;
@@ -158,7 +158,7 @@ final class NodeConnectionPool {
     return slot;
   }
 
-  private CompletionStage<NodeLink> connect(NodeId node) {
+  private CompletionStage<ClientToNodeConnection> connect(NodeId node) {
     List<String> addresses =
         Stream.concat(
                 Stream.ofNullable(aliases.get(node)),
@@ -171,7 +171,7 @@ final class NodeConnectionPool {
         : connectToAny(addresses, Optional.of(node)).thenApply(ConnectedLink::link);
   }
 
-  private CompletionStage<NodeLink> connectGateway() {
+  private CompletionStage<ClientToNodeConnection> connectGateway() {
     List<String> addresses = seeds.candidates(view.get());
     if (isGatewaySuspect.getAndSet(false)) {
       // At random, or two seeds that are cut off together would take turns for ever.

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 /** Opens connections to nodes. Thread-safe. */
 interface NodeDialer {
   /** Connects to the node at {@code host:port}; completes or fails within a bounded time. */
-  CompletableFuture<NodeLink> dial(String address);
+  CompletableFuture<ClientToNodeConnection> dial(String address);
 
   /** Ends session proxies in this process, and returns the sessions that have lost theirs. */
   default List<String> updateSessions(List<String> sessions, List<String> ended) {

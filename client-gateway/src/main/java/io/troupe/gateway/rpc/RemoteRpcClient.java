@@ -1,6 +1,6 @@
 package io.troupe.gateway.rpc;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
@@ -16,7 +16,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
-import io.troupe.sharding.LatestClusterView;
+import io.troupe.sharding.LatestClusterViewHolder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -34,11 +34,11 @@ public final class RemoteRpcClient implements ClusterRpcClient {
 
   private volatile boolean closed;
   private final ClientRequestRouter links;
-  private final Optional<KeyPermissions> grant;
+  private final Optional<ClientKeyPermissions> grant;
   private final Duration attemptTimeout;
   private final Duration timeout;
   private final Duration slowTimeout;
-  private final LatestClusterView view;
+  private final LatestClusterViewHolder view;
   private final ReplicaSetRefusalTracker replicaSetRefusalTracker =
       new ReplicaSetRefusalTracker(System::nanoTime);
 
@@ -49,8 +49,8 @@ public final class RemoteRpcClient implements ClusterRpcClient {
    */
   public RemoteRpcClient(
       ClientRequestRouter links,
-      LatestClusterView view,
-      Optional<KeyPermissions> grant,
+      LatestClusterViewHolder view,
+      Optional<ClientKeyPermissions> grant,
       Duration attemptTimeout,
       Duration timeout,
       Duration slowTimeout) {
@@ -238,7 +238,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
   }
 
   @Override
-  public Optional<KeyPermissions> grant() {
+  public Optional<ClientKeyPermissions> grant() {
     return grant;
   }
 

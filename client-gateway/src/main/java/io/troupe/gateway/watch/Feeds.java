@@ -1,6 +1,6 @@
 package io.troupe.gateway.watch;
 
-import static io.troupe.actors.ask.AsyncResults.recover;
+import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;

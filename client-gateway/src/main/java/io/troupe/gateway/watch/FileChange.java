@@ -1,6 +1,6 @@
 package io.troupe.gateway.watch;
 
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Optional;
@@ -23,7 +23,7 @@ public record FileChange(
   }
 
   private static String valid(String exact) {
-    return new String(FileNameEncoding.encode(exact), StandardCharsets.UTF_8);
+    return new String(FileNameTextEncoding.encode(exact), StandardCharsets.UTF_8);
   }
 
   /** The type of a change. */

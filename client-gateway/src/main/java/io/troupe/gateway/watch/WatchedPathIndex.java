@@ -2,7 +2,7 @@ package io.troupe.gateway.watch;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.fs.Name;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -93,11 +93,11 @@ final class WatchedPathIndex {
 
   /** Returns the path of a name in a known directory. */
   String path(long directory, Name name) {
-    Deque<String> parts = new ArrayDeque<>(List.of(FileNameEncoding.decode(name.bytes())));
+    Deque<String> parts = new ArrayDeque<>(List.of(FileNameTextEncoding.decode(name.bytes())));
     Set<Long> visited = new HashSet<>(); // moves between partitions may arrive out of order
     for (long at = directory; at != root && visited.add(at); ) {
       ParentLink link = Objects.requireNonNull(links.get(at)).getLast();
-      parts.push(FileNameEncoding.decode(link.name().bytes()));
+      parts.push(FileNameTextEncoding.decode(link.name().bytes()));
       at = link.directory();
     }
     return String.join("/", parts);

@@ -2,12 +2,12 @@ package io.troupe.gateway.authorization;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
-import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.access.WriteBackAuthorizationContext;
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
@@ -24,7 +24,7 @@ import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.QuotaScope;
+import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.AttributeChange;
@@ -83,16 +83,16 @@ final class RequestAuthorizerTest {
           new AuthorizedInodeLookup(
               CertificateSubject.newUntrustedClient(
                   "pc",
-                  new KeyPermissions(
+                  new ClientKeyPermissions(
                       true,
                       Optional.empty(),
-                      Optional.of(new KeyPermissions.Users(MAP, MAP)),
+                      Optional.of(new ClientKeyPermissions.Users(MAP, MAP)),
                       false)),
               VOLUME,
               (file, name) ->
                   inodes.containsKey(file.inode())
-                      ? AsyncResults.ok(inodes.get(file.inode()))
-                      : AsyncResults.failed(Errno.ENOENT, ""),
+                      ? AsyncResultCombinators.ok(inodes.get(file.inode()))
+                      : AsyncResultCombinators.failed(Errno.ENOENT, ""),
               new SearchPermissionCache(() -> nanos),
               true));
 
@@ -274,7 +274,7 @@ final class RequestAuthorizerTest {
   void unrestrictedKeyCannotSendABatchWithoutAnOperationId() {
     CertificateSubject client =
         CertificateSubject.newUntrustedClient(
-            "pc", new KeyPermissions(true, Optional.empty(), Optional.empty(), false));
+            "pc", new ClientKeyPermissions(true, Optional.empty(), Optional.empty(), false));
     AuthorizedInodeLookup limited = authorizer.inodeLookup();
     RequestAuthorizer unlimited =
         new RequestAuthorizer(
@@ -291,18 +291,18 @@ final class RequestAuthorizerTest {
   @Test
   void allowancesAreOnlyForAccountsThatTheKeyCanFill() {
     put(2, ROOT, FileType.DIRECTORY.bits() | 0755, OWN, OWN, 0);
-    BiFunction<Long, QuotaScope, String> allow =
+    BiFunction<Long, InodeQuotaOwnership, String> allow =
         (inode, scope) ->
             outcome(
                 authorized(new VolumeCommand.Allow(7, 1, inode, scope, Amount.ONE_FILE, nobody())));
 
-    assertThat(allow.apply(2L, new QuotaScope(OWN, OWN, List.of()))).isEqualTo("ok");
+    assertThat(allow.apply(2L, new InodeQuotaOwnership(OWN, OWN, List.of()))).isEqualTo("ok");
     assertThat(
             List.of(
-                allow.apply(ROOT, new QuotaScope(OWN, OWN, List.of())),
-                allow.apply(2L, new QuotaScope(OTHER_USER, OWN, List.of())),
-                allow.apply(2L, new QuotaScope(OWN, OTHER_USER, List.of())),
-                allow.apply(2L, new QuotaScope(OWN, OWN, List.of(5L)))))
+                allow.apply(ROOT, new InodeQuotaOwnership(OWN, OWN, List.of())),
+                allow.apply(2L, new InodeQuotaOwnership(OTHER_USER, OWN, List.of())),
+                allow.apply(2L, new InodeQuotaOwnership(OWN, OTHER_USER, List.of())),
+                allow.apply(2L, new InodeQuotaOwnership(OWN, OWN, List.of(5L)))))
         .containsOnly("EACCES");
   }
 

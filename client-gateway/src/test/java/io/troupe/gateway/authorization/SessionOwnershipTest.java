@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.access.KeyPermissions;
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.access.ClientKeyPermissions;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.CertificateSubject;
@@ -31,7 +31,7 @@ final class SessionOwnershipTest {
   }
 
   private static CertificateSubject key(String name) {
-    return CertificateSubject.newUntrustedClient(name, KeyPermissions.parse("ro"));
+    return CertificateSubject.newUntrustedClient(name, ClientKeyPermissions.parse("ro"));
   }
 
   private static <T> ActorRef<T> nobody() {
@@ -43,7 +43,7 @@ final class SessionOwnershipTest {
         new AuthorizedInodeLookup(
             key(name),
             new VolumeId(new UUID(1, 1)),
-            (file, entry) -> AsyncResults.failed(Errno.ENOENT, ""),
+            (file, entry) -> AsyncResultCombinators.failed(Errno.ENOENT, ""),
             new SearchPermissionCache(() -> 0),
             false);
     return new RequestAuthorizer(authorizedInodeLookup)

@@ -156,7 +156,7 @@ final class FileFlusherTest {
         retry,
         isAlive,
         FlushSafetyRules.ALL,
-        new WriteReplayer(
+        new UncommittedWriteReplayer(
             new StripedIo(new ThrottledObjectIo(none, retry)),
             new WriteMemoryBudget(0, retry.limit(), retry.timer()),
             GatewayMailbox.NONE));

@@ -54,7 +54,8 @@ final class CachedDirectoryListingTest {
         new Attributes(CHILD, FileType.DIRECTORY.bits(), 2, 0, 0, 0, 0, 0, time, time, time);
     DirectoryPage page =
         new DirectoryPage(List.of(new DirectoryEntry(Name.of("child"), 3, child)), 1, true);
-    DelegationCache cache = new DelegationCache(EnumSet.allOf(DelegationClientSafetyRule.class));
+    DelegatedMetadataCache cache =
+        new DelegatedMetadataCache(EnumSet.allOf(DelegationClientSafetyRule.class));
     cache.beginLease(0);
     cache.beginLease(1);
 

@@ -15,16 +15,16 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.data.DataWriteBack;
-import io.troupe.gateway.data.FileDelegationView;
+import io.troupe.gateway.data.DataWriteBackSafetyRule;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.FlushSafetyRules;
 import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.OpenInode;
-import io.troupe.gateway.data.WriteBackSafetyRule;
+import io.troupe.gateway.data.UncommittedWriteReplayer;
+import io.troupe.gateway.data.WriteBackDelegationView;
 import io.troupe.gateway.data.WriteDrainReason;
 import io.troupe.gateway.data.WriteMemoryBudget;
-import io.troupe.gateway.data.WriteReplayer;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
@@ -69,7 +69,8 @@ final class WriteBackTest {
   private final MetadataRpcClient mrc =
       new MetadataRpcClient(cluster, retry, MetadataDurability.INTERVAL);
   private final WriteMemoryBudget memory = new WriteMemoryBudget(8 << 20, retry.limit(), sim);
-  private final WriteReplayer writeReplayer = new WriteReplayer(io, memory, GatewayMailbox.NONE);
+  private final UncommittedWriteReplayer writeReplayer =
+      new UncommittedWriteReplayer(io, memory, GatewayMailbox.NONE);
   private final FileFlusher flush =
       new FileFlusher(cluster, mrc, retry, io::isAlive, FlushSafetyRules.ALL, writeReplayer);
   private final DataWriteBack writeBack =
@@ -78,7 +79,7 @@ final class WriteBackTest {
           memory,
           leases,
           osd -> hasSpace,
-          EnumSet.allOf(WriteBackSafetyRule.class));
+          EnumSet.allOf(DataWriteBackSafetyRule.class));
   private final OpenInode open;
 
   WriteBackTest() {
@@ -89,7 +90,7 @@ final class WriteBackTest {
     open = flush.opened(FILE, await(described).orThrow());
   }
 
-  private static final class Leases implements FileDelegationView {
+  private static final class Leases implements WriteBackDelegationView {
     long generation = 1;
     boolean isExclusive = true;
     boolean isClaimed;

@@ -22,7 +22,7 @@ import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
-import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.net.DatagramSocket;
@@ -43,8 +43,8 @@ final class ObjectStreamIoTest {
   private static final NodeId NODE = new NodeId(new UUID(0, 1));
   private static final OsdId SET = OsdId.ofSet(3);
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
-  static final StreamSettings SETTINGS =
-      StreamSettings.of(
+  static final ObjectStreamSettings SETTINGS =
+      ObjectStreamSettings.of(
           ConfigFactory.parseString(
               """
               directory = "/dev/shm"

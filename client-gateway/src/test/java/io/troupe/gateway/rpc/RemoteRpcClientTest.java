@@ -27,9 +27,9 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.relay.ClientReplyEnvelope;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
-import io.troupe.sharding.LatestClusterView;
+import io.troupe.sharding.LatestClusterViewHolder;
 import io.troupe.sharding.link.NodeHandshakeInfo;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -55,12 +55,12 @@ final class RemoteRpcClientTest {
   private final FakeNode b = new FakeNode(2);
   private final FakeNode c = new FakeNode(3);
   private final List<FakeNode> nodes = List.of(a, b, c);
-  private final LatestClusterView view = new LatestClusterView();
+  private final LatestClusterViewHolder view = new LatestClusterViewHolder();
   private final SeedAddresses seedAddresses = new SeedAddresses("ip1:1");
   private final ClientRequestRouter links =
       new ClientRequestRouter(
           news -> this::dial,
-          new ClientConnectionContext.Standalone(
+          new ClientConnectionDependencies.Standalone(
               TlsContext.NONE, serializer, ConfigFactory.empty()),
           view::get,
           seedAddresses);
@@ -73,7 +73,7 @@ final class RemoteRpcClientTest {
   private volatile FakeNode namedAsMaster = a;
   private volatile boolean namesResolve = true;
 
-  private final class FakeNode implements NodeLink {
+  private final class FakeNode implements ClientToNodeConnection {
     final int number;
     final NodeId id;
     final List<Object> requests = new CopyOnWriteArrayList<>();
@@ -132,7 +132,7 @@ final class RemoteRpcClientTest {
     return serializer.toBinary(new ClientReplyEnvelope(answer, Optional.of(namedAsMaster.id)));
   }
 
-  private CompletableFuture<NodeLink> dial(String address) {
+  private CompletableFuture<ClientToNodeConnection> dial(String address) {
     return nodes.stream()
         .filter(
             n ->
@@ -140,7 +140,7 @@ final class RemoteRpcClientTest {
                     && !n.isDead
                     && (namesResolve || address.startsWith("ip")))
         .findAny()
-        .map(CompletableFuture::<NodeLink>completedFuture)
+        .map(CompletableFuture::<ClientToNodeConnection>completedFuture)
         .orElseGet(() -> CompletableFuture.failedFuture(new IOException("refused")));
   }
 
@@ -240,7 +240,7 @@ final class RemoteRpcClientTest {
     CompletionStage<Result<Done>> removed =
         port.askDirectory(r -> new DirServiceCommand.RemoveVolume("home", r));
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "another gateway is used",
         Duration.ofSeconds(50),
         () -> {
@@ -266,7 +266,8 @@ final class RemoteRpcClientTest {
     assertFails(usage(), Errno.EAGAIN, "cannot connect");
 
     a.isDead = false;
-    Eventually.holds("it reconnects", Duration.ofSeconds(50), () -> usage().equals(usageOf(a)));
+    TestConditionPoller.holds(
+        "it reconnects", Duration.ofSeconds(50), () -> usage().equals(usageOf(a)));
   }
 
   @Test

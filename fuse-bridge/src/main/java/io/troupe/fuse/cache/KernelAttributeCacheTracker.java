@@ -96,7 +96,7 @@ public final class KernelAttributeCacheTracker {
   private synchronized void track(long inode, long nanos, boolean isEntryReply) {
     long now = System.nanoTime();
     CacheEntry s = cached.computeIfAbsent(inode, i -> new CacheEntry(now));
-    s.untilNanos = now + Math.max(s.untilNanos - now, nanos + KernelCache.SLACK_NANOS);
+    s.untilNanos = now + Math.max(s.untilNanos - now, nanos + KernelCacheCoordinator.SLACK_NANOS);
     if (isEntryReply) {
       s.instantiatedByNanos = now + INSTANTIATION_NANOS;
     }

@@ -44,9 +44,10 @@ public final class KernelDentryCacheTracker {
   private final KernelNotifier notifier;
   private final KernelCacheTimeout maxTimeout;
   private final BooleanSupplier expiresNames;
-  private final DirectoryNameIndex directories;
+  private final KernelDirectoryNameIndex directories;
   private final KernelDentryRenamer renames;
-  private final NegativeEntryProbe probe = new NegativeEntryProbe(System.nanoTime());
+  private final NegativeDentryInvalidationProbe probe =
+      new NegativeDentryInvalidationProbe(System.nanoTime());
   private final Map<Long, CacheEntry> cached = new HashMap<>();
   private final long[] busyUntil = new long[1 << BUSY_BITS];
 
@@ -55,7 +56,7 @@ public final class KernelDentryCacheTracker {
       KernelNotifier notifier,
       KernelCacheTimeout maxTimeout,
       BooleanSupplier expiresNames,
-      DirectoryNameIndex directories,
+      KernelDirectoryNameIndex directories,
       KernelDentryRenamer renames) {
     this.delegations = delegations;
     this.notifier = notifier;
@@ -110,7 +111,7 @@ public final class KernelDentryCacheTracker {
    */
   public void resolved(long directory, Name name, long inode) {
     long cacheKey = DelegationCacheKeys.ofName(directory, name);
-    Optional<DirectoryNameIndex.Entry> known = directories.named(cacheKey);
+    Optional<KernelDirectoryNameIndex.Entry> known = directories.named(cacheKey);
     if (known.isPresent() && known.get().inode() != inode) {
       directories.take(cacheKey).ifPresent(entry -> follow(entry.inode()));
     }
@@ -144,7 +145,7 @@ public final class KernelDentryCacheTracker {
             directory,
             name,
             inode,
-            now + Math.max(remainingNanos, nanos + KernelCache.SLACK_NANOS)));
+            now + Math.max(remainingNanos, nanos + KernelCacheCoordinator.SLACK_NANOS)));
     return true;
   }
 
@@ -162,11 +163,12 @@ public final class KernelDentryCacheTracker {
   public Supplier<CompletableFuture<Void>> beforeRename(
       long directory, Name name, long newDirectory, Name newName) {
     probe.exists(DelegationCacheKeys.ofName(newDirectory, newName));
-    Optional<DirectoryNameIndex.Entry> moved =
+    Optional<KernelDirectoryNameIndex.Entry> moved =
         directories.named(DelegationCacheKeys.ofName(directory, name));
     Optional<CacheEntry> old = valid(directory, name);
     long inode = old.map(CacheEntry::inode).orElse(0L);
-    long until = old.map(CacheEntry::untilNanos).orElse(0L) - KernelCache.SLACK_NANOS / 2;
+    long until =
+        old.map(CacheEntry::untilNanos).orElse(0L) - KernelCacheCoordinator.SLACK_NANOS / 2;
     boolean isTracked =
         old.isPresent() && track(newDirectory, newName, inode, until - System.nanoTime());
     return () -> {
@@ -180,7 +182,7 @@ public final class KernelDentryCacheTracker {
       boolean expires = expiresNames.getAsBoolean();
       if (!expires && moved.isPresent()) {
         // Dropping the name would detach the mounts and working directories below it.
-        return KernelCache.completeBy(new CompletableFuture<>(), until);
+        return KernelCacheCoordinator.completeBy(new CompletableFuture<>(), until);
       }
       var unused =
           notifier.invalidateEntry(
@@ -231,7 +233,8 @@ public final class KernelDentryCacheTracker {
                 valid.stream().map(s -> drop(s, now)).toArray(CompletableFuture<?>[]::new))
             : new CompletableFuture<>();
     CompletableFuture<Void> invalid =
-        KernelCache.completeBy(dropped.copy(), now + remainingNanos).thenRun(() -> forget(valid));
+        KernelCacheCoordinator.completeBy(dropped.copy(), now + remainingNanos)
+            .thenRun(() -> forget(valid));
     if (moved.isEmpty()) {
       return invalid;
     }
@@ -242,7 +245,8 @@ public final class KernelDentryCacheTracker {
                     moved.stream().map(renames::follow).toArray(CompletableFuture<?>[]::new)));
     // A directory whose name was dropped has no path until it has been followed.
     return valid.stream().anyMatch(s -> moved.contains(s.inode()))
-        ? CompletableFuture.allOf(invalid, KernelCache.completeBy(followed, now + FOLLOW_NANOS))
+        ? CompletableFuture.allOf(
+            invalid, KernelCacheCoordinator.completeBy(followed, now + FOLLOW_NANOS))
         : invalid;
   }
 

@@ -44,7 +44,7 @@ public final class KernelDentryRenamer {
 
   private final InodeFileSystem fs;
   private final KernelNotifier notifier;
-  private final DirectoryNameIndex directories;
+  private final KernelDirectoryNameIndex directories;
   private final ThreadPoolExecutor worker =
       new ThreadPoolExecutor(
           0,
@@ -55,7 +55,8 @@ public final class KernelDentryRenamer {
           Thread.ofPlatform().daemon().name("fuse-renames").factory());
   private volatile Optional<Path> mountPoint = Optional.empty();
 
-  KernelDentryRenamer(InodeFileSystem fs, KernelNotifier notifier, DirectoryNameIndex directories) {
+  KernelDentryRenamer(
+      InodeFileSystem fs, KernelNotifier notifier, KernelDirectoryNameIndex directories) {
     this.fs = fs;
     this.notifier = notifier;
     this.directories = directories;
@@ -106,7 +107,7 @@ public final class KernelDentryRenamer {
     List<Name> names = new ArrayList<>();
     long at = inode;
     while (at != fs.root()) {
-      Optional<DirectoryNameIndex.Entry> entry = entryOf(at);
+      Optional<KernelDirectoryNameIndex.Entry> entry = entryOf(at);
       if (entry.isEmpty() || names.size() == MAX_DEPTH) {
         return Optional.empty();
       }
@@ -116,24 +117,24 @@ public final class KernelDentryRenamer {
     return Optional.of(names.reversed());
   }
 
-  private Optional<DirectoryNameIndex.Entry> entryOf(long inode) {
+  private Optional<KernelDirectoryNameIndex.Entry> entryOf(long inode) {
     return directories
         .of(inode)
         .filter(this::isCurrent)
         .or(() -> await(fs.readDirectory(inode, 0, 1)).flatMap(p -> search(p.parent(), inode)));
   }
 
-  private boolean isCurrent(DirectoryNameIndex.Entry e) {
+  private boolean isCurrent(KernelDirectoryNameIndex.Entry e) {
     return await(fs.lookup(e.parent(), e.name())).filter(a -> a.inode() == e.inode()).isPresent();
   }
 
-  private Optional<DirectoryNameIndex.Entry> search(long parent, long inode) {
+  private Optional<KernelDirectoryNameIndex.Entry> search(long parent, long inode) {
     long cookie = 0;
     for (int i = 0; i < MAX_PAGES; i++) {
       Optional<DirectoryPage> page = await(fs.readDirectory(parent, cookie, PAGE_ENTRIES));
       for (DirectoryEntry e : page.map(DirectoryPage::entries).orElse(List.of())) {
         if (e.attributes().inode() == inode) {
-          return Optional.of(new DirectoryNameIndex.Entry(parent, e.name(), inode));
+          return Optional.of(new KernelDirectoryNameIndex.Entry(parent, e.name(), inode));
         }
       }
       if (page.isEmpty() || page.get().last()) {

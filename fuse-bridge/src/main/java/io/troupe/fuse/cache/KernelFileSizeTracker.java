@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Linux discards a GETATTR reply if the inode was updated or invalidated since the request, or
  * if a write is extending it ({@code fuse_change_attributes}). stat(2) still returns the reply, but
  * lseek(2), read(2) and page faults use the old size. So the mount raises the kernel's size with a
- * notification before it reports a larger one. {@link KernelSizeLowerBound} decides when.
+ * notification before it reports a larger one. {@link KernelFileSizeLowerBound} decides when.
  * Thread-safe.
  */
 public final class KernelFileSizeTracker {
@@ -27,7 +27,7 @@ public final class KernelFileSizeTracker {
 
   /** Guarded by its own monitor, except {@code references}, which the map guards. */
   private static final class OpenFile {
-    final KernelSizeLowerBound bound = new KernelSizeLowerBound();
+    final KernelFileSizeLowerBound bound = new KernelFileSizeLowerBound();
 
     /** Handles and pending raises. A truncate after the last close still has to cancel a raise. */
     int references;
@@ -68,7 +68,7 @@ public final class KernelFileSizeTracker {
     files.computeIfPresent(inode, (i, file) -> --file.references == 0 ? null : file);
   }
 
-  /** See {@link KernelSizeLowerBound#written}. */
+  /** See {@link KernelFileSizeLowerBound#written}. */
   public void written(long inode, int thread, long offset, long end, boolean isCached) {
     OpenFile file = files.get(inode);
     if (file != null) {
@@ -78,7 +78,7 @@ public final class KernelFileSizeTracker {
     }
   }
 
-  /** See {@link KernelSizeLowerBound#limitEntries}. */
+  /** See {@link KernelFileSizeLowerBound#limitEntries}. */
   public void limitEntries(long inode, long sizeBytes) {
     OpenFile file = files.get(inode);
     if (file != null) {
@@ -157,7 +157,7 @@ public final class KernelFileSizeTracker {
   }
 
   private CompletionStage<Void> run(long inode, OpenFile file) {
-    KernelSizeLowerBound.Raise raise;
+    KernelFileSizeLowerBound.Raise raise;
     synchronized (file) {
       file.isRaiseQueued = false;
       raise = file.bound.nextRaise();
@@ -176,7 +176,7 @@ public final class KernelFileSizeTracker {
             });
   }
 
-  private static long begin(OpenFile file, KernelSizeLowerBound.Raise raise) {
+  private static long begin(OpenFile file, KernelFileSizeLowerBound.Raise raise) {
     synchronized (file) {
       return file.bound.begin(raise);
     }
@@ -185,6 +185,6 @@ public final class KernelFileSizeTracker {
   private static CompletionStage<Void> bounded(CompletableFuture<Void> raise) {
     return raise.isDone()
         ? DONE
-        : KernelCache.completeBy(raise.copy(), System.nanoTime() + WAIT_NANOS);
+        : KernelCacheCoordinator.completeBy(raise.copy(), System.nanoTime() + WAIT_NANOS);
   }
 }

@@ -146,7 +146,7 @@ public final class KernelPageCacheTracker {
     }
     if (awaited.isPresent()) {
       var unused =
-          KernelCache.completeBy(
+          KernelCacheCoordinator.completeBy(
               awaited.get(), System.nanoTime() + (writes > 0 ? 0 : READ_WAIT_NANOS));
     }
     return request
@@ -173,7 +173,7 @@ public final class KernelPageCacheTracker {
       file.uncachedFrom = offset;
     }
     drops.drop(inode, offset);
-    return KernelCache.completeBy(
+    return KernelCacheCoordinator.completeBy(
         drops.whenDropped(inode).toCompletableFuture().copy(), System.nanoTime() + MAX_WAIT_NANOS);
   }
 
@@ -203,6 +203,6 @@ public final class KernelPageCacheTracker {
       // A request that blocks this drop also blocks the earlier one, so end both waits together.
       var ignored = dropped.thenRun(() -> before.get().complete(null));
     }
-    return Optional.of(KernelCache.completeBy(dropped, System.nanoTime() + waitNanos));
+    return Optional.of(KernelCacheCoordinator.completeBy(dropped, System.nanoTime() + waitNanos));
   }
 }

@@ -4,7 +4,7 @@ import io.troupe.fuse.protocol.FuseForgetRequest;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** BATCH_FORGET: {@link FuseForgetHandler} of many inodes. */
-final class FuseBatchForgetHandler implements FuseOperation {
+final class FuseBatchForgetHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseBatchForgetHandler(FuseSession session) {

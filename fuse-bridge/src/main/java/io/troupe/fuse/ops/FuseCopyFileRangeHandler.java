@@ -9,7 +9,7 @@ import io.troupe.fuse.transport.FuseRequest;
  * COPY_FILE_RANGE: a server-side copy. After EOPNOTSUPP, the kernel falls back to reads and writes
  * for that call only.
  */
-final class FuseCopyFileRangeHandler implements FuseOperation {
+final class FuseCopyFileRangeHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseCopyFileRangeHandler(FuseSession session) {

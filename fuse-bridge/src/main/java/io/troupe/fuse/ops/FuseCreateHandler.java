@@ -12,15 +12,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** CREATE: atomically opens a regular file, creating it if it does not exist. */
-final class FuseCreateHandler implements FuseOperation {
+final class FuseCreateHandler implements FuseOpcodeHandler {
   private static final int ROOT = 0;
 
   private final FuseSession session;
-  private final FileOpenSteps fileOpenSupport;
+  private final FuseOpenCreateSteps fileOpenSupport;
 
   FuseCreateHandler(FuseSession session) {
     this.session = session;
-    fileOpenSupport = new FileOpenSteps(session);
+    fileOpenSupport = new FuseOpenCreateSteps(session);
   }
 
   @Override

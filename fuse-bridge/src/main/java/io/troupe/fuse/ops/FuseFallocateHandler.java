@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
  * write a byte to each block, one request at a time. No space is reserved, so a zeroed range is a
  * hole.
  */
-final class FuseFallocateHandler implements FuseOperation {
+final class FuseFallocateHandler implements FuseOpcodeHandler {
   private static final int ROOT = 0;
   private static final int ZEROING_FLAGS =
       FuseFallocateRequest.PUNCH_HOLE | FuseFallocateRequest.ZERO_RANGE;

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** FLUSH: close(2) of a descriptor; its data is synced as the volume's durability requires. */
-final class FuseFlushHandler implements FuseOperation {
+final class FuseFlushHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseFlushHandler(FuseSession session) {

@@ -3,7 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** FSYNCDIR: fsync(2) of a directory. */
-final class FuseFsyncDirHandler implements FuseOperation {
+final class FuseFsyncDirHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseFsyncDirHandler(FuseSession session) {

@@ -4,7 +4,7 @@ import io.troupe.fuse.protocol.FuseFileHandleRequest;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** FSYNC: fsync(2) and fdatasync(2) of a file. */
-final class FuseFsyncHandler implements FuseOperation {
+final class FuseFsyncHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseFsyncHandler(FuseSession session) {

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** GETATTR and STATX: attributes of an inode. */
-final class FuseGetAttrHandler implements FuseOperation {
+final class FuseGetAttrHandler implements FuseOpcodeHandler {
   private final FuseSession session;
   private final FuseReplyWriter.AttributeFormat form;
   private final FuseReplySender<Attributes> attributes;

@@ -8,7 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
 /** GETLK: finds a lock that conflicts with the given one. */
-final class FuseGetLockHandler implements FuseOperation {
+final class FuseGetLockHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseGetLockHandler(FuseSession session) {

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** GETXATTR: an extended attribute, or its size. */
-final class FuseGetXattrHandler implements FuseOperation {
+final class FuseGetXattrHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseGetXattrHandler(FuseSession session) {
@@ -34,7 +34,7 @@ final class FuseGetXattrHandler implements FuseOperation {
           .ifPresentOrElse(
               text -> FuseReplyWriter.xattr(r, text.getBytes(StandardCharsets.UTF_8), capacity),
               () -> r.fail(Errno.ENODATA));
-    } else if (name.equals(RecentlyCreatedFileCache.CAPABILITIES)
+    } else if (name.equals(NegativeCapabilityXattrCache.CAPABILITIES)
         && !session.kernel().isCoherent()
         && session.createdFiles().hasNoCapabilities(r.nodeId())) {
       r.fail(Errno.ENODATA);

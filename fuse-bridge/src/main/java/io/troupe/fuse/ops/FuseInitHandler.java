@@ -10,7 +10,7 @@ import io.troupe.fuse.transport.FuseRequestPool;
 import java.util.Optional;
 
 /** INIT: the first request of a mount; kernel and server agree on version, flags and sizes. */
-final class FuseInitHandler implements FuseOperation {
+final class FuseInitHandler implements FuseOpcodeHandler {
   private static final int MAJOR = 7;
 
   /** The version whose layouts we write. */

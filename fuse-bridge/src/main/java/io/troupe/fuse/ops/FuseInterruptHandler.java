@@ -9,7 +9,7 @@ import io.troupe.fuse.transport.FuseRequest;
  * undone, and programs do not expect EINTR from files. (SA_RESTART would not help, because the
  * kernel passes the error number on unchanged.)
  */
-final class FuseInterruptHandler implements FuseOperation {
+final class FuseInterruptHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseInterruptHandler(FuseSession session) {

@@ -7,7 +7,7 @@ import io.troupe.fuse.transport.FuseReplySender;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** LINK: creates a hard link. */
-final class FuseLinkHandler implements FuseOperation {
+final class FuseLinkHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseLinkHandler(FuseSession session) {

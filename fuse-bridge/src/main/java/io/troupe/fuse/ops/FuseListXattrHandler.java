@@ -7,7 +7,7 @@ import io.troupe.fuse.transport.FuseRequest;
 import java.util.List;
 
 /** LISTXATTR: names of extended attributes, or the size of the list. */
-final class FuseListXattrHandler implements FuseOperation {
+final class FuseListXattrHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseListXattrHandler(FuseSession session) {

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** LOOKUP: resolves a name in a directory. */
-final class FuseLookupHandler implements FuseOperation {
+final class FuseLookupHandler implements FuseOpcodeHandler {
   private static final Name SELF = Name.of(".");
 
   private final FuseSession session;

@@ -5,7 +5,7 @@ import io.troupe.fuse.protocol.FuseMkdirRequest;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** MKDIR: creates a directory. */
-final class FuseMkDirHandler implements FuseOperation {
+final class FuseMkDirHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseMkDirHandler(FuseSession session) {

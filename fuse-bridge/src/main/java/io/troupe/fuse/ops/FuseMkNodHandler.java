@@ -5,7 +5,7 @@ import io.troupe.fuse.protocol.FuseMknodRequest;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** MKNOD: creates a FIFO, socket, device node or regular file, without opening it. */
-final class FuseMkNodHandler implements FuseOperation {
+final class FuseMkNodHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseMkNodHandler(FuseSession session) {

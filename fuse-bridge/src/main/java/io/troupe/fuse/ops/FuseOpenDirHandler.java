@@ -8,7 +8,7 @@ import io.troupe.fuse.protocol.FuseOpenReply;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** OPENDIR: keeps no state, because listings resume from cookies. */
-final class FuseOpenDirHandler implements FuseOperation {
+final class FuseOpenDirHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseOpenDirHandler(FuseSession session) {

@@ -14,13 +14,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** OPEN: opens a regular file, and truncates it in the same request for O_TRUNC. */
-final class FuseOpenHandler implements FuseOperation {
+final class FuseOpenHandler implements FuseOpcodeHandler {
   private final FuseSession session;
-  private final FileOpenSteps fileOpenSupport;
+  private final FuseOpenCreateSteps fileOpenSupport;
 
   FuseOpenHandler(FuseSession session) {
     this.session = session;
-    fileOpenSupport = new FileOpenSteps(session);
+    fileOpenSupport = new FuseOpenCreateSteps(session);
   }
 
   @Override

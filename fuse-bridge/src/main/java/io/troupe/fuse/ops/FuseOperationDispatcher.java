@@ -8,7 +8,7 @@ import io.troupe.fuse.protocol.FuseInitRequest;
 import io.troupe.fuse.protocol.FuseOpcode;
 import io.troupe.fuse.protocol.RootInodeMapping;
 import io.troupe.fuse.takeover.HandoverHandleTable;
-import io.troupe.fuse.takeover.HandoverState;
+import io.troupe.fuse.takeover.MountHandoverState;
 import io.troupe.fuse.takeover.RemountProtocol;
 import io.troupe.fuse.transport.FuseChannel;
 import io.troupe.fuse.transport.FuseRequest;
@@ -36,7 +36,8 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
   private final FuseInitHandler init;
   private final long root;
   private final KilledCallerWatchdog killed = new KilledCallerWatchdog();
-  private final @Nullable FuseOperation[] table = new @Nullable FuseOperation[FuseOpcode.LIMIT];
+  private final @Nullable FuseOpcodeHandler[] table =
+      new @Nullable FuseOpcodeHandler[FuseOpcode.LIMIT];
 
   /**
    * Serves a file system.
@@ -104,11 +105,11 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
   @Override
   public void handle(FuseRequest r) {
     int opcode = r.opcode();
-    FuseOperation operation = opcode > 0 && opcode < table.length ? table[opcode] : null;
+    FuseOpcodeHandler operation = opcode > 0 && opcode < table.length ? table[opcode] : null;
     if (operation == null) {
       r.fail(Errno.ENOSYS);
     } else if (r.targetsFirstRoot() && session.notifier().roots() == RootInodeMapping.TWO) {
-      new HiddenRootHandler().handle(r);
+      new HiddenMountRootHandler().handle(r);
     } else {
       r.onStale(staleListener);
       r.setRootInode(root);
@@ -143,13 +144,14 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
   }
 
   /** Starts recording the state that the next process needs. */
-  public void recordHandoverState(HandoverState state) {
+  public void recordHandoverState(MountHandoverState state) {
     session.handover().begin(state);
     session.removed().recordTo(state.removals());
   }
 
   /** Restores the previous process's state and continues recording. Must be called first. */
-  public void takeOver(HandoverState state, Duration cachesExpireIn) throws InterruptedException {
+  public void takeOver(MountHandoverState state, Duration cachesExpireIn)
+      throws InterruptedException {
     setRoots(state.mount().rootInodeMapping());
     init.restore(state.mount().minor(), state.mount().flags());
     session.removed().recordTo(state.removals());

@@ -3,7 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** READDIR: names of a directory. */
-final class FuseReadDirHandler implements FuseOperation {
+final class FuseReadDirHandler implements FuseOpcodeHandler {
   private final DirectoryListingWriter readDirHandler;
 
   FuseReadDirHandler(FuseSession session) {

@@ -7,7 +7,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Objects;
 
 /** READ: reads directly into the reply buffer. */
-final class FuseReadHandler implements FuseOperation {
+final class FuseReadHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseReadHandler(FuseSession session) {

@@ -3,7 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** READLINK: the target of a symbolic link. */
-final class FuseReadLinkHandler implements FuseOperation {
+final class FuseReadLinkHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseReadLinkHandler(FuseSession session) {

@@ -4,7 +4,7 @@ import io.troupe.fuse.protocol.FuseFileHandleRequest;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** RELEASE: the last reference to a handle is gone. No application sees the result. */
-final class FuseReleaseHandler implements FuseOperation {
+final class FuseReleaseHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseReleaseHandler(FuseSession session) {

@@ -3,7 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** REMOVEXATTR: removes an extended attribute. */
-final class FuseRemoveXattrHandler implements FuseOperation {
+final class FuseRemoveXattrHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseRemoveXattrHandler(FuseSession session) {

@@ -6,7 +6,7 @@ import io.troupe.fuse.protocol.FuseRenameRequest;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** RENAME2: with the flags of renameat2(2). */
-final class FuseRename2Handler implements FuseOperation {
+final class FuseRename2Handler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseRename2Handler(FuseSession session) {

@@ -1,6 +1,6 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** RENAME: without flags. */
-final class FuseRenameHandler implements FuseOperation {
+final class FuseRenameHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseRenameHandler(FuseSession session) {
@@ -44,7 +44,7 @@ final class FuseRenameHandler implements FuseOperation {
               return CompletableFuture.completedFuture(null);
             };
     CompletionStage<Result<Done>> renamed =
-        AsyncResults.then(
+        AsyncResultCombinators.then(
             entryRemovalSupport.staleIfDirectoryGone(
                 r.nodeId(), session.fs().rename(r.nodeId(), name, newParent, newName, mode)),
             done -> forward.get().thenCombine(reverse.get(), (first, second) -> Result.ok(done)));

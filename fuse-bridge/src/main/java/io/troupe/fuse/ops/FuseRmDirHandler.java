@@ -4,7 +4,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** RMDIR: removes an empty directory. */
-final class FuseRmDirHandler implements FuseOperation {
+final class FuseRmDirHandler implements FuseOpcodeHandler {
   private final FuseSession session;
   private final DentryRemovalSteps entryRemovalSupport;
 

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** LSEEK: finds the next hole or data, which lets cp(1) and others skip holes. */
-final class FuseSeekHandler implements FuseOperation {
+final class FuseSeekHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseSeekHandler(FuseSession session) {

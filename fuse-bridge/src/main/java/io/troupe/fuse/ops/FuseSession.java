@@ -1,11 +1,11 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.fuse.cache.KernelCache;
+import io.troupe.fuse.cache.KernelCacheCoordinator;
 import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.fs.InodeFileSystem;
@@ -25,12 +25,12 @@ final class FuseSession {
   private final InstantSource clock;
   private final FuseHandleTable handles = new FuseHandleTable();
   private final PageCacheRevalidator pages = new PageCacheRevalidator();
-  private final ReportedAttributeCache attributes = new ReportedAttributeCache();
-  private final ReportedEntryCache names = new ReportedEntryCache();
+  private final KernelReportedAttributeCache attributes = new KernelReportedAttributeCache();
+  private final KernelReportedDentryCache names = new KernelReportedDentryCache();
   private final RemovedInodeCache removed = new RemovedInodeCache();
-  private final StaleOpenDetector staleOpenDetector = new StaleOpenDetector();
-  private final AppendSequencer appends =
-      new AppendSequencer(
+  private final StaleDentryOpenDetector staleOpenDetector = new StaleDentryOpenDetector();
+  private final DirectIoAppendSequencer appends =
+      new DirectIoAppendSequencer(
           (delay, task) ->
               CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS)
                   .execute(task));
@@ -39,11 +39,11 @@ final class FuseSession {
   private final AllocatedSizeCache allocatedSizes;
   private final KernelNotifier notifier = new KernelNotifier();
   private final PageCacheInvalidator pageInvalidator = new PageCacheInvalidator(notifier);
-  private final KernelCache kernel;
-  private final FuseLockHandler locking;
+  private final KernelCacheCoordinator kernel;
+  private final FuseFileLockCoordinator locking;
   private final FuseInitHandler init;
   private final HandoverStateRecorder handover;
-  private final RecentlyCreatedFileCache createdFiles;
+  private final NegativeCapabilityXattrCache createdFiles;
   private final NegativeAclCache negativeAcls;
 
   FuseSession(
@@ -57,7 +57,7 @@ final class FuseSession {
     this.init = new FuseInitHandler(cachePolicy);
     this.clock = clock;
     this.kernel =
-        new KernelCache(
+        new KernelCacheCoordinator(
             fs,
             notifier,
             pageInvalidator,
@@ -68,8 +68,8 @@ final class FuseSession {
     this.allocatedSizes = new AllocatedSizeCache(fs, clock);
     this.preopener = new EstaleRetryPreopener(fs, delayed);
     this.accessTimeUpdater = new AccessTimeUpdater(fs, clock, delayed, setsAccessTimes);
-    this.locking = new FuseLockHandler(fs.locks(), handover, pageInvalidator);
-    this.createdFiles = new RecentlyCreatedFileCache(clock, cachePolicy.attributes());
+    this.locking = new FuseFileLockCoordinator(fs.locks(), handover, pageInvalidator);
+    this.createdFiles = new NegativeCapabilityXattrCache(clock, cachePolicy.attributes());
     this.negativeAcls = new NegativeAclCache(clock);
   }
 
@@ -102,7 +102,7 @@ final class FuseSession {
     return pages;
   }
 
-  ReportedAttributeCache attributes() {
+  KernelReportedAttributeCache attributes() {
     return attributes;
   }
 
@@ -133,7 +133,7 @@ final class FuseSession {
     return allocatedSizes;
   }
 
-  FuseLockHandler locking() {
+  FuseFileLockCoordinator locking() {
     return locking;
   }
 
@@ -141,7 +141,7 @@ final class FuseSession {
     return notifier;
   }
 
-  KernelCache kernel() {
+  KernelCacheCoordinator kernel() {
     return kernel;
   }
 
@@ -157,7 +157,7 @@ final class FuseSession {
 
   /** Completes when the kernel may be given the result of a truncate or attribute change. */
   CompletionStage<Result<Attributes>> changed(CompletionStage<Result<Attributes>> change) {
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         change, a -> kernel.sizes().changed(a).thenApply(none -> Result.ok(a)));
   }
 
@@ -169,7 +169,7 @@ final class FuseSession {
     return IdempotencyRecord.NONE.by(uid).during(() -> fs.setAttributes(inode, change));
   }
 
-  AppendSequencer appends() {
+  DirectIoAppendSequencer appends() {
     return appends;
   }
 
@@ -177,7 +177,7 @@ final class FuseSession {
     return pageInvalidator;
   }
 
-  ReportedEntryCache names() {
+  KernelReportedDentryCache names() {
     return names;
   }
 
@@ -195,7 +195,7 @@ final class FuseSession {
         && !staleOpenDetector.wasRefused(thread, file.inode());
   }
 
-  RecentlyCreatedFileCache createdFiles() {
+  NegativeCapabilityXattrCache createdFiles() {
     return createdFiles;
   }
 

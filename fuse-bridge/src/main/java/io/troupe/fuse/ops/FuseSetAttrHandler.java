@@ -1,6 +1,6 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** SETATTR: chmod, chown, truncate, utimensat. */
-final class FuseSetAttrHandler implements FuseOperation {
+final class FuseSetAttrHandler implements FuseOpcodeHandler {
   private static final int CHANGES =
       FuseSetAttrRequest.MODE
           | FuseSetAttrRequest.UID
@@ -69,9 +69,10 @@ final class FuseSetAttrHandler implements FuseOperation {
       if ((valid & CHANGES) != 0) {
         AttributeChange change = change(m, body, valid, clearsSetGid);
         truncated =
-            AsyncResults.then(truncated, a -> session.setAttributesAs(caller.uid(), inode, change));
+            AsyncResultCombinators.then(
+                truncated, a -> session.setAttributesAs(caller.uid(), inode, change));
       } else if (killsPrivileges) {
-        truncated = AsyncResults.then(truncated, a -> clearPrivileges(a, caller));
+        truncated = AsyncResultCombinators.then(truncated, a -> clearPrivileges(a, caller));
       }
       return truncated;
     }
@@ -87,7 +88,8 @@ final class FuseSetAttrHandler implements FuseOperation {
                       .withFallback(inode, changed, removedInode -> change(removedInode, change)));
     }
     // chown(2) with both ids -1 still clears setuid and setgid.
-    return AsyncResults.then(session.fs().getAttributes(inode), a -> clearPrivileges(a, caller))
+    return AsyncResultCombinators.then(
+            session.fs().getAttributes(inode), a -> clearPrivileges(a, caller))
         .thenApply(found -> session.removed().withFallback(inode, found, Result::ok));
   }
 
@@ -98,7 +100,7 @@ final class FuseSetAttrHandler implements FuseOperation {
 
   /**
    * Truncates the file, unless the kernel has reached it through a name that another mount has
-   * replaced. See {@link StaleOpenDetector}.
+   * replaced. See {@link StaleDentryOpenDetector}.
    */
   private CompletionStage<Result<Attributes>> truncate(FuseRequest r, long size, boolean byHandle) {
     long inode = r.nodeId();
@@ -122,7 +124,7 @@ final class FuseSetAttrHandler implements FuseOperation {
       Attributes a, SetGidClearingPolicy caller) {
     return FuseRequestArguments.isPrivileged(a.mode())
         ? session.setAttributesAs(caller.uid(), a.inode(), caller.privilegeChange(a))
-        : AsyncResults.ok(a);
+        : AsyncResultCombinators.ok(a);
   }
 
   private AttributeChange change(MemorySegment m, long body, int valid, boolean clearsSetGid) {

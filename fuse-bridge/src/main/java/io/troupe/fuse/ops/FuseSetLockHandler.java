@@ -8,7 +8,7 @@ import io.troupe.fuse.transport.FuseRequest;
 import java.lang.foreign.MemorySegment;
 
 /** SETLK and SETLKW: acquires or releases a lock. SETLKW blocks while there is a conflict. */
-final class FuseSetLockHandler implements FuseOperation {
+final class FuseSetLockHandler implements FuseOpcodeHandler {
   private final FuseSession session;
   private final boolean waits;
 

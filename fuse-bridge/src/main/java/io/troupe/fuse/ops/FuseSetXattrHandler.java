@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** SETXATTR: sets an extended attribute. */
-final class FuseSetXattrHandler implements FuseOperation {
+final class FuseSetXattrHandler implements FuseOpcodeHandler {
   private final FuseSession session;
   private final FuseInitHandler init;
 

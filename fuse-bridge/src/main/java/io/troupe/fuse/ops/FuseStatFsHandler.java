@@ -5,7 +5,7 @@ import io.troupe.fuse.transport.FuseRequest;
 import io.troupe.gateway.fs.VolumeStatistics;
 
 /** STATFS: the statistics that df(1) shows. */
-final class FuseStatFsHandler implements FuseOperation {
+final class FuseStatFsHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseStatFsHandler(FuseSession session) {

@@ -5,7 +5,7 @@ import io.troupe.fuse.protocol.CStringReader;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** SYMLINK: creates a symbolic link. The name comes first, the target second. */
-final class FuseSymlinkHandler implements FuseOperation {
+final class FuseSymlinkHandler implements FuseOpcodeHandler {
   private final FuseSession session;
 
   FuseSymlinkHandler(FuseSession session) {

@@ -9,13 +9,13 @@ import io.troupe.fuse.transport.FuseRequest;
  * TMPFILE: creates and opens an unnamed regular file, for O_TMPFILE. Its last close deletes it
  * unless LINK has given it a name.
  */
-final class FuseTmpFileHandler implements FuseOperation {
+final class FuseTmpFileHandler implements FuseOpcodeHandler {
   private final FuseSession session;
-  private final FileOpenSteps fileOpenSupport;
+  private final FuseOpenCreateSteps fileOpenSupport;
 
   FuseTmpFileHandler(FuseSession session) {
     this.session = session;
-    fileOpenSupport = new FileOpenSteps(session);
+    fileOpenSupport = new FuseOpenCreateSteps(session);
   }
 
   @Override

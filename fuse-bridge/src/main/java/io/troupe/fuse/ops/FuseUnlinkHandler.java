@@ -4,7 +4,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.fuse.transport.FuseRequest;
 
 /** UNLINK: removes a name that does not refer to a directory. */
-final class FuseUnlinkHandler implements FuseOperation {
+final class FuseUnlinkHandler implements FuseOpcodeHandler {
   private final FuseSession session;
   private final DentryRemovalSteps entryRemovalSupport;
 

@@ -1,6 +1,6 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -13,13 +13,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** WRITE: writes directly from the request buffer. */
-final class FuseWriteHandler implements FuseOperation {
+final class FuseWriteHandler implements FuseOpcodeHandler {
   private final FuseSession session;
-  private final DirectIoWriteHandler direct;
+  private final DirectIoWriteSideEffects direct;
 
   FuseWriteHandler(FuseSession session) {
     this.session = session;
-    direct = new DirectIoWriteHandler(session);
+    direct = new DirectIoWriteSideEffects(session);
   }
 
   @Override
@@ -67,7 +67,7 @@ final class FuseWriteHandler implements FuseOperation {
     if (!FuseWriteRequest.hasDirectFlag(m, r.body())) {
       return append.get();
     }
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         IdempotencyRecord.NONE.during(() -> session.fs().getAttributes(r.nodeId())),
         file -> session.appends().inOrder(handle, file, offset, (int) source.byteSize(), append));
   }
@@ -87,7 +87,7 @@ final class FuseWriteHandler implements FuseOperation {
       return write.get();
     }
     AttributeChange change = AttributeChange.NONE.withClearSetGid();
-    return AsyncResults.then(
+    return AsyncResultCombinators.then(
         session.setAttributesAs(r.uid(), r.nodeId(), change), a -> write.get());
   }
 

@@ -11,7 +11,7 @@ import io.troupe.fuse.protocol.FuseSetAttrRequest;
 import io.troupe.fuse.protocol.FuseWriteRequest;
 import io.troupe.fuse.takeover.HandoverHandleTable;
 import io.troupe.fuse.takeover.HandoverRequestTable;
-import io.troupe.fuse.takeover.HandoverState;
+import io.troupe.fuse.takeover.MountHandoverState;
 import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.fuse.takeover.RemountProtocol;
 import io.troupe.fuse.transport.FuseRequest;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 final class HandoverStateRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(HandoverStateRecorder.class);
 
-  private record Target(HandoverState state, Succession client) {}
+  private record Target(MountHandoverState state, Succession client) {}
 
   private final InodeFileSystem fs;
   private volatile Optional<Target> target = Optional.empty();
@@ -51,12 +51,12 @@ final class HandoverStateRecorder {
   }
 
   /** Starts recording. Must be called before the first request. */
-  void begin(HandoverState state) {
+  void begin(MountHandoverState state) {
     fs.succession().orElseThrow().logUnsyncedIn(state.unsynced(), List.of());
     recordTo(state);
   }
 
-  private void recordTo(HandoverState state) {
+  private void recordTo(MountHandoverState state) {
     Succession client = fs.succession().orElseThrow();
     state.identity(client.identity());
     client.onRollback(state.handles()::rollBack);
@@ -66,7 +66,7 @@ final class HandoverStateRecorder {
   /**
    * Restores the previous process's state and starts recording. Returns the kernel's open handles.
    */
-  List<HandoverHandleTable.Handle> takeOver(HandoverState state, Duration cachesExpireIn)
+  List<HandoverHandleTable.Handle> takeOver(MountHandoverState state, Duration cachesExpireIn)
       throws InterruptedException {
     List<HandoverHandleTable.Handle> handles = state.handles().all();
     List<Succession.Inherited> files =
@@ -89,7 +89,7 @@ final class HandoverStateRecorder {
    * Runs a request. A non-idempotent request takes effect once, however often the kernel resends
    * it.
    */
-  void handle(FuseRequest r, FuseOperation operation) {
+  void handle(FuseRequest r, FuseOpcodeHandler operation) {
     boolean needsDeduplication = needsDeduplication(r);
     if (!needsDeduplication
         && r.opcode() != FuseOpcode.SETATTR

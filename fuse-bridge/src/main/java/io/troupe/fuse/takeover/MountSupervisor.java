@@ -1,6 +1,6 @@
 package io.troupe.fuse.takeover;
 
-import io.troupe.fuse.libc.MemoryFile;
+import io.troupe.fuse.libc.MemfdFile;
 import io.troupe.fuse.mount.MountException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,10 +16,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The supervisor of a mount: a shell that waits for the death of this process, and then starts the
- * {@link MountRestartCommand}. That gets an {@link HandoverDescriptors}, and kills the shell when
- * it serves.
+ * {@link MountRestartCommandLine}. That gets a {@link HandoverFileDescriptors}, and kills the shell
+ * when it serves.
  *
- * <p>A {@link SpareMountProcess} gets the first chance, under the same time limit.
+ * <p>A {@link StandbyMountLauncher} gets the first chance, under the same time limit.
  *
  * <p>An attempt that exceeds its time limit is killed, and the next gets twice as long. The shell
  * retries indefinitely after a kill or a {@link MountRestartAttempt#TEMPORARY_FAILURE}, and gives
@@ -95,23 +95,23 @@ public final class MountSupervisor implements AutoCloseable {
       quit
       """;
 
-  private final HandoverState.MountParameters mount;
+  private final MountHandoverState.MountParameters mount;
   private final List<Integer> inherited;
-  private final MountRestartCommand mountRestartCommand;
+  private final MountRestartCommandLine mountRestartCommand;
 
-  /** See {@link RemountStandby}. */
-  private final MemoryFile handover = MemoryFile.of("troupe-handover", new byte[0]);
+  /** See {@link StandbyMountProcess}. */
+  private final MemfdFile handover = MemfdFile.of("troupe-handover", new byte[0]);
 
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final SpareMountProcess spare =
-      new SpareMountProcess(handover, () -> launch(RemountStandby.SPARE));
+  private final StandbyMountLauncher spare =
+      new StandbyMountLauncher(handover, () -> launch(StandbyMountProcess.SPARE));
   private ParentWatchingProcess shell;
   private boolean isRemounting;
 
   private MountSupervisor(
-      HandoverState.MountParameters mount,
+      MountHandoverState.MountParameters mount,
       List<Integer> inherited,
-      MountRestartCommand mountRestartCommand)
+      MountRestartCommandLine mountRestartCommand)
       throws IOException {
     this.mount = mount;
     this.inherited = inherited;
@@ -120,15 +120,15 @@ public final class MountSupervisor implements AutoCloseable {
   }
 
   /** Starts a supervisor that only cleans up, for a mount that ends with this process. */
-  public static MountSupervisor start(HandoverState.MountParameters mount) throws IOException {
-    return new MountSupervisor(mount, List.of(), MountRestartCommand.NONE);
+  public static MountSupervisor start(MountHandoverState.MountParameters mount) throws IOException {
+    return new MountSupervisor(mount, List.of(), MountRestartCommandLine.NONE);
   }
 
   /**
    * Starts a supervisor for a mount that outlives this process, and kills the previous supervisor.
    */
   public static MountSupervisor start(
-      HandoverDescriptors handoverDescriptors, MountRestartCommand mountRestartCommand)
+      HandoverFileDescriptors handoverDescriptors, MountRestartCommandLine mountRestartCommand)
       throws IOException {
     previous().ifPresent(ProcessHandle::destroyForcibly);
     MountSupervisor supervisor =
@@ -141,7 +141,7 @@ public final class MountSupervisor implements AutoCloseable {
   }
 
   private static Optional<ProcessHandle> previous() throws IOException {
-    Optional<RemountStandby> standby = RemountStandby.ofThisProcess();
+    Optional<StandbyMountProcess> standby = StandbyMountProcess.ofThisProcess();
     return standby.isPresent()
         ? standby.get().supervisor()
         : ProcessHandle.current()
@@ -151,7 +151,7 @@ public final class MountSupervisor implements AutoCloseable {
 
   private ParentWatchingProcess startShell() throws IOException {
     Map<String, String> environment = mountRestartCommand.environment(mount.directory());
-    environment.put(HandoverDescriptors.VARIABLE, inheritedNumbers());
+    environment.put(HandoverFileDescriptors.VARIABLE, inheritedNumbers());
     List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "troupe-keeper"));
     Stream.of(
             ProcessHandle.current().pid(),
@@ -226,8 +226,9 @@ public final class MountSupervisor implements AutoCloseable {
   }
 
   /**
-   * Starts a {@link RemountStandby}, waits until it is connected, runs the preparation, and makes
-   * the standby the next process. The caller must then exit. One thread at a time may call this.
+   * Starts a {@link StandbyMountProcess}, waits until it is connected, runs the preparation, and
+   * makes the standby the next process. The caller must then exit. One thread at a time may call
+   * this.
    *
    * @param request the id of the remount
    * @throws IOException with one line for the user; this process remains the mount's server
@@ -237,7 +238,7 @@ public final class MountSupervisor implements AutoCloseable {
     ParentWatchingProcess standby = startStandby(request);
     boolean isCommitted = false;
     try {
-      long pid = RemountStandby.awaitReady(handover, standby, mountRestartCommand.timeout());
+      long pid = StandbyMountProcess.awaitReady(handover, standby, mountRestartCommand.timeout());
       preparation.run();
       commit(standby, pid);
       isCommitted = true;
@@ -264,8 +265,8 @@ public final class MountSupervisor implements AutoCloseable {
   private ParentWatchingProcess launch(String request) throws IOException {
     Map<String, String> environment = mountRestartCommand.environment(mount.directory());
     environment.put(
-        RemountStandby.VARIABLE,
-        new RemountStandby(handover, inheritedNumbers(), request).encode());
+        StandbyMountProcess.VARIABLE,
+        new StandbyMountProcess(handover, inheritedNumbers(), request).encode());
     return new ParentWatchingProcess(mountRestartCommand.command(), environment, descriptors());
   }
 
@@ -274,7 +275,7 @@ public final class MountSupervisor implements AutoCloseable {
     if (!standby.isAlive() || !restartShell()) {
       throw new MountException("the new process or the supervisor has died; see the mount's log");
     }
-    RemountStandby.promote(handover, pid, shell.pid());
+    StandbyMountProcess.promote(handover, pid, shell.pid());
   }
 
   private void requireOpen() throws MountException {

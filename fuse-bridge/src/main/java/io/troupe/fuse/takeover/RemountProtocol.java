@@ -25,7 +25,8 @@ public final class RemountProtocol {
 
   private final int owner;
   private final Function<String, CompletableFuture<String>> remount;
-  private String current = RemountStandby.ofThisProcess().map(RemountStandby::request).orElse("");
+  private String current =
+      StandbyMountProcess.ofThisProcess().map(StandbyMountProcess::request).orElse("");
   private CompletableFuture<String> outcome = CompletableFuture.completedFuture(DONE);
 
   /**

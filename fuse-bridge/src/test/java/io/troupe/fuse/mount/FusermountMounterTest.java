@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.fuse.transport.FuseDeviceChannel;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests unprivileged mounting with fusermount3, which also works for root. */
 @Timeout(30)
-@Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
+@RequiresTestPrerequisite({TestPrerequisite.FUSE_DEVICE, TestPrerequisite.FUSERMOUNT})
 class FusermountMounterTest {
   private static final MountOptions OPTIONS =
       new MountOptions(

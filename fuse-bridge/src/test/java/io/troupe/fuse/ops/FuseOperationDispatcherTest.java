@@ -2,7 +2,7 @@ package io.troupe.fuse.ops;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -332,7 +332,7 @@ class FuseOperationDispatcherTest {
               }
               return switch (method) {
                 case "truncate" -> delayed(memory.truncate((Long) a[0], (Long) a[1]));
-                case "setXattr" -> delayed(AsyncResults.ok(Done.DONE));
+                case "setXattr" -> delayed(AsyncResultCombinators.ok(Done.DONE));
                 default -> Optional.empty();
               };
             });

@@ -12,7 +12,7 @@ import io.troupe.fuse.protocol.FuseInvalidateInodeNotification;
 import io.troupe.fuse.protocol.FuseOpcode;
 import io.troupe.fuse.protocol.FuseSetAttrRequest;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -101,7 +101,7 @@ class StaleInodesTest {
     kernel.setCallerThread(4711);
 
     // The pre-opened handle expires after 500 ms, so a stalled attempt has to be repeated.
-    Eventually.holds(
+    TestConditionPoller.holds(
         "only the lookup opens the file",
         Duration.ofSeconds(15),
         () -> countOpensAfterEstale(file) == 1);

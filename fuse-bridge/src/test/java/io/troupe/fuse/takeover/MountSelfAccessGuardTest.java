@@ -26,8 +26,8 @@ final class MountSelfAccessGuardTest {
 
   @Test
   void aSuccessorSearchesNoProgramsInTheMount() {
-    MountRestartCommand mountRestartCommand =
-        new MountRestartCommand(
+    MountRestartCommandLine mountRestartCommand =
+        new MountRestartCommandLine(
             List.of(), Map.of("PATH", "/vol/bin:/usr/bin"), List.of(), Duration.ZERO, false);
 
     assertThat(mountRestartCommand.environment(Path.of("/vol")).get("PATH"))

@@ -30,7 +30,7 @@ final class MountSupervisorTest {
             "/bin/sh",
             "-c",
             "set -- $TROUPE_ATTEMPT; " + attempt);
-    builder.environment().put(HandoverDescriptors.VARIABLE, "3,4");
+    builder.environment().put(HandoverFileDescriptors.VARIABLE, "3,4");
     Process shell =
         builder.redirectErrorStream(true).redirectOutput(dir.resolve("out").toFile()).start();
     try {

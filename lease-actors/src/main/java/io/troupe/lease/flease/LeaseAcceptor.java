@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaseAcceptor {
   private final LeasedResourceId cell;
-  private final LeaseTiming timing;
+  private final LeaseTimingParameters timing;
   private final LeaseSafetyRules rules;
-  private final LeaseExpiry expiry;
+  private final LeaseExpiryChecker expiry;
   private final long muteUntil;
   private long view;
   private PaxosBallot promised = PaxosBallot.NONE;
@@ -41,7 +41,7 @@ final class LeaseAcceptor {
    */
   LeaseAcceptor(
       LeasedResourceId cell,
-      LeaseExpiry expiry,
+      LeaseExpiryChecker expiry,
       long view,
       MasterEpoch epoch,
       long muteUntil,

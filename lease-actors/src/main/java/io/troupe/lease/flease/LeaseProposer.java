@@ -4,8 +4,8 @@ import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.Lease;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseMessage;
-import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.PaxosBallot;
 import io.troupe.lease.flease.LeaseSafetyRules.Rule;
 import java.util.List;
@@ -25,12 +25,12 @@ final class LeaseProposer {
   private final LeasedResourceId cell;
   private final NodeId self;
   private final long incarnation;
-  private final LeaseTiming timing;
+  private final LeaseTimingParameters timing;
   private final LeaseSafetyRules rules;
-  private final LeaseExpiry expiry;
+  private final LeaseExpiryChecker expiry;
   private final LeaseAcceptor acceptor;
-  private final LeaseEffects effects;
-  private final LeaseParticipantView view;
+  private final LeaseStateMachineOutputs effects;
+  private final LeaseGroupMembership view;
   private final List<NodeId> members;
   private final int quorum;
 
@@ -62,10 +62,10 @@ final class LeaseProposer {
       LeasedResourceId cell,
       NodeId self,
       long incarnation,
-      LeaseExpiry expiry,
+      LeaseExpiryChecker expiry,
       LeaseAcceptor acceptor,
-      LeaseParticipantView view,
-      LeaseEffects effects) {
+      LeaseGroupMembership view,
+      LeaseStateMachineOutputs effects) {
     this.cell = cell;
     this.self = self;
     this.incarnation = incarnation;
@@ -85,14 +85,14 @@ final class LeaseProposer {
   }
 
   /** Whether the view is valid and includes the node. */
-  static boolean isMember(NodeId self, LeaseParticipantView view) {
+  static boolean isMember(NodeId self, LeaseGroupMembership view) {
     return view.members().isEmpty()
         || (view.members().contains(self)
             && view.members().size() <= MAX_MEMBERS
             && view.members().stream().distinct().count() == view.members().size());
   }
 
-  LeaseParticipantView view() {
+  LeaseGroupMembership view() {
     return view;
   }
 

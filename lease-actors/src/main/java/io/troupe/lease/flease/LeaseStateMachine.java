@@ -4,8 +4,8 @@ import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.Lease;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseMessage;
-import io.troupe.actors.lease.LeaseParticipantView;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -30,12 +30,12 @@ public final class LeaseStateMachine {
 
   private final NodeId self;
   private long incarnation;
-  private final LeaseTiming timing;
+  private final LeaseTimingParameters timing;
   private final LeaseSafetyRules rules;
-  private final LeaseExpiry expiry;
+  private final LeaseExpiryChecker expiry;
   private final LeaseResourceLimits limits;
   private final LeaseMessageOutbox outgoing;
-  private final LeaseEffects effects;
+  private final LeaseStateMachineOutputs effects;
   private final SplittableRandom random;
   private TimerWheel wheel;
   private final Map<LeasedResourceId, LeaseParticipantState> cells = new HashMap<>();
@@ -60,7 +60,7 @@ public final class LeaseStateMachine {
   public LeaseStateMachine(
       NodeId self,
       long incarnation,
-      LeaseTiming timing,
+      LeaseTimingParameters timing,
       LeaseResourceLimits limits,
       Consumer<LeaseEvent> events,
       long now) {
@@ -70,7 +70,7 @@ public final class LeaseStateMachine {
   LeaseStateMachine(
       NodeId self,
       long incarnation,
-      LeaseTiming timing,
+      LeaseTimingParameters timing,
       LeaseResourceLimits limits,
       LeaseSafetyRules rules,
       Consumer<LeaseEvent> events,
@@ -80,7 +80,7 @@ public final class LeaseStateMachine {
     this.timing = timing;
     this.limits = limits;
     this.rules = rules;
-    this.expiry = new LeaseExpiry(timing, rules);
+    this.expiry = new LeaseExpiryChecker(timing, rules);
     this.now = now;
     this.wheel = new TimerWheel(TICK, SLOTS, now);
     this.outgoing = new LeaseMessageOutbox(limits);
@@ -90,7 +90,7 @@ public final class LeaseStateMachine {
             : Long.MIN_VALUE;
     this.random = new SplittableRandom(incarnation);
     this.effects =
-        new LeaseEffects() {
+        new LeaseStateMachineOutputs() {
           @Override
           public void send(NodeId to, LeaseMessage message) {
             outgoing.add(to, message);
@@ -144,7 +144,7 @@ public final class LeaseStateMachine {
    *     #release}
    */
   public void acquire(
-      LeasedResourceId id, LeaseParticipantView view, long duration, boolean autoRenew, long at) {
+      LeasedResourceId id, LeaseGroupMembership view, long duration, boolean autoRenew, long at) {
     advanceTo(at);
     LeaseParticipantState cell = cells.get(id);
     if (cell == null) {

@@ -4,8 +4,8 @@ import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.Lease;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseMessage;
-import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.testkit.SimEventLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * bounded time and keep it.
  */
 final class LeaseSim {
-  static final LeaseTiming TIMING = new LeaseTiming(800_000, 60_000, 60_000, 3);
+  static final LeaseTimingParameters TIMING = new LeaseTimingParameters(800_000, 60_000, 60_000, 3);
   private static final LeaseResourceLimits LIMITS = new LeaseResourceLimits(10, 10, 100, 8);
   private static final long HOUR = 3_600_000_000L;
   private static final LeasedResourceId CELL = new LeasedResourceId("file/7");
@@ -64,9 +64,9 @@ final class LeaseSim {
     MasterEpoch epochOnDisk = MasterEpoch.NONE;
 
     /** The view that the node knows, which may be stale. */
-    LeaseParticipantView view;
+    LeaseGroupMembership view;
 
-    Node(int index, LeaseParticipantView view) {
+    Node(int index, LeaseGroupMembership view) {
       this.view = view;
       this.index = index;
       this.id = new NodeId(new UUID(0, index));
@@ -134,7 +134,7 @@ final class LeaseSim {
   private boolean quiet;
 
   // The current view, and the progress of a view change.
-  private LeaseParticipantView view;
+  private LeaseGroupMembership view;
   private boolean changing;
   private final List<NodeId> closers = new ArrayList<>();
   private long freeAt;
@@ -157,11 +157,11 @@ final class LeaseSim {
     this.rules = rules;
     int count = 3 + random.nextInt(3);
     this.partitioned = new boolean[count][count];
-    view = new LeaseParticipantView(1, List.of(new NodeId(new UUID(0, 0))));
+    view = new LeaseGroupMembership(1, List.of(new NodeId(new UUID(0, 0))));
     for (int i = 0; i < count; i++) {
       nodes.add(new Node(i, view));
     }
-    view = new LeaseParticipantView(1, randomMembers());
+    view = new LeaseGroupMembership(1, randomMembers());
     for (Node n : nodes) {
       n.offset = drift();
       n.view = view;
@@ -497,7 +497,7 @@ final class LeaseSim {
         flush(n);
       }
     } else if (events.epochMicros() + drift() > freeAt) {
-      view = new LeaseParticipantView(view.version() + 1, randomMembers());
+      view = new LeaseGroupMembership(view.version() + 1, randomMembers());
       changing = false;
     }
   }

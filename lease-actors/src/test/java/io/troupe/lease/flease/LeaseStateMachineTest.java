@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseMessage;
-import io.troupe.actors.lease.LeaseParticipantView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,13 +21,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests many cells on three nodes with instant message delivery and a shared clock. */
 final class LeaseStateMachineTest {
-  private static final LeaseTiming TIMING = new LeaseTiming(15_000_000, 500_000, 500_000, 3);
+  private static final LeaseTimingParameters TIMING =
+      new LeaseTimingParameters(15_000_000, 500_000, 500_000, 3);
   private static final LeaseResourceLimits LIMITS =
       new LeaseResourceLimits(20_000, 1000, 10_000, 100);
   private static final NodeId A = new NodeId(new UUID(0, 1));
   private static final NodeId B = new NodeId(new UUID(0, 2));
   private static final NodeId C = new NodeId(new UUID(0, 3));
-  private static final LeaseParticipantView VIEW = new LeaseParticipantView(1, List.of(A, B, C));
+  private static final LeaseGroupMembership VIEW = new LeaseGroupMembership(1, List.of(A, B, C));
   private static final long START = 1_000_000_000_000L;
 
   private final Map<NodeId, LeaseStateMachine> nodes = new HashMap<>();
@@ -245,7 +246,7 @@ final class LeaseStateMachineTest {
     for (int life = 0; life < 2; life++) {
       start(A, LIMITS);
       node(A).open(cell(1), 0, new MasterEpoch(7), now);
-      node(A).acquire(cell(1), LeaseParticipantView.ALONE, TIMING.maxLease(), false, now);
+      node(A).acquire(cell(1), LeaseGroupMembership.ALONE, TIMING.maxLease(), false, now);
 
       assertThat(eventsOf(A)).hasSize(1).first().isInstanceOf(LeaseEvent.Granted.class);
       assertThat(node(A).hasOutgoing()).isFalse();
@@ -264,7 +265,7 @@ final class LeaseStateMachineTest {
     hold(C, 1);
     deliver();
     assertThat(eventsOf(C)).last().isInstanceOf(LeaseEvent.Refused.class);
-    LeaseParticipantView next = new LeaseParticipantView(2, List.of(C, B));
+    LeaseGroupMembership next = new LeaseGroupMembership(2, List.of(C, B));
     node(C).acquire(cell(1), next, TIMING.maxLease(), true, now);
     deliver();
     assertThat(node(C).held(cell(1), now)).isPresent();

@@ -2,9 +2,9 @@ package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.memory.MemoryBudget;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.table.SstableVerifyingScan;
-import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.tool.Losses;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.SstableMetadata;
@@ -27,7 +27,7 @@ final class CheckpointRestorer {
     Closeable lock = source.lock();
     try (lock) {
       LsmStoreRecovery.LoadedState loaded =
-          new LsmStoreRecovery(source, options, MemoryBudget.unlimited()).load();
+          new LsmStoreRecovery(source, options, LsmNativeMemoryBudget.unlimited()).load();
       LsmTreeVersion version =
           loaded
               .version()
@@ -40,7 +40,7 @@ final class CheckpointRestorer {
       }
       try (StoreCopyWriter copy = StoreCopyWriter.begin(target)) {
         for (SstableMetadata table : version.all()) {
-          copy.linkOrCopy(source, TableFormat.fileName(table.number()), Optional.empty());
+          copy.linkOrCopy(source, SstableFormat.fileName(table.number()), Optional.empty());
         }
         for (long segment : loaded.segments()) {
           if (segment >= version.walFrom()) {
@@ -63,7 +63,7 @@ final class CheckpointRestorer {
    * Verifies a whole table, including the index, filter and range sections that iteration may skip.
    */
   static void verify(Disk source, SstableMetadata table) throws IOException {
-    String name = TableFormat.fileName(table.number());
+    String name = SstableFormat.fileName(table.number());
     var check = new CorruptionCollector(name);
     Optional<SstableMetadata> read;
     try {

@@ -1,7 +1,7 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SlabPool;
 import io.troupe.lsm.wal.WalWriter;
@@ -49,7 +49,7 @@ final class CommitPipeline {
   private static final long RECLAIM_INTERVAL_NANOS = 1_000_000_000L;
 
   private final LsmEngineContext core;
-  private final IndexRegistry indexRegistry;
+  private final LsmIndexRegistry indexRegistry;
   private final WalWriter wal;
   private final WalGroupWriter log;
   private final BatchPreconditionChecker batchPreconditionChecker;
@@ -62,7 +62,7 @@ final class CommitPipeline {
 
   CommitPipeline(
       LsmEngineContext core,
-      IndexRegistry indexRegistry,
+      LsmIndexRegistry indexRegistry,
       WalWriter wal,
       WalGroupWriter log,
       SlabPool slabs) {
@@ -162,13 +162,13 @@ final class CommitPipeline {
    */
   private boolean hasMemory(int bytes) {
     return (bytes < LARGE_BYTES && !core.memory().isOverdrawn())
-        || NativeMemory.await(MEMORY_FACTOR * (long) bytes);
+        || NativeMemoryAllocator.await(MEMORY_FACTOR * (long) bytes);
   }
 
   /** Fails a group, with OVERLOADED only if a retry can ever succeed in this JVM. */
   private static void refuseForMemory(List<PendingCommit> group, int bytes) {
     StoreException.Kind kind =
-        MEMORY_FACTOR * (long) bytes > NativeMemory.limit()
+        MEMORY_FACTOR * (long) bytes > NativeMemoryAllocator.limit()
             ? StoreException.Kind.NO_SPACE
             : StoreException.Kind.OVERLOADED;
     String message =
@@ -277,7 +277,7 @@ final class CommitPipeline {
       apply(group, first, memtable);
       return;
     }
-    SyncOverlapExecutor second = core.background().secondThread();
+    FsyncOverlappingTaskRunner second = core.background().secondThread();
     second.offer(() -> apply(group, first, memtable));
     try {
       wal.force();

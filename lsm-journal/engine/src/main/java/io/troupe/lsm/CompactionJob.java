@@ -3,8 +3,8 @@ package io.troupe.lsm;
 import io.troupe.lsm.compaction.CompactionOutputSplitter;
 import io.troupe.lsm.compaction.CompactionPicker;
 import io.troupe.lsm.compaction.CompactionPlan;
+import io.troupe.lsm.compaction.CompactionVersionFilter;
 import io.troupe.lsm.compaction.LowerLevelKeyProbe;
-import io.troupe.lsm.compaction.ObsoleteVersionFilter;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.MergeCursor;
@@ -28,7 +28,8 @@ final class CompactionJob {
   private static final byte[] START = new byte[0];
 
   /** A key range and its output. A null {@code to} means no upper bound. */
-  private record Subcompaction(byte[] from, byte @Nullable [] to, OutputTableWriter output) {}
+  private record Subcompaction(
+      byte[] from, byte @Nullable [] to, FlushCompactionOutputWriter output) {}
 
   private final LsmEngineContext core;
   private final ManifestUpdater manifestUpdater;
@@ -146,7 +147,7 @@ final class CompactionJob {
           new Subcompaction(
               i == 0 ? START : splitKeys.get(i - 1),
               i == splitKeys.size() ? null : splitKeys.get(i),
-              new OutputTableWriter(
+              new FlushCompactionOutputWriter(
                   core, manifestUpdater.nextFile(), compaction.outputLevel(), throttle::merged)));
     }
     synchronized (waiting) {
@@ -190,7 +191,7 @@ final class CompactionJob {
     }
     try (EntryCursor merged = MergeCursor.opened(sources, false)) {
       var retained =
-          new ObsoleteVersionFilter(
+          new CompactionVersionFilter(
               subcompaction.to() == null
                   ? merged
                   : new UpperBoundCursor(merged, subcompaction.to()),
@@ -201,7 +202,7 @@ final class CompactionJob {
           .output()
           .write(
               retained,
-              ObsoleteVersionFilter.ranges(
+              CompactionVersionFilter.ranges(
                   ranges.within(subcompaction.from(), subcompaction.to()),
                   snapshots,
                   lowerLevels(version)),

@@ -5,7 +5,7 @@ import io.troupe.lsm.compaction.CompactionPlan;
 import io.troupe.lsm.compaction.RunningCompactions;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.range.FragmentedRangeTombstones;
-import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
@@ -147,7 +147,7 @@ final class Compactor {
         next.isPresent();
         next = core.views().pollObsolete()) {
       core.tables().forget(next.get());
-      core.disk().delete(TableFormat.fileName(next.get()));
+      core.disk().delete(SstableFormat.fileName(next.get()));
       core.space().invalidate();
     }
   }

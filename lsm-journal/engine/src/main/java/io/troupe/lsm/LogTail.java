@@ -34,20 +34,20 @@ public final class LogTail implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
   private final WalTailReader log;
-  private final IndexRegistry indexRegistry;
+  private final LsmIndexRegistry indexRegistry;
   private final LongSupplier limit;
   private final Runnable onAvailable;
-  private final LogTailRegistry logTailRegistry;
+  private final WalTailSubscriberRegistry logTailRegistry;
   private final AtomicBoolean waiting = new AtomicBoolean();
   private boolean closed;
   private volatile boolean callbackFailureLogged;
 
   LogTail(
       WalTailReader log,
-      IndexRegistry indexRegistry,
+      LsmIndexRegistry indexRegistry,
       LongSupplier limit,
       Runnable onAvailable,
-      LogTailRegistry logTailRegistry) {
+      WalTailSubscriberRegistry logTailRegistry) {
     this.log = log;
     this.indexRegistry = indexRegistry;
     this.limit = limit;

@@ -2,10 +2,10 @@ package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.memory.MemoryBudget;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.table.BlockCache;
-import io.troupe.lsm.table.TableCache;
+import io.troupe.lsm.table.OpenSstableCache;
 import io.troupe.lsm.tool.Losses;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.SstableMetadata;
@@ -51,7 +51,7 @@ final class LsmEngine implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
   private final Closeable lock;
-  private final IndexRegistry indexRegistry;
+  private final LsmIndexRegistry indexRegistry;
   private final BlockCache blocks;
   private final WalSegmentPool pool;
   private final WalSegments log;
@@ -67,9 +67,9 @@ final class LsmEngine implements AutoCloseable {
       Disk disk,
       StoreOptions options,
       Closeable lock,
-      BackgroundWorkScheduler background,
+      FlushCompactionTriggers background,
       LongSupplier nanoClock,
-      MemoryBudget memory,
+      LsmNativeMemoryBudget memory,
       LsmStoreRecovery.RecoveredState recovered) {
     this.lock = lock;
     this.indexRegistry = recovered.indexRegistry();
@@ -83,7 +83,7 @@ final class LsmEngine implements AutoCloseable {
             recovered.memtables(),
             recovered.version(),
             background::compact);
-    var tables = new TableCache(disk, blocks, options.maxOpenTables(), memory);
+    var tables = new OpenSstableCache(disk, blocks, options.maxOpenTables(), memory);
     this.core =
         new LsmEngineContext(
             disk,
@@ -114,9 +114,9 @@ final class LsmEngine implements AutoCloseable {
    * Opens a store: reads the manifest, replays the log, starts a new segment and a new manifest.
    */
   static LsmEngine open(
-      Disk disk, StoreOptions wanted, BackgroundWorkScheduler background, LongSupplier nanoClock)
+      Disk disk, StoreOptions wanted, FlushCompactionTriggers background, LongSupplier nanoClock)
       throws IOException {
-    var memory = new MemoryBudget(wanted.memoryLimit());
+    var memory = new LsmNativeMemoryBudget(wanted.memoryLimit());
     StoreOptions options = wanted.fittedTo(wanted.memoryLimit());
     Closeable lock = disk.lock();
     boolean done = false;
@@ -279,7 +279,7 @@ final class LsmEngine implements AutoCloseable {
 
   /** Copies the tables, and returns the sequence number of the last batch in the copy. */
   long checkpoint(Disk target, Optional<Disk> earlier) throws IOException {
-    return new Checkpointer(core).copy(target, earlier);
+    return new LsmCheckpointWriter(core).copy(target, earlier);
   }
 
   /** See {@link Store#nextTable}. */
@@ -369,7 +369,7 @@ final class LsmEngine implements AutoCloseable {
   }
 
   /** For tests of a full disk. */
-  DiskSpaceGuard space() {
+  LsmDiskReserveGuard space() {
     return core.space();
   }
 

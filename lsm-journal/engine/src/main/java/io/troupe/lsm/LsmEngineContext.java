@@ -2,9 +2,9 @@ package io.troupe.lsm;
 
 import io.troupe.lsm.compaction.CompactionPicker;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.memory.MemoryBudget;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
 import io.troupe.lsm.memtable.Memtable;
-import io.troupe.lsm.table.TableCache;
+import io.troupe.lsm.table.OpenSstableCache;
 import io.troupe.lsm.tool.Losses;
 import io.troupe.lsm.version.LsmTreeVersion;
 import java.io.IOException;
@@ -22,17 +22,17 @@ final class LsmEngineContext {
 
   private final Disk disk;
   private final StoreOptions options;
-  private final BackgroundWorkScheduler background;
+  private final FlushCompactionTriggers background;
   private final LongSupplier nanoClock;
-  private final DiskSpaceGuard space;
+  private final LsmDiskReserveGuard space;
   private final ReadViewRegistry readViewRegistry;
-  private final TableCache tables;
+  private final OpenSstableCache tables;
   private final Losses losses;
-  private final MemoryBudget memory;
+  private final LsmNativeMemoryBudget memory;
   private final CompactionPicker picker;
-  private final SnapshotRegistry snapshots;
+  private final PinnedSnapshotRegistry snapshots;
   private final StoreStatsCollector storeStatsCollector = new StoreStatsCollector();
-  private final LogTailRegistry logTailRegistry = new LogTailRegistry();
+  private final WalTailSubscriberRegistry logTailRegistry = new WalTailSubscriberRegistry();
   private volatile CompactionDebt compactionDebt = new CompactionDebt(LsmTreeVersion.empty(), 0);
   private volatile long visibleSequence;
   private volatile boolean blockedBySpace;
@@ -45,19 +45,19 @@ final class LsmEngineContext {
   LsmEngineContext(
       Disk disk,
       StoreOptions options,
-      BackgroundWorkScheduler background,
+      FlushCompactionTriggers background,
       LongSupplier nanoClock,
-      DiskSpaceGuard space,
+      LsmDiskReserveGuard space,
       ReadViewRegistry readViewRegistry,
-      TableCache tables,
+      OpenSstableCache tables,
       Losses losses,
-      MemoryBudget memory,
+      LsmNativeMemoryBudget memory,
       long visibleSequence) {
     this.disk = disk;
     this.options = options;
     this.background = background;
     this.nanoClock = nanoClock;
-    this.snapshots = new SnapshotRegistry(nanoClock);
+    this.snapshots = new PinnedSnapshotRegistry(nanoClock);
     this.space = space;
     this.readViewRegistry = readViewRegistry;
     this.tables = tables;
@@ -75,7 +75,7 @@ final class LsmEngineContext {
     return options;
   }
 
-  BackgroundWorkScheduler background() {
+  FlushCompactionTriggers background() {
     return background;
   }
 
@@ -83,7 +83,7 @@ final class LsmEngineContext {
     return nanoClock;
   }
 
-  DiskSpaceGuard space() {
+  LsmDiskReserveGuard space() {
     return space;
   }
 
@@ -91,12 +91,12 @@ final class LsmEngineContext {
     return readViewRegistry;
   }
 
-  TableCache tables() {
+  OpenSstableCache tables() {
     return tables;
   }
 
   /** Returns the native memory budget, which excludes the block cache. */
-  MemoryBudget memory() {
+  LsmNativeMemoryBudget memory() {
     return memory;
   }
 
@@ -123,11 +123,11 @@ final class LsmEngineContext {
     return known.bytes();
   }
 
-  SnapshotRegistry snapshots() {
+  PinnedSnapshotRegistry snapshots() {
     return snapshots;
   }
 
-  LogTailRegistry tails() {
+  WalTailSubscriberRegistry tails() {
     return logTailRegistry;
   }
 

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.entry.LsmEntryType;
-import io.troupe.lsm.memory.MemoryBudget;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SlabPool;
-import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.tool.Losses;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.ManifestLog;
@@ -40,9 +40,9 @@ final class LsmStoreRecovery {
    * @param memtables the replayed log, newest first
    */
   record RecoveredState(
-      IndexRegistry indexRegistry,
+      LsmIndexRegistry indexRegistry,
       BitSet declared,
-      DiskSpaceGuard space,
+      LsmDiskReserveGuard space,
       WalSegmentPool pool,
       WalSegments log,
       WalWriter wal,
@@ -56,12 +56,12 @@ final class LsmStoreRecovery {
 
   private final Disk disk;
   private final StoreOptions options;
-  private final IndexRegistry indexRegistry = new IndexRegistry();
+  private final LsmIndexRegistry indexRegistry = new LsmIndexRegistry();
   private final BitSet declared = new BitSet();
   private final List<Memtable> memtables = new ArrayList<>();
   private final SlabPool slabs;
 
-  LsmStoreRecovery(Disk disk, StoreOptions options, MemoryBudget memory) {
+  LsmStoreRecovery(Disk disk, StoreOptions options, LsmNativeMemoryBudget memory) {
     this.disk = disk;
     this.options = options;
     this.slabs = new SlabPool(options.memtableBytes(), memory);
@@ -92,7 +92,7 @@ final class LsmStoreRecovery {
     Optional<LsmTreeVersion> loaded = ManifestLog.load(disk);
     List<Long> segments = WalReplay.segments(disk);
     List<Long> files =
-        disk.list().stream().map(TableFormat::number).flatMap(Optional::stream).toList();
+        disk.list().stream().map(SstableFormat::number).flatMap(Optional::stream).toList();
     if (loaded.isEmpty() && !(segments.isEmpty() && files.isEmpty())) {
       throw new CorruptionException(
           "CURRENT", 0, "the file is missing, although the directory has tables or log segments");
@@ -105,7 +105,7 @@ final class LsmStoreRecovery {
     for (SstableMetadata table : version.all()) {
       if (!files.contains(table.number())) {
         throw new CorruptionException(
-            TableFormat.fileName(table.number()), 0, "the table is missing");
+            SstableFormat.fileName(table.number()), 0, "the table is missing");
       }
     }
     WalReplay.Replayed log =
@@ -125,14 +125,14 @@ final class LsmStoreRecovery {
   }
 
   /** The indices that {@link #load} found. */
-  IndexRegistry indices() {
+  LsmIndexRegistry indices() {
     return indexRegistry;
   }
 
   RecoveredState open(LongSupplier nanoClock) throws IOException {
     LoadedState loaded = load();
     Losses losses = Losses.load(disk);
-    var space = new DiskSpaceGuard(disk, options.reserveBytes(), nanoClock);
+    var space = new LsmDiskReserveGuard(disk, options.reserveBytes(), nanoClock);
     space.retryWithReserve(
         () -> {
           ManifestLog.secure(disk); // files are about to be deleted based on the manifest
@@ -206,7 +206,7 @@ final class LsmStoreRecovery {
     List<Long> known = version.all().stream().map(SstableMetadata::number).toList();
     for (long file : files) {
       if (!known.contains(file)) {
-        disk.delete(TableFormat.fileName(file));
+        disk.delete(SstableFormat.fileName(file));
       }
     }
   }

@@ -1,8 +1,8 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.compaction.CompactionOutputSplitter;
+import io.troupe.lsm.compaction.CompactionVersionFilter;
 import io.troupe.lsm.compaction.LowerLevelKeyProbe;
-import io.troupe.lsm.compaction.ObsoleteVersionFilter;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.MergeCursor;
@@ -74,7 +74,8 @@ final class MemtableFlusher {
   }
 
   private void flush(Memtable memtable, long walFrom) throws IOException {
-    var outputs = new OutputTableWriter(core, manifestUpdater.nextFile(), 0, throttle::flushed);
+    var outputs =
+        new FlushCompactionOutputWriter(core, manifestUpdater.nextFile(), 0, throttle::flushed);
     // Pin the tables, which are queried to decide whether a tombstone is still needed.
     StoreReadView view = core.views().acquire();
     try {
@@ -102,7 +103,7 @@ final class MemtableFlusher {
   }
 
   private void flush(
-      Memtable memtable, int index, LsmTreeVersion version, OutputTableWriter outputs)
+      Memtable memtable, int index, LsmTreeVersion version, FlushCompactionOutputWriter outputs)
       throws IOException {
     SkipList list = memtable.list(index);
     MemtableRangeTombstones growing = memtable.ranges(index);
@@ -115,8 +116,8 @@ final class MemtableFlusher {
     EntryCursor entries =
         list == null ? new MergeCursor(List.of(), false) : list.ascending(new byte[0]);
     outputs.write(
-        new ObsoleteVersionFilter(entries, snapshots, ranges, lowerLevels(version, index)),
-        ObsoleteVersionFilter.ranges(ranges, snapshots, lowerLevels(version, index)),
+        new CompactionVersionFilter(entries, snapshots, ranges, lowerLevels(version, index)),
+        CompactionVersionFilter.ranges(ranges, snapshots, lowerLevels(version, index)),
         index,
         CompactionOutputSplitter.none());
   }

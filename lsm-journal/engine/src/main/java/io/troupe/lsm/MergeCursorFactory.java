@@ -6,7 +6,7 @@ import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SkipList;
 import io.troupe.lsm.range.FragmentedRangeTombstones;
 import io.troupe.lsm.range.MemtableRangeTombstones;
-import io.troupe.lsm.table.TableCache;
+import io.troupe.lsm.table.OpenSstableCache;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
@@ -32,13 +32,13 @@ final class MergeCursorFactory {
     }
   }
 
-  private final TableCache tables;
+  private final OpenSstableCache tables;
   private final StoreReadView view;
   private final int index;
   private final KeyRange range;
   private final byte @Nullable [] to;
 
-  MergeCursorFactory(TableCache tables, StoreReadView view, int index, KeyRange range) {
+  MergeCursorFactory(OpenSstableCache tables, StoreReadView view, int index, KeyRange range) {
     this.tables = tables;
     this.view = view;
     this.index = index;

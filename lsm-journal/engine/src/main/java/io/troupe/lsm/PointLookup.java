@@ -1,12 +1,12 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.entry.CounterCodec;
+import io.troupe.lsm.entry.CounterValueCodec;
 import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.entry.PointLookupResult;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SkipList;
 import io.troupe.lsm.range.MemtableRangeTombstones;
-import io.troupe.lsm.table.TableCache;
+import io.troupe.lsm.table.OpenSstableCache;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
@@ -45,7 +45,7 @@ final class PointLookup {
    * The newest value up to a sequence number, {@link #DELETED}, or null when there is no version.
    */
   static byte @Nullable [] find(
-      TableCache tables, StoreReadView view, int index, byte[] key, long sequence)
+      OpenSstableCache tables, StoreReadView view, int index, byte[] key, long sequence)
       throws IOException {
     var found = new PointLookupResult();
     if (!find(tables, view, index, key, sequence, found)) {
@@ -64,7 +64,7 @@ final class PointLookup {
    * @throws StoreException if a delta applies to a value that is not a counter
    */
   static boolean find(
-      TableCache tables,
+      OpenSstableCache tables,
       StoreReadView view,
       int index,
       byte[] key,
@@ -77,7 +77,7 @@ final class PointLookup {
 
   /** Returns the newest value up to {@code sequence} with its sequence number, if any. */
   static Optional<Versioned> versioned(
-      TableCache tables, StoreReadView view, int index, byte[] key, long sequence)
+      OpenSstableCache tables, StoreReadView view, int index, byte[] key, long sequence)
       throws IOException {
     var found = new PointLookupResult();
     if (!find(tables, view, index, key, sequence, found)) {
@@ -92,7 +92,8 @@ final class PointLookup {
   }
 
   /** Whether a version was found that needs no older one. */
-  private boolean search(TableCache tables, StoreReadView view, int index) throws IOException {
+  private boolean search(OpenSstableCache tables, StoreReadView view, int index)
+      throws IOException {
     if (search(view.active(), index)) {
       return true;
     }
@@ -103,7 +104,7 @@ final class PointLookup {
       }
     }
     LsmTreeVersion version = view.version();
-    long hash = TableCache.hash(key);
+    long hash = OpenSstableCache.hash(key);
     List<List<SstableMetadata>> levels = version.levels(index);
     List<SstableMetadata> level0 = levels.get(0);
     for (int i = 0; i < level0.size() && tombstoneSequence == 0; i++) {
@@ -143,7 +144,8 @@ final class PointLookup {
     return false;
   }
 
-  private boolean search(TableCache tables, SstableMetadata table, long hash) throws IOException {
+  private boolean search(OpenSstableCache tables, SstableMetadata table, long hash)
+      throws IOException {
     if (table.ranges() > 0) {
       tombstoneSequence = tables.ranges(table.number()).newest(key, sequence);
     }
@@ -168,7 +170,7 @@ final class PointLookup {
     if (found.kind() != LsmEntryType.MERGE) {
       return true;
     }
-    sum += CounterCodec.at(found.valueMemory(), found.valueOffset());
+    sum += CounterValueCodec.at(found.valueMemory(), found.valueOffset());
     newest = hasDeltas ? newest : found.sequence();
     hasDeltas = true;
     bound = found.sequence() - 1;
@@ -183,11 +185,11 @@ final class PointLookup {
     if (found.kind() == LsmEntryType.PUT) {
       int length = found.valueLength();
       long value =
-          length == CounterCodec.BYTES
-              ? CounterCodec.at(found.valueMemory(), found.valueOffset())
+          length == CounterValueCodec.BYTES
+              ? CounterValueCodec.at(found.valueMemory(), found.valueOffset())
               : 0;
       found.release();
-      if (length != CounterCodec.BYTES) {
+      if (length != CounterValueCodec.BYTES) {
         throw notACounter(key, length);
       }
       sum += value;
@@ -202,9 +204,9 @@ final class PointLookup {
       found.set(
           LsmEntryType.PUT,
           newest,
-          MemorySegment.ofArray(CounterCodec.value(sum)),
+          MemorySegment.ofArray(CounterValueCodec.value(sum)),
           0,
-          CounterCodec.BYTES);
+          CounterValueCodec.BYTES);
     }
     return hasDeltas;
   }

@@ -1,10 +1,10 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.memory.MemoryBudget;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.table.BlockCache;
-import io.troupe.lsm.table.TableCache;
+import io.troupe.lsm.table.OpenSstableCache;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.lsm.tool.Losses;
 import java.io.Closeable;
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadOnlyStore implements Reader, AutoCloseable {
 
-  private static final BackgroundWorkScheduler NO_BACKGROUND_WORK =
-      new BackgroundWorkScheduler() {
+  private static final FlushCompactionTriggers NO_BACKGROUND_WORK =
+      new FlushCompactionTriggers() {
         @Override
         public void flush() {}
 
@@ -38,7 +38,7 @@ public final class ReadOnlyStore implements Reader, AutoCloseable {
   private final List<Index> indices;
 
   private ReadOnlyStore(
-      Closeable lock, LsmEngineContext core, BlockCache blocks, IndexRegistry indexRegistry) {
+      Closeable lock, LsmEngineContext core, BlockCache blocks, LsmIndexRegistry indexRegistry) {
     this.lock = lock;
     this.blocks = blocks;
     this.core = core;
@@ -47,7 +47,7 @@ public final class ReadOnlyStore implements Reader, AutoCloseable {
   }
 
   static ReadOnlyStore open(Disk disk, StoreOptions options) throws IOException {
-    var memory = new MemoryBudget(options.memoryLimit());
+    var memory = new LsmNativeMemoryBudget(options.memoryLimit());
     Closeable lock = disk.lock();
     boolean done = false;
     try {
@@ -63,14 +63,14 @@ public final class ReadOnlyStore implements Reader, AutoCloseable {
               loaded.version().get(),
               () -> {});
       var blocks = new BlockCache(options.blockCacheBytes());
-      var tables = new TableCache(disk, blocks, options.maxOpenTables(), memory);
+      var tables = new OpenSstableCache(disk, blocks, options.maxOpenTables(), memory);
       var core =
           new LsmEngineContext(
               disk,
               options,
               NO_BACKGROUND_WORK,
               System::nanoTime,
-              new DiskSpaceGuard(disk, options.reserveBytes(), System::nanoTime),
+              new LsmDiskReserveGuard(disk, options.reserveBytes(), System::nanoTime),
               readViewRegistry,
               tables,
               Losses.load(disk),

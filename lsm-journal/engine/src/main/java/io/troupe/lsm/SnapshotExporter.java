@@ -4,7 +4,7 @@ import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.entry.InternalKeyOrder;
 import io.troupe.lsm.entry.LsmEntryType;
-import io.troupe.lsm.table.TableWriter;
+import io.troupe.lsm.table.SstableWriter;
 import io.troupe.lsm.tool.Losses;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.VersionEdit;
@@ -50,7 +50,7 @@ final class SnapshotExporter implements Materialisation {
   private final AtomicLong bytes = new AtomicLong();
   private volatile boolean cancelled;
   private long nextFile = 1;
-  private @Nullable TableWriter writer;
+  private @Nullable SstableWriter writer;
 
   /**
    * Creates an exporter.
@@ -145,7 +145,7 @@ final class SnapshotExporter implements Materialisation {
               .apply(new VersionEdit(copied, added, List.of(), sequence, 1, nextFile)),
           losses);
     } finally {
-      TableWriter open = writer;
+      SstableWriter open = writer;
       if (open != null) {
         open.close();
       }
@@ -177,14 +177,14 @@ final class SnapshotExporter implements Materialisation {
 
   private void add(int index, byte[] key, long entrySequence, MemorySegment value)
       throws IOException {
-    TableWriter open = writer;
+    SstableWriter open = writer;
     if (open != null && open.bytes() >= options.tableBytes()) {
       finishTable();
       open = null;
     }
     if (open == null) {
       open =
-          new TableWriter(
+          new SstableWriter(
               target, nextFile++, index, options.blockBytes(), options.compression(BOTTOM));
       writer = open;
     }
@@ -195,7 +195,7 @@ final class SnapshotExporter implements Materialisation {
   }
 
   private void finishTable() throws IOException {
-    TableWriter open = writer;
+    SstableWriter open = writer;
     if (open != null) {
       writer = null;
       try (open) {

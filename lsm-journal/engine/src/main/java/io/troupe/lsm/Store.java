@@ -35,7 +35,7 @@ public final class Store implements Reader, AutoCloseable {
   private final StoreBackgroundWorker flusher;
   private final List<StoreBackgroundWorker> compactors = new ArrayList<>();
   private final StoreBackgroundWorker preparer;
-  private final SyncOverlapExecutor inserter = SyncOverlapExecutor.threaded();
+  private final FsyncOverlappingTaskRunner inserter = FsyncOverlappingTaskRunner.threaded();
   private final CompletionStage<IOException> failed;
   private volatile Volunteers volunteers = Volunteers.NONE;
 
@@ -407,7 +407,7 @@ public final class Store implements Reader, AutoCloseable {
    * Wakes the workers. Each worker checks for work when it starts, so no signal is lost while the
    * engine opens.
    */
-  private final class WorkerScheduler implements BackgroundWorkScheduler {
+  private final class WorkerScheduler implements FlushCompactionTriggers {
     @Override
     public void flush() {
       flusher.signal();
@@ -424,7 +424,7 @@ public final class Store implements Reader, AutoCloseable {
     }
 
     @Override
-    public SyncOverlapExecutor secondThread() {
+    public FsyncOverlappingTaskRunner secondThread() {
       return inserter;
     }
   }

@@ -2,7 +2,7 @@ package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import io.troupe.lsm.tool.Losses;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.ManifestLog;
@@ -94,7 +94,7 @@ final class StoreCopyWriter implements Closeable {
 
   /** Copies a file. Required for files that will be modified. */
   void copy(Disk source, String name) throws IOException {
-    ByteBuffer chunk = NativeMemory.buffer(CHUNK_BYTES);
+    ByteBuffer chunk = NativeMemoryAllocator.buffer(CHUNK_BYTES);
     try (DiskFile from = source.open(name);
         DiskFile to = target.create(name)) {
       long size = from.size();
@@ -136,8 +136,8 @@ final class StoreCopyWriter implements Closeable {
   }
 
   private static boolean hasSameContent(Disk a, Disk b, String name) throws IOException {
-    ByteBuffer left = NativeMemory.buffer(CHUNK_BYTES);
-    ByteBuffer right = NativeMemory.buffer(CHUNK_BYTES);
+    ByteBuffer left = NativeMemoryAllocator.buffer(CHUNK_BYTES);
+    ByteBuffer right = NativeMemoryAllocator.buffer(CHUNK_BYTES);
     try (DiskFile one = a.open(name);
         DiskFile other = b.open(name)) {
       long size = one.size();

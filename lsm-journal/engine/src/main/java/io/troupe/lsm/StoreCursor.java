@@ -1,11 +1,11 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.entry.CounterCodec;
+import io.troupe.lsm.entry.CounterValueCodec;
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.InternalKeyOrder;
 import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.range.FragmentedRangeTombstones;
-import io.troupe.lsm.table.TableCache;
+import io.troupe.lsm.table.OpenSstableCache;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -52,7 +52,7 @@ final class StoreCursor implements Cursor {
   StoreCursor(
       ReadViewRegistry readViewRegistry,
       StoreReadView view,
-      TableCache tables,
+      OpenSstableCache tables,
       long sequence,
       Index index,
       KeyRange range,
@@ -217,11 +217,12 @@ final class StoreCursor implements Cursor {
         }
         if (entries.kind() == LsmEntryType.MERGE) {
           if (!present) {
-            saveCounter(CounterCodec.at(entries.valueMemory(), entries.valueOffset()));
-          } else if (valueLength == CounterCodec.BYTES) { // a non-counter value stays unchanged
+            saveCounter(CounterValueCodec.at(entries.valueMemory(), entries.valueOffset()));
+          } else if (valueLength
+              == CounterValueCodec.BYTES) { // a non-counter value stays unchanged
             saveCounter(
-                CounterCodec.at(memory, valueOffset)
-                    + CounterCodec.at(entries.valueMemory(), entries.valueOffset()));
+                CounterValueCodec.at(memory, valueOffset)
+                    + CounterValueCodec.at(entries.valueMemory(), entries.valueOffset()));
           }
           present = true;
         } else {
@@ -299,7 +300,7 @@ final class StoreCursor implements Cursor {
    */
   private void sumDeltas(long deleted) throws IOException {
     entrySequence = entries.sequence();
-    long sum = CounterCodec.at(entries.valueMemory(), entries.valueOffset());
+    long sum = CounterValueCodec.at(entries.valueMemory(), entries.valueOffset());
     boolean complete = false;
     boolean counter = true;
     while (nextVersion()) {
@@ -308,9 +309,9 @@ final class StoreCursor implements Cursor {
         continue;
       }
       complete = entries.kind() == LsmEntryType.PUT;
-      counter = entries.valueLength() == CounterCodec.BYTES;
+      counter = entries.valueLength() == CounterValueCodec.BYTES;
       if (counter) {
-        sum += CounterCodec.at(entries.valueMemory(), entries.valueOffset());
+        sum += CounterValueCodec.at(entries.valueMemory(), entries.valueOffset());
       } else {
         saveValue();
       }
@@ -328,13 +329,13 @@ final class StoreCursor implements Cursor {
   }
 
   private void saveCounter(long number) {
-    if (valueBuffer.length < CounterCodec.BYTES) {
+    if (valueBuffer.length < CounterValueCodec.BYTES) {
       valueBuffer = new byte[256];
     }
     memory = MemorySegment.ofArray(valueBuffer);
-    CounterCodec.put(memory, 0, number);
+    CounterValueCodec.put(memory, 0, number);
     valueOffset = 0;
-    valueLength = CounterCodec.BYTES;
+    valueLength = CounterValueCodec.BYTES;
   }
 
   // ---- range tombstones

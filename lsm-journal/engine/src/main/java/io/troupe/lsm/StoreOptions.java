@@ -1,7 +1,7 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.memory.NativeMemory;
-import io.troupe.lsm.table.TableDefaults;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
+import io.troupe.lsm.table.SstableDefaultSettings;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -151,8 +151,8 @@ public record StoreOptions(
         reserveBytes,
         epoch,
         compactionThreads,
-        TableDefaults.BLOCK_BYTES,
-        List.of(TableDefaults.COMPRESSION),
+        SstableDefaultSettings.BLOCK_BYTES,
+        List.of(SstableDefaultSettings.COMPRESSION),
         SECOND_NANOS,
         0);
   }
@@ -260,8 +260,8 @@ public record StoreOptions(
         64L * MIB,
         64L * MIB,
         64L * MIB,
-        TableDefaults.MAX_OPEN_TABLES,
-        TableDefaults.TABLE_BYTES,
+        SstableDefaultSettings.MAX_OPEN_TABLES,
+        SstableDefaultSettings.TABLE_BYTES,
         128L * MIB);
   }
 
@@ -272,7 +272,7 @@ public record StoreOptions(
 
   /** Returns the effective memory budget for memtables and cursors. */
   long memoryLimit() {
-    return memoryBytes > 0 ? memoryBytes : NativeMemory.limit() / 2;
+    return memoryBytes > 0 ? memoryBytes : NativeMemoryAllocator.limit() / 2;
   }
 
   /**

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 final class StoreReadPath {
 
   private final LsmEngineContext core;
-  private final IndexRegistry indexRegistry;
+  private final LsmIndexRegistry indexRegistry;
 
-  StoreReadPath(LsmEngineContext core, IndexRegistry indexRegistry) {
+  StoreReadPath(LsmEngineContext core, LsmIndexRegistry indexRegistry) {
     this.core = core;
     this.indexRegistry = indexRegistry;
   }

@@ -2,7 +2,7 @@ package io.troupe.lsm;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.wal.WalFormat;
 import io.troupe.lsm.wal.WalWriter;
@@ -26,7 +26,7 @@ final class WalGroupWriter {
   private final WalWriter wal;
   private final BitSet declared;
   private final int epoch;
-  private ByteBuffer buffer = NativeMemory.buffer(INITIAL_BUFFER_BYTES);
+  private ByteBuffer buffer = NativeMemoryAllocator.buffer(INITIAL_BUFFER_BYTES);
 
   /**
    * Creates a writer.
@@ -89,10 +89,10 @@ final class WalGroupWriter {
 
   private ByteBuffer buffer(int bytes) {
     if (bytes > MAX_BUFFER_BYTES) {
-      return NativeMemory.buffer(bytes);
+      return NativeMemoryAllocator.buffer(bytes);
     }
     if (bytes > buffer.capacity()) {
-      buffer = NativeMemory.buffer(Math.min(MAX_BUFFER_BYTES, 2 * bytes));
+      buffer = NativeMemoryAllocator.buffer(Math.min(MAX_BUFFER_BYTES, 2 * bytes));
     }
     return buffer;
   }

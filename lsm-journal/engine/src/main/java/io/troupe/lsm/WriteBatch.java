@@ -1,6 +1,6 @@
 package io.troupe.lsm;
 
-import io.troupe.lsm.entry.CounterCodec;
+import io.troupe.lsm.entry.CounterValueCodec;
 import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.wal.WriteBatchCodec;
 import java.lang.foreign.MemorySegment;
@@ -135,19 +135,19 @@ public final class WriteBatch {
       operation.next();
       if (operation.kind() == LsmEntryType.DELETE) {
         kind = LsmEntryType.PUT; // only a key's last operation in a batch takes effect
-      } else if (operation.valueLength() != CounterCodec.BYTES) {
+      } else if (operation.valueLength() != CounterValueCodec.BYTES) {
         throw new IllegalArgumentException(
             "cannot increment a key to which this batch writes "
                 + operation.valueLength()
                 + " bytes: a counter has 8 bytes");
       } else {
         var memory = MemorySegment.ofArray(encoded);
-        CounterCodec.put(
-            memory, operation.valueAt(), CounterCodec.at(memory, operation.valueAt()) + delta);
+        CounterValueCodec.put(
+            memory, operation.valueAt(), CounterValueCodec.at(memory, operation.valueAt()) + delta);
         return this;
       }
     }
-    add(index, kind, key, CounterCodec.value(delta));
+    add(index, kind, key, CounterValueCodec.value(delta));
     grows = true;
     return this;
   }
@@ -196,7 +196,7 @@ public final class WriteBatch {
         case LsmEntryType.PUT -> visitor.put(index, key, value);
         case LsmEntryType.DELETE -> visitor.delete(index, key);
         case LsmEntryType.MERGE ->
-            visitor.add(index, key, CounterCodec.at(MemorySegment.ofArray(value), 0));
+            visitor.add(index, key, CounterValueCodec.at(MemorySegment.ofArray(value), 0));
         case WriteBatchCodec.DELETE_RANGE -> visitor.deleteRange(index, key, value);
         default ->
             throw new IllegalStateException("operation of unknown kind " + operations.kind());

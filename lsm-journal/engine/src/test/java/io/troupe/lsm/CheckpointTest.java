@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -54,7 +54,8 @@ class CheckpointTest {
                 }
                 return number;
               });
-      Eventually.holds("a commit", Duration.ofSeconds(20), () -> store.stats().lastSequence() > 0);
+      TestConditionPoller.holds(
+          "a commit", Duration.ofSeconds(20), () -> store.stats().lastSequence() > 0);
       for (int i = 0; i < 4; i++) {
         long before = store.stats().lastSequence();
         long copied = store.checkpoint(directory.resolve("copy" + i));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -157,14 +157,15 @@ class CommitQueueTest {
         store.commitAndWait(new WriteBatch().delete(index, key(i)), deletes);
       }
 
-      Eventually.holds("room for a value", Duration.ofSeconds(30), () -> acceptsPut(store, index));
+      TestConditionPoller.holds(
+          "room for a value", Duration.ofSeconds(30), () -> acceptsPut(store, index));
     }
   }
 
   /** Refills the disk until the memtables are empty, because each flush may free space again. */
   private static void fillUp(Store store, Index index, AtomicInteger stored) {
     var random = new Random(1);
-    Eventually.holds(
+    TestConditionPoller.holds(
         "a full disk and an empty memtable",
         Duration.ofSeconds(30),
         () -> {
@@ -310,7 +311,7 @@ class CommitQueueTest {
 
   @Test
   void helperTaskRunsExactlyOnce() throws Exception {
-    SyncOverlapExecutor second = SyncOverlapExecutor.threaded();
+    FsyncOverlappingTaskRunner second = FsyncOverlappingTaskRunner.threaded();
     var done = new AtomicLong();
     second.offer(done::incrementAndGet);
     second.finish(); // the helper thread has not started
@@ -362,7 +363,7 @@ class CommitQueueTest {
   }
 
   private static void awaitForce(SimLsmDisk disk) {
-    Eventually.holds("a force", Duration.ofSeconds(10), () -> !disk.hasUnsynced("wal-"));
+    TestConditionPoller.holds("a force", Duration.ofSeconds(10), () -> !disk.hasUnsynced("wal-"));
   }
 
   private static byte[] key(int number) {

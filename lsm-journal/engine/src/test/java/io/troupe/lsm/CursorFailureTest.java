@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
@@ -22,7 +22,7 @@ class CursorFailureTest {
     for (boolean descending : new boolean[] {false, true}) {
       SimLsmDisk disk = store();
       SstableMetadata table = ManifestLog.load(disk).orElseThrow().all().getFirst();
-      disk.corrupt(TableFormat.fileName(table.number()), (int) table.bytes() / 3);
+      disk.corrupt(SstableFormat.fileName(table.number()), (int) table.bytes() / 3);
       try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, StoreOptions.small());
           Cursor cursor = engine.cursor(engine.index("a"), KeyRange.all(), -1, descending)) {
         int last = descending ? KEYS : -1;

@@ -11,7 +11,7 @@ import io.troupe.lsm.wal.WalSegmentPool;
 import io.troupe.lsm.wal.WalSegments;
 import io.troupe.lsm.wal.WalTailReader;
 import io.troupe.lsm.wal.WalWriter;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -80,7 +80,8 @@ class LogTailTest {
       }
 
       // The log thread completes a commit before it signals the tails.
-      Eventually.holds("three callbacks", Duration.ofSeconds(10), () -> notifications.get() >= 3);
+      TestConditionPoller.holds(
+          "three callbacks", Duration.ofSeconds(10), () -> notifications.get() >= 3);
       assertThat(store.failure()).isEmpty();
       assertThat(tail.poll()).isPresent();
     }
@@ -169,14 +170,14 @@ class LogTailTest {
     var disk = new SimLsmDisk(1, 64 << 20);
     var limitReads = new AtomicInteger();
     var notifications = new AtomicInteger();
-    var logTailRegistry = new LogTailRegistry();
+    var logTailRegistry = new WalTailSubscriberRegistry();
     try (var pool = new WalSegmentPool(disk, 64 << 10, 1)) {
       var log = new WalSegments(pool, 64 << 10, 0);
       try (var wal = new WalWriter(pool, log, 0);
           var tail =
               new LogTail(
                   new WalTailReader(disk, log, 1),
-                  new IndexRegistry(),
+                  new LsmIndexRegistry(),
                   () -> limitReads.getAndIncrement() == 0 ? 0 : 1,
                   notifications::incrementAndGet,
                   logTailRegistry)) {

@@ -4,10 +4,10 @@ import static io.troupe.lsm.StoreTest.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.CounterCodec;
+import io.troupe.lsm.entry.CounterValueCodec;
 import io.troupe.lsm.entry.LsmEntryType;
-import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.table.TableWriter;
+import io.troupe.lsm.table.SstableFormat;
+import io.troupe.lsm.table.SstableWriter;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.lsm.tool.RepairReport;
 import io.troupe.lsm.tool.SimDiskRepairDriver;
@@ -38,7 +38,7 @@ class ManifestRebuildTest {
     }
 
     static Put sum(String key, long sequence, long change) {
-      return new Put(key, sequence, LsmEntryType.MERGE, CounterCodec.value(change));
+      return new Put(key, sequence, LsmEntryType.MERGE, CounterValueCodec.value(change));
     }
   }
 
@@ -55,7 +55,7 @@ class ManifestRebuildTest {
     RepairReport report = repair();
 
     assertThat(report.steps()).anyMatch(step -> step.startsWith("quarantine 0000000000000007.sst"));
-    assertThat(quarantines.getFirst().list()).contains(TableFormat.fileName(7));
+    assertThat(quarantines.getFirst().list()).contains(SstableFormat.fileName(7));
     assertThat(read("j")).isEqualTo("one");
     assertThat(read("k")).isEqualTo("two");
   }
@@ -102,7 +102,7 @@ class ManifestRebuildTest {
     RepairReport report = repair();
 
     assertThat(report.steps()).anyMatch(step -> step.startsWith("quarantine 0000000000000001.sst"));
-    assertThat(quarantines.getFirst().list()).contains(TableFormat.fileName(1));
+    assertThat(quarantines.getFirst().list()).contains(SstableFormat.fileName(1));
     assertThat(read("b")).isEqualTo("nothing");
     assertThat(read("c")).isEqualTo("kept");
   }
@@ -197,7 +197,7 @@ class ManifestRebuildTest {
     try (LsmEngine engine =
         SingleThreadedEngineDriver.open(from, SingleThreadedEngineDriver.TINY)) {
       byte[] value = engine.get(engine.index("a"), bytes(key), -1).orElseThrow();
-      return CounterCodec.at(MemorySegment.ofArray(value), 0);
+      return CounterValueCodec.at(MemorySegment.ofArray(value), 0);
     }
   }
 
@@ -211,7 +211,7 @@ class ManifestRebuildTest {
 
   private static SstableMetadata table(SimLsmDisk to, long number, Put... entries)
       throws IOException {
-    try (var writer = new TableWriter(to, number, 0, 4096, Compression.NONE)) {
+    try (var writer = new SstableWriter(to, number, 0, 4096, Compression.NONE)) {
       for (Put put : entries) {
         byte[] key = bytes(put.key());
         MemorySegment value = MemorySegment.ofArray(put.value());

@@ -2,7 +2,7 @@ package io.troupe.lsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
@@ -105,7 +105,7 @@ class NativeMemoryExhaustionTest {
 
     /** Opens more cursors than there are pooled buffers, each at an uncached position. */
     private static void readWithMemoryExhausted(Store store, Index index) {
-      Eventually.holds(
+      TestConditionPoller.holds(
           "no work in the background",
           Duration.ofSeconds(60),
           () ->

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.lsm.entry.CounterCodec;
+import io.troupe.lsm.entry.CounterValueCodec;
 import io.troupe.lsm.entry.InternalKeyOrder;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -79,11 +79,11 @@ class RangeDeleteTest {
             .add(index, key(1), 4)
             .delete(index, key(2))
             .add(index, key(2), 9)
-            .put(index, key(3), CounterCodec.value(20))
+            .put(index, key(3), CounterValueCodec.value(20))
             .add(index, key(3), -1));
-    assertThat(engine.get(index, key(1), -1)).hasValue(CounterCodec.value(7));
-    assertThat(engine.get(index, key(2), -1)).hasValue(CounterCodec.value(9));
-    assertThat(engine.get(index, key(3), -1)).hasValue(CounterCodec.value(19));
+    assertThat(engine.get(index, key(1), -1)).hasValue(CounterValueCodec.value(7));
+    assertThat(engine.get(index, key(2), -1)).hasValue(CounterValueCodec.value(9));
+    assertThat(engine.get(index, key(3), -1)).hasValue(CounterValueCodec.value(19));
   }
 
   @Test
@@ -105,7 +105,7 @@ class RangeDeleteTest {
       SingleThreadedEngineDriver.runBackgroundWork(engine);
     }
     write(new WriteBatch().delete(index, key(1)).add(index, key(1), 2));
-    assertThat(engine.get(index, key(1), -1)).hasValue(CounterCodec.value(2));
+    assertThat(engine.get(index, key(1), -1)).hasValue(CounterValueCodec.value(2));
     assertThatThrownBy(() -> new WriteBatch().put(index, key(1), new byte[7]).add(index, key(1), 1))
         .isInstanceOf(IllegalArgumentException.class);
   }

@@ -13,8 +13,8 @@ final class SingleThreadedEngineDriver {
   static final StoreOptions TINY =
       new StoreOptions(64 << 10, 3 << 10, 1 << 20, 8 << 10, 3, 1 << 10, 0, 0, 3);
 
-  static final BackgroundWorkScheduler NONE =
-      new BackgroundWorkScheduler() {
+  static final FlushCompactionTriggers NONE =
+      new FlushCompactionTriggers() {
         @Override
         public void flush() {}
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ class StoreCrashPointTest {
   private static final int ALL_SEEDS = 6;
   private static final List<Long> SEEDS =
       System.getProperty("seed") == null
-          ? LongStream.rangeClosed(1, Long.getLong("seeds", SuiteLength.of(1, ALL_SEEDS)))
+          ? LongStream.rangeClosed(1, Long.getLong("seeds", TestSizeSelector.of(1, ALL_SEEDS)))
               .boxed()
               .toList()
           : List.of(Long.getLong("seed"));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimLsmDisk;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ class StoreDiskFaultTest {
 
   @Test
   void acknowledgesNothingAfterAFailedWriteOrSync() throws IOException {
-    for (long at = 0; at < 400; at += SuiteLength.of(3, 1)) {
+    for (long at = 0; at < 400; at += TestSizeSelector.of(3, 1)) {
       var random = new Random(at);
       SimLsmDisk disk = new SimLsmDisk(at, 1L << 30).failAt(at);
       var model = new StoreReferenceModel();
@@ -62,7 +62,7 @@ class StoreDiskFaultTest {
    */
   @Test
   void restartAfterFailedSyncLosesNoLaterCommits() throws IOException {
-    for (long at = 0; at < 400; at += SuiteLength.of(3, 1)) {
+    for (long at = 0; at < 400; at += TestSizeSelector.of(3, 1)) {
       var random = new Random(at);
       SimLsmDisk disk = new SimLsmDisk(at, 1L << 30).failAt(at);
       var model = new StoreReferenceModel();

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.range.RangeTombstone;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.table.SstableVerifyingScan;
-import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.lsm.tool.RepairReport;
 import io.troupe.lsm.tool.SimDiskRepairDriver;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.version.SstableMetadata;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -44,8 +44,8 @@ class StoreRepairSimTest {
   private static final List<String> DAMAGES =
       List.of("flip", "flip", "delete", "cut", "flip", "delete", "flip", "delete", "cut", "delete");
 
-  private static final long SEEDS = Long.getLong("seeds", SuiteLength.of(30, 400));
-  private static final long INTERRUPTED = Long.getLong("interrupted", SuiteLength.of(3, 16));
+  private static final long SEEDS = Long.getLong("seeds", TestSizeSelector.of(30, 400));
+  private static final long INTERRUPTED = Long.getLong("interrupted", TestSizeSelector.of(3, 16));
 
   @Test
   void recordsOutsideReportedLossesAreIntact() throws IOException {
@@ -297,7 +297,7 @@ class StoreRepairSimTest {
       Set<String> live = new HashSet<>();
       Set<String> versions = new HashSet<>();
       for (SstableMetadata table : version.all()) {
-        String name = TableFormat.fileName(table.number());
+        String name = SstableFormat.fileName(table.number());
         live.add(name);
         if (Arrays.equals(whole.bytes(name), damaged.get(name))) {
           scan(whole, table.number(), versions);
@@ -305,7 +305,7 @@ class StoreRepairSimTest {
       }
       List<Loss> doubtful = new ArrayList<>();
       for (String name : whole.list()) {
-        Optional<Long> number = TableFormat.number(name);
+        Optional<Long> number = SstableFormat.number(name);
         if (number.isPresent() && !live.contains(name)) {
           Set<String> had = new HashSet<>();
           SstableMetadata table = scan(whole, number.get(), had).orElseThrow();

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.SimLsmDisk;
 import io.troupe.lsm.entry.LsmEntryType;
-import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.table.TableWriter;
+import io.troupe.lsm.table.SstableFormat;
+import io.troupe.lsm.table.SstableWriter;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.lsm.tool.RepairReport;
 import io.troupe.lsm.tool.SimDiskRepairDriver;
@@ -15,7 +15,7 @@ import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 /** Truncates a table at every byte and checks that repair reports each missing key as lost. */
 class TruncatedTableRepairTest {
 
-  private static final int KEYS = SuiteLength.of(20, 40);
+  private static final int KEYS = TestSizeSelector.of(20, 40);
   private static final int BLOCK_BYTES = 100;
   private static final long NUMBER = 1;
 
@@ -44,12 +44,12 @@ class TruncatedTableRepairTest {
 
   private static int averageKeysRecovered(boolean manifest) throws IOException {
     SimLsmDisk whole = store(manifest);
-    int size = whole.bytes(TableFormat.fileName(NUMBER)).length;
+    int size = whole.bytes(SstableFormat.fileName(NUMBER)).length;
     SimLsmDisk source = whole.afterPowerLoss();
     int kept = 0;
     for (int cut = 0; cut < size; cut++) {
       SimLsmDisk disk = source.afterPowerLoss();
-      try (DiskFile file = disk.open(TableFormat.fileName(NUMBER))) {
+      try (DiskFile file = disk.open(SstableFormat.fileName(NUMBER))) {
         file.truncate(cut);
         file.force();
       }
@@ -84,7 +84,7 @@ class TruncatedTableRepairTest {
   private static SimLsmDisk store(boolean withManifest) throws IOException {
     var disk = new SimLsmDisk(1, 1L << 30);
     SstableMetadata table;
-    try (var writer = new TableWriter(disk, NUMBER, 0, BLOCK_BYTES, Compression.NONE)) {
+    try (var writer = new SstableWriter(disk, NUMBER, 0, BLOCK_BYTES, Compression.NONE)) {
       for (int i = 0; i < KEYS; i++) {
         byte[] key = key(i);
         writer.add(

@@ -1,7 +1,7 @@
 package io.troupe.lsm;
 
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import java.util.function.Consumer;
  * A store without threads. Commits stay queued until {@link #write} is called, so a simulation
  * controls when and whether they are written.
  */
-public final class SimLsmStore implements ReplicationGroupStore, AutoCloseable {
+public final class SimLsmStore implements ReplicationGroupBackingStore, AutoCloseable {
 
   private final LsmEngine engine;
   private final ArrayDeque<PendingCommit> queue = new ArrayDeque<>();

@@ -1,7 +1,7 @@
 package io.troupe.mrc.delegation;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
-import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.DelegationRecall;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -70,7 +70,7 @@ final class DelegationIndex {
   void addRecall(PendingRecall r) {
     pending.add(r);
     r.holder.recalls.put(r.recall.number(), r);
-    if (r.recall.cause() == Recall.Cause.ALL) {
+    if (r.recall.cause() == DelegationRecall.Cause.ALL) {
       fullRecalls.add(r);
     }
     r.affectedKeys()

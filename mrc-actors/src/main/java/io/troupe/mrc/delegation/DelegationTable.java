@@ -2,7 +2,7 @@ package io.troupe.mrc.delegation;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.delegation.DelegationLease;
-import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
@@ -63,7 +63,7 @@ public final class DelegationTable {
 
   /** The outgoing messages and events. */
   public interface DelegationEffects {
-    void recall(ActorRef<SessionEvent> session, Recall recall);
+    void recall(ActorRef<SessionEvent> session, DelegationRecall recall);
 
     /** The holder's record can be deleted. */
     void holderRemoved(long holder);
@@ -131,7 +131,7 @@ public final class DelegationTable {
       for (long id : recordedHolders) {
         DelegationHolder holder = holder(id);
         holder.isRecorded = true;
-        recall(holder, Recall.Cause.ALL, List.of(), List.of());
+        recall(holder, DelegationRecall.Cause.ALL, List.of(), List.of());
       }
     }
   }
@@ -191,13 +191,14 @@ public final class DelegationTable {
     if (exclusiveDelegationTable.mustFlush(holder.id)
         && holder.recalls.values().stream().noneMatch(r -> r.endsClaims() && !r.isAcknowledged)) {
       // Sent only with the lease, whose new number makes the holder drop its claims first.
-      Recall flush =
-          new Recall(++lastNumber, Recall.Cause.WANTED, List.of(), PendingRecall.BACKLOG);
+      DelegationRecall flush =
+          new DelegationRecall(
+              ++lastNumber, DelegationRecall.Cause.WANTED, List.of(), PendingRecall.BACKLOG);
       index.addRecall(new PendingRecall(holder, flush, now));
     }
     long since =
         rules.contains(DelegationSafetyRule.SHORTEN_TERMS) ? holder.oldestRecallMillis(now) : now;
-    List<Recall> repeated =
+    List<DelegationRecall> repeated =
         holder.recalls.values().stream()
             .filter(r -> now - r.sentMillis > RESEND_MILLIS || r.endsClaims())
             .limit(MAX_RESENT)
@@ -258,14 +259,17 @@ public final class DelegationTable {
   // ---- recalls
 
   private long recall(
-      DelegationHolder holder, Recall.Cause cause, List<Long> cacheKeys, List<Long> exclusive) {
-    Recall recall = new Recall(++lastNumber, cause, cacheKeys, exclusive);
+      DelegationHolder holder,
+      DelegationRecall.Cause cause,
+      List<Long> cacheKeys,
+      List<Long> exclusive) {
+    DelegationRecall recall = new DelegationRecall(++lastNumber, cause, cacheKeys, exclusive);
     index.addRecall(new PendingRecall(holder, recall, millis.getAsLong()));
     holder.session.ifPresent(session -> effects.recall(session, recall));
     return recall.number();
   }
 
-  private void revoke(DelegationHolder holder, Recall.Cause cause, List<Long> cacheKeys) {
+  private void revoke(DelegationHolder holder, DelegationRecall.Cause cause, List<Long> cacheKeys) {
     List<Long> exclusive = new ArrayList<>();
     for (Long cacheKey : cacheKeys) {
       if (index.remove(holder, cacheKey)) {
@@ -284,7 +288,7 @@ public final class DelegationTable {
     if (!rules.contains(DelegationSafetyRule.WAIT_FOR_SIZE_RECOVERY)) {
       return () -> {};
     }
-    long number = recall(recovery, Recall.Cause.WANTED, List.of(), List.of(inode));
+    long number = recall(recovery, DelegationRecall.Cause.WANTED, List.of(), List.of(inode));
     return () -> Optional.ofNullable(recovery.recalls.get(number)).ifPresent(this::done);
   }
 
@@ -320,7 +324,7 @@ public final class DelegationTable {
       int recallCount = Math.min(MAX_RECALLED, limit / 4);
       revoke(
           holder,
-          Recall.Cause.ROOM,
+          DelegationRecall.Cause.ROOM,
           holder.cacheKeys.keySet().stream().limit(recallCount).toList());
     }
   }
@@ -343,7 +347,7 @@ public final class DelegationTable {
     changing.forEach(note);
     for (PendingRecall r : index.recalls()) {
       if (r.holder != holder || !r.isAcknowledged) {
-        if (r.recall.cause() == Recall.Cause.ALL) {
+        if (r.recall.cause() == DelegationRecall.Cause.ALL) {
           return List.of();
         }
         r.affectedKeys().forEach(note);
@@ -389,7 +393,7 @@ public final class DelegationTable {
                 r ->
                     r.holder.id == id
                         && !r.isAcknowledged
-                        && (r.recall.cause() == Recall.Cause.ALL
+                        && (r.recall.cause() == DelegationRecall.Cause.ALL
                             || r.recall.alone().contains(inode)));
   }
 
@@ -405,13 +409,13 @@ public final class DelegationTable {
   }
 
   /** Whether a change that depends on these inodes has to wait for their exclusive holders. */
-  public boolean blocks(ChangeAuthor author, List<Long> inodes, Runnable retry) {
+  public boolean blocks(ChangeRecallPolicy author, List<Long> inodes, Runnable retry) {
     return rules.contains(DelegationSafetyRule.CHANGES_ASK_THE_WRITER)
         && (exclusiveDelegationTable.blocks(author.holder(), inodes, false, retry)
             || waitsForWriters(
                 author.holder(),
                 inodes,
-                author.waitPolicy() != ChangeAuthor.RecallWaitPolicy.FOR_NONE,
+                author.waitPolicy() != ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE,
                 retry));
   }
 
@@ -426,7 +430,7 @@ public final class DelegationTable {
     RecallBarrier recallBarrier = new RecallBarrier(retry);
     for (PendingRecall r : index.recalls(inodes)) {
       boolean mayDefer =
-          r.recall.cause() == Recall.Cause.ALL
+          r.recall.cause() == DelegationRecall.Cause.ALL
               ? orUnknown
               : !Collections.disjoint(r.recall.alone(), inodes);
       if (mayDefer && r.holder.id != requester) {
@@ -498,7 +502,7 @@ public final class DelegationTable {
     grant(reader, cacheKeys.stream().filter(s -> !uncertainKeys.contains(s)).toList());
     DelegationHolder holder = holders.get(reader);
     if (holder != null && !uncertainKeys.isEmpty()) {
-      recall(holder, Recall.Cause.CHANGED, List.copyOf(uncertainKeys), List.of());
+      recall(holder, DelegationRecall.Cause.CHANGED, List.copyOf(uncertainKeys), List.of());
     }
     untilAcknowledged(cacheKeys, answer).countDown();
   }
@@ -520,7 +524,8 @@ public final class DelegationTable {
                 keysByHolder.computeIfAbsent(writer, h -> new ArrayList<>()).add(cacheKey);
               });
     }
-    keysByHolder.forEach((writer, files) -> recall(writer, Recall.Cause.WANTED, List.of(), files));
+    keysByHolder.forEach(
+        (writer, files) -> recall(writer, DelegationRecall.Cause.WANTED, List.of(), files));
   }
 
   private RecallBarrier untilAcknowledged(List<Long> cacheKeys, Runnable action) {
@@ -567,7 +572,7 @@ public final class DelegationTable {
    * @return an executor that delays replies until they may be sent; use it immediately
    */
   public Executor changed(
-      ChangeAuthor author, List<Long> cacheKeys, List<Long> exclusive, boolean succeeded) {
+      ChangeRecallPolicy author, List<Long> cacheKeys, List<Long> exclusive, boolean succeeded) {
     if (isIdle()) {
       return Runnable::run;
     }
@@ -577,7 +582,7 @@ public final class DelegationTable {
         cacheKeys.isEmpty() ? List.of() : index.unacknowledged(cacheKeys);
     if (rules.contains(DelegationSafetyRule.SHOW_CHANGES_WHOLE)) {
       unacknowledged.stream()
-          .filter(r -> r.recall.cause() != Recall.Cause.ALL)
+          .filter(r -> r.recall.cause() != DelegationRecall.Cause.ALL)
           .forEach(r -> index.addDependentKeys(r, cacheKeys));
     }
     grant(author.holder(), cacheKeys, cacheKeys.isEmpty() ? List.of() : exclusive);
@@ -588,7 +593,7 @@ public final class DelegationTable {
                     ? DelegationSafetyRule.REPEATS_WAIT
                     : DelegationSafetyRule.CHANGES_WAIT);
     return (awaited.isEmpty() && unacknowledged.isEmpty())
-            || author.waitPolicy() == ChangeAuthor.RecallWaitPolicy.FOR_NONE
+            || author.waitPolicy() == ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE
         ? Runnable::run
         : answer -> {
           RecallBarrier recallBarrier = new RecallBarrier(answer);
@@ -605,8 +610,8 @@ public final class DelegationTable {
         };
   }
 
-  private List<PendingRecall> pendingRecalls(ChangeAuthor author) {
-    return author.waitPolicy() == ChangeAuthor.RecallWaitPolicy.FOR_ANY
+  private List<PendingRecall> pendingRecalls(ChangeRecallPolicy author) {
+    return author.waitPolicy() == ChangeRecallPolicy.RecallWaitPolicy.FOR_ANY
         ? index.recalls().stream().filter(r -> r.isOutdated).toList()
         : List.of();
   }
@@ -614,7 +619,7 @@ public final class DelegationTable {
   /**
    * Recalls the keys from other holders, and returns all their pending recalls, even earlier ones.
    */
-  private List<PendingRecall> recallFromOthers(ChangeAuthor author, List<Long> cacheKeys) {
+  private List<PendingRecall> recallFromOthers(ChangeRecallPolicy author, List<Long> cacheKeys) {
     long before = lastNumber;
     Map<DelegationHolder, List<Long>> others = new LinkedHashMap<>();
     for (Long cacheKey : cacheKeys) {
@@ -626,7 +631,7 @@ public final class DelegationTable {
     }
     others.forEach(
         (h, changedKeys) ->
-            revoke(h, Recall.Cause.CHANGED, changedKeys.stream().distinct().toList()));
+            revoke(h, DelegationRecall.Cause.CHANGED, changedKeys.stream().distinct().toList()));
     List<PendingRecall> all = new ArrayList<>();
     for (PendingRecall r : index.recalls(cacheKeys)) {
       r.isOutdated = true;

@@ -1,6 +1,6 @@
 package io.troupe.mrc.delegation;
 
-import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.DelegationRecall;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +15,7 @@ final class PendingRecall {
   static final List<Long> BACKLOG = List.of(Long.MAX_VALUE);
 
   final DelegationHolder holder;
-  final Recall recall;
+  final DelegationRecall recall;
   final long sentMillis;
   final List<Runnable> whenAcknowledged = new ArrayList<>(0);
   final List<Runnable> whenDone = new ArrayList<>(0);
@@ -29,11 +29,13 @@ final class PendingRecall {
   /** Whether the holder's cached state is stale. */
   boolean isOutdated;
 
-  PendingRecall(DelegationHolder holder, Recall recall, long sentMillis) {
+  PendingRecall(DelegationHolder holder, DelegationRecall recall, long sentMillis) {
     this.holder = holder;
     this.recall = recall;
     this.sentMillis = sentMillis;
-    this.isOutdated = recall.cause() == Recall.Cause.CHANGED || recall.cause() == Recall.Cause.ALL;
+    this.isOutdated =
+        recall.cause() == DelegationRecall.Cause.CHANGED
+            || recall.cause() == DelegationRecall.Cause.ALL;
   }
 
   /** Whether the holder's state may differ from the records. */
@@ -43,7 +45,7 @@ final class PendingRecall {
 
   /** Whether the answer means that the holder has no claims and an empty backlog. */
   boolean endsClaims() {
-    return recall.cause() == Recall.Cause.ALL || recall.alone().equals(BACKLOG);
+    return recall.cause() == DelegationRecall.Cause.ALL || recall.alone().equals(BACKLOG);
   }
 
   List<Long> affectedKeys() {

@@ -8,7 +8,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
-import io.troupe.actors.volume.LocationUpdateAck;
+import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.pekko.Fenced;
@@ -75,7 +75,7 @@ public final class FileEntity {
 
   /** The inode records the new location. Carries the reply for the source OSD. */
   private record Relocated(
-      Result<LocationUpdateAck> result, ActorRef<Result<LocationUpdateAck>> replyTo)
+      Result<FileLocationUpdateAck> result, ActorRef<Result<FileLocationUpdateAck>> replyTo)
       implements FileCommand.Local {}
 
   private FileEntity() {}
@@ -90,7 +90,7 @@ public final class FileEntity {
       FileId file, Entities entities, Duration timeout, Supplier<MasterEpoch> masterEpoch) {
     return Behaviors.setup(
         context -> {
-          TruncateProtocol truncateProtocol = new TruncateProtocol(file, entities, timeout);
+          TruncateCoordinator truncateProtocol = new TruncateCoordinator(file, entities, timeout);
           FileMigrationDriver fileMigrationDriver =
               new FileMigrationDriver(
                   truncateProtocol,
@@ -105,7 +105,7 @@ public final class FileEntity {
       extends DurableStateBehavior<FileCommand, PersistedFileOpenState> {
     private final ActorContext<FileCommand> context;
     private final FileId file;
-    private final TruncateProtocol truncateProtocol;
+    private final TruncateCoordinator truncateProtocol;
     private final FileMigrationDriver fileMigrationDriver;
     private final FileOpenCounts table = new FileOpenCounts();
     private final Deque<Step> waiting = new ArrayDeque<>();
@@ -145,7 +145,7 @@ public final class FileEntity {
     FileBehavior(
         ActorContext<FileCommand> context,
         FileId file,
-        TruncateProtocol truncateProtocol,
+        TruncateCoordinator truncateProtocol,
         FileMigrationDriver fileMigrationDriver,
         Supplier<MasterEpoch> masterEpoch) {
       super(PersistenceId.ofUniqueId(PersistenceIds.ofFile(file)));
@@ -323,7 +323,7 @@ public final class FileEntity {
      */
     private Effect<PersistedFileOpenState> relocated(Relocated r) {
       r.replyTo()
-          .tell(r.result().map(ack -> new LocationUpdateAck(ack.isOpen() || !table.isEmpty())));
+          .tell(r.result().map(ack -> new FileLocationUpdateAck(ack.isOpen() || !table.isEmpty())));
       return Effect().none();
     }
 

@@ -13,7 +13,7 @@ import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.volume.AttributesAndLayout;
-import io.troupe.actors.volume.LocationUpdateAck;
+import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.placement.PlacementCandidates;
 import io.troupe.mrc.placement.PlacementPolicy;
@@ -32,9 +32,9 @@ import java.util.concurrent.CompletionStage;
  * queried again.
  */
 record FileMigrationDriver(
-    TruncateProtocol file, ClusterViewCache dirViewCache, PlacementPolicy policy) {
+    TruncateCoordinator file, ClusterViewCache dirViewCache, PlacementPolicy policy) {
   /** Handles an OSD's notification that its data has migrated. */
-  CompletionStage<Result<LocationUpdateAck>> moved(OsdId from) {
+  CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from) {
     return file.describe()
         .thenCompose(
             found ->
@@ -67,10 +67,10 @@ record FileMigrationDriver(
             e ->
                 Result.failed(
                     Errno.EAGAIN, "OSD " + osd + " of " + file.file() + " is unreachable"))
-        .thenApply(TruncateProtocol::busyAsRetry);
+        .thenApply(TruncateCoordinator::busyAsRetry);
   }
 
-  private CompletionStage<Result<LocationUpdateAck>> recordLocation(
+  private CompletionStage<Result<FileLocationUpdateAck>> recordLocation(
       int view, OsdId from, OsdId to) {
     return file.askVolume(r -> new VolumeCommand.Relocate(file.file().inode(), view, from, to, r));
   }
@@ -169,8 +169,10 @@ record FileMigrationDriver(
   }
 
   private CompletionStage<Result<ReplicasStatus>> next(
-      PlacementGoal goal, Result<LocationUpdateAck> recorded) {
-    return recorded instanceof Result.Failed<LocationUpdateAck> f ? done(f.as()) : migrateTo(goal);
+      PlacementGoal goal, Result<FileLocationUpdateAck> recorded) {
+    return recorded instanceof Result.Failed<FileLocationUpdateAck> f
+        ? done(f.as())
+        : migrateTo(goal);
   }
 
   /** Returns an upper bound of the space needed, or the exact amount if no OSD has that much. */

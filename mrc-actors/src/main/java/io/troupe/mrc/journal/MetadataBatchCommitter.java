@@ -25,7 +25,7 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  */
 public final class MetadataBatchCommitter
     extends EventSourcedBehavior<
-        MetadataBatchCommitter.Commit, MetadataBatchEvent, EmptyCommitterState> {
+        MetadataBatchCommitter.Commit, MetadataBatchEvent, MetadataCommitterEmptyState> {
   /** How many events are kept for readers of the event stream, at least. */
   private static final int KEPT_EVENTS = 1_000;
 
@@ -73,12 +73,12 @@ public final class MetadataBatchCommitter
   }
 
   @Override
-  public EmptyCommitterState emptyState() {
-    return new EmptyCommitterState();
+  public MetadataCommitterEmptyState emptyState() {
+    return new MetadataCommitterEmptyState();
   }
 
   @Override
-  public SignalHandler<EmptyCommitterState> signalHandler() {
+  public SignalHandler<MetadataCommitterEmptyState> signalHandler() {
     return newSignalHandlerBuilder()
         .onSignal(
             RecoveryCompleted.instance(),
@@ -87,7 +87,7 @@ public final class MetadataBatchCommitter
   }
 
   @Override
-  public CommandHandler<Commit, MetadataBatchEvent, EmptyCommitterState> commandHandler() {
+  public CommandHandler<Commit, MetadataBatchEvent, MetadataCommitterEmptyState> commandHandler() {
     return newCommandHandlerBuilder()
         .forAnyState()
         .onCommand(
@@ -98,7 +98,7 @@ public final class MetadataBatchCommitter
   }
 
   @Override
-  public EventHandler<EmptyCommitterState, MetadataBatchEvent> eventHandler() {
+  public EventHandler<MetadataCommitterEmptyState, MetadataBatchEvent> eventHandler() {
     return (state, event) -> state;
   }
 

@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A partition's latest audit entries, stored by sequence number in {@link NamespaceTable#AUDIT} and
- * committed with the changes that they describe. Key 0 holds the next number (i64). Values are big
- * endian, and strings and names have a length prefix (u16):
+ * A partition's latest audit entries, stored by sequence number in {@link MetadataTableId#AUDIT}
+ * and committed with the changes that they describe. Key 0 holds the next number (i64). Values are
+ * big endian, and strings and names have a length prefix (u16):
  *
  * <pre>
  *   | format (u8) | seconds (i64) | nanos (i32) | client | uid, or -1 (i32) | action (u8) | errno (i16) |
@@ -39,23 +39,23 @@ final class AuditLog {
 
   static void add(PartitionId partition, UncommittedRecordOverlay overlay, AuditEntry entry) {
     long number = next(partition, overlay);
-    overlay.put(NamespaceTable.AUDIT, key(partition, number), encode(entry));
+    overlay.put(MetadataTableId.AUDIT, key(partition, number), encode(entry));
     overlay.put(
-        NamespaceTable.AUDIT,
+        MetadataTableId.AUDIT,
         key(partition, 0),
         ByteBuffer.allocate(Long.BYTES).putLong(number + 1).array());
     if (number > MAX_ENTRIES) {
-      overlay.delete(NamespaceTable.AUDIT, key(partition, number - MAX_ENTRIES));
+      overlay.delete(MetadataTableId.AUDIT, key(partition, number - MAX_ENTRIES));
     }
   }
 
-  static AuditPage read(PartitionId partition, MetadataRecords records, long from) {
+  static AuditPage read(PartitionId partition, MetadataKeyValueReader records, long from) {
     long end = next(partition, records);
     long first = Math.clamp(from, Math.max(1, end - MAX_ENTRIES), end);
     List<AuditEntry> entries = new ArrayList<>();
     if (first < end) {
       records.scan(
-          NamespaceTable.AUDIT,
+          MetadataTableId.AUDIT,
           key(partition, first),
           key(partition, Math.min(end, first + PAGE_ENTRIES)),
           (key, value) -> entries.add(decode(value)));
@@ -63,9 +63,9 @@ final class AuditLog {
     return new AuditPage(first, entries, end);
   }
 
-  private static long next(PartitionId partition, MetadataRecords records) {
+  private static long next(PartitionId partition, MetadataKeyValueReader records) {
     return records
-        .get(NamespaceTable.AUDIT, key(partition, 0))
+        .get(MetadataTableId.AUDIT, key(partition, 0))
         .map(value -> ByteBuffer.wrap(value).getLong())
         .orElse(1L);
   }

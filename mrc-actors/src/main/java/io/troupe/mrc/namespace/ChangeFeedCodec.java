@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Encodes the values of {@link NamespaceTable#FEED}, big endian. A new layout needs a new first
+ * Encodes the values of {@link MetadataTableId#FEED}, big endian. A new layout needs a new first
  * byte.
  *
  * <pre>

@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A partition's latest change notices, stored by sequence number in {@link NamespaceTable#FEED} and
- * committed with their changes. Without watchers there is no feed, and a change costs one read. Key
- * 0 holds the {@link ChangeFeedCodec.Span}.
+ * A partition's latest change notices, stored by sequence number in {@link MetadataTableId#FEED}
+ * and committed with their changes. Without watchers there is no feed, and a change costs one read.
+ * Key 0 holds the {@link ChangeFeedCodec.Span}.
  */
 final class ChangeFeedLog {
   /** About 15 MB. */
@@ -43,7 +43,7 @@ final class ChangeFeedLog {
 
   private Optional<ChangeFeedCodec.Span> span() {
     if (!isSpanLoaded) {
-      cachedSpan = overlay.get(NamespaceTable.FEED, key(0)).map(ChangeFeedCodec::span);
+      cachedSpan = overlay.get(MetadataTableId.FEED, key(0)).map(ChangeFeedCodec::span);
       isSpanLoaded = true;
     }
     return cachedSpan;
@@ -54,7 +54,7 @@ final class ChangeFeedLog {
   }
 
   private void put(ChangeFeedCodec.Span span) {
-    overlay.put(NamespaceTable.FEED, key(0), ChangeFeedCodec.encode(span));
+    overlay.put(MetadataTableId.FEED, key(0), ChangeFeedCodec.encode(span));
     cachedSpan = Optional.of(span);
   }
 
@@ -66,16 +66,16 @@ final class ChangeFeedLog {
     ChangeFeedCodec.Span s = span().orElseThrow();
     boolean isWatched = now.seconds() - s.lastPollSecond() < WATCH_EXPIRY_SECONDS;
     if (isWatched) {
-      overlay.put(NamespaceTable.FEED, key(s.next()), ChangeFeedCodec.encode(notice.get()));
+      overlay.put(MetadataTableId.FEED, key(s.next()), ChangeFeedCodec.encode(notice.get()));
     }
     long next = s.next() + 1;
     long first = isWatched ? Math.max(s.first(), next - MAX_NOTICES) : next;
     long oldest = Math.min(first, s.oldest() + 2);
     for (long number = s.oldest(); number < oldest; number++) {
-      overlay.delete(NamespaceTable.FEED, key(number));
+      overlay.delete(MetadataTableId.FEED, key(number));
     }
     if (oldest == next) {
-      overlay.delete(NamespaceTable.FEED, key(0));
+      overlay.delete(MetadataTableId.FEED, key(0));
       cachedSpan = Optional.empty();
     } else {
       put(new ChangeFeedCodec.Span(oldest, first, next, s.lastPollSecond()));
@@ -100,7 +100,7 @@ final class ChangeFeedLog {
     long end = Math.min(s.next(), first + PAGE_NOTICES);
     if (first < end) {
       overlay.scan(
-          NamespaceTable.FEED,
+          MetadataTableId.FEED,
           key(first),
           key(end),
           (key, value) -> notices.add(ChangeFeedCodec.notice(value)));

@@ -15,9 +15,9 @@ import java.util.Optional;
  * file has a count of its names inside, can be linked on both sides, and leaves the subtree when
  * the count reaches zero. A file without a count has all its names inside.
  */
-record CrossSubtreeHardLinks(PartitionTableWriter tree, UncommittedRecordOverlay overlay) {
+record CrossSubtreeHardLinks(PartitionMetadataWriter tree, UncommittedRecordOverlay overlay) {
 
-  private QuotaRecords records() {
+  private QuotaRecordReader records() {
     return tree.accounts().records();
   }
 
@@ -76,9 +76,9 @@ record CrossSubtreeHardLinks(PartitionTableWriter tree, UncommittedRecordOverlay
   private void store(Attributes file, long top, long inside) {
     byte[] key = records().namesInsideKey(file.inode(), top);
     if (inside > 0 && inside < file.nlink()) {
-      overlay.put(NamespaceTable.QUOTA, key, QuotaRecords.encode(inside));
+      overlay.put(MetadataTableId.QUOTA, key, QuotaRecordReader.encode(inside));
     } else if (records().namesInside(file.inode(), top).isPresent()) {
-      overlay.delete(NamespaceTable.QUOTA, key);
+      overlay.delete(MetadataTableId.QUOTA, key);
     }
   }
 }

@@ -4,8 +4,8 @@ import io.troupe.actors.fs.Name;
 import java.nio.ByteBuffer;
 
 /**
- * A directory entry, the value of {@link NamespaceTable#DENTRY}: {@code | format (u8) | inode (i64)
- * | name |}.
+ * A directory entry, the value of {@link MetadataTableId#DENTRY}: {@code | format (u8) | inode
+ * (i64) | name |}.
  *
  * <p>Its cookie is its place in the directory and its key, see {@link
  * io.troupe.actors.volume.DirectoryCookies}. Ordinals of one hash are contiguous from 0, so that a

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Checks, within one partition's records, that moving a directory creates no cycle. */
-record DirectoryCycleCheck(PartitionTableReader partitionTableReader) {
+record DirectoryCycleCheck(PartitionMetadataReader partitionTableReader) {
   /**
    * Validates a directory move; EINVAL if the directory would become its own descendant. The path
    * to the root may cross other partitions. That is irrelevant if both parents have a known common

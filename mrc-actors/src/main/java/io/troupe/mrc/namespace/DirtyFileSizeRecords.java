@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /**
  * The files whose OSDs may have a newer size and modification time than their inodes, because the
- * writer's fsyncs bypass the MRC. Stored in {@link NamespaceTable#HOLDER}, big endian:
+ * writer's fsyncs bypass the MRC. Stored in {@link MetadataTableId#HOLDER}, big endian:
  *
  * <pre>
  *   key:   | volume uuid (16) | partition (2) | 1 (u8) | inode (8) |
@@ -32,17 +32,17 @@ public final class DirtyFileSizeRecords {
   private DirtyFileSizeRecords() {}
 
   /** The mark of a file, if it has one. */
-  static Optional<Mark> find(PartitionId partition, MetadataRecords records, long inode) {
+  static Optional<Mark> find(PartitionId partition, MetadataKeyValueReader records, long inode) {
     return records
-        .get(NamespaceTable.HOLDER, key(partition, inode))
+        .get(MetadataTableId.HOLDER, key(partition, inode))
         .map(value -> decode(inode, value));
   }
 
-  static List<Mark> all(PartitionId partition, MetadataRecords records) {
+  static List<Mark> all(PartitionId partition, MetadataKeyValueReader records) {
     List<Mark> marks = new ArrayList<>();
     byte[] first = key(partition, 0);
     records.scan(
-        NamespaceTable.HOLDER,
+        MetadataTableId.HOLDER,
         first,
         key(partition, -1),
         (key, value) ->
@@ -54,13 +54,13 @@ public final class DirtyFileSizeRecords {
   static void put(PartitionId partition, UncommittedRecordOverlay overlay, Mark mark) {
     ByteBuffer value = ByteBuffer.allocate(VALUE_BYTES).put(FORMAT).putLong(mark.holder());
     overlay.put(
-        NamespaceTable.HOLDER,
+        MetadataTableId.HOLDER,
         key(partition, mark.inode()),
         value.putLong(mark.since().toNanos()).array());
   }
 
   static void delete(PartitionId partition, UncommittedRecordOverlay overlay, long inode) {
-    overlay.delete(NamespaceTable.HOLDER, key(partition, inode));
+    overlay.delete(MetadataTableId.HOLDER, key(partition, inode));
   }
 
   private static byte[] key(PartitionId partition, long inode) {

@@ -7,7 +7,7 @@ import java.util.Map;
 
 /**
  * The inodes that each holder has claimed, so that the next Volume waits for its buffered changes.
- * Stored in {@link NamespaceTable#HOLDER}, big endian:
+ * Stored in {@link MetadataTableId#HOLDER}, big endian:
  *
  * <pre>
  *   key:   | volume uuid (16) | partition (2) | 2 (u8) | holder (8) | chunk (8) |
@@ -35,11 +35,11 @@ public final class ExclusiveDelegationRecords {
 
   private ExclusiveDelegationRecords() {}
 
-  static Map<Key, Long> all(PartitionId partition, MetadataRecords records) {
+  static Map<Key, Long> all(PartitionId partition, MetadataKeyValueReader records) {
     Map<Key, Long> all = new LinkedHashMap<>();
     byte[] first = encode(partition, new Key(0, 0));
     records.scan(
-        NamespaceTable.HOLDER,
+        MetadataTableId.HOLDER,
         first,
         NamespaceKeys.after(encode(partition, new Key(-1, -1))),
         (key, value) -> {
@@ -54,10 +54,10 @@ public final class ExclusiveDelegationRecords {
 
   static void put(PartitionId partition, UncommittedRecordOverlay overlay, Key key, long bits) {
     if (bits == 0) {
-      overlay.delete(NamespaceTable.HOLDER, encode(partition, key));
+      overlay.delete(MetadataTableId.HOLDER, encode(partition, key));
     } else {
       byte[] value = ByteBuffer.allocate(1 + Long.BYTES).put(FORMAT).putLong(bits).array();
-      overlay.put(NamespaceTable.HOLDER, encode(partition, key), value);
+      overlay.put(MetadataTableId.HOLDER, encode(partition, key), value);
     }
   }
 

@@ -9,7 +9,7 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Encodes the value of {@link NamespaceTable#INODE}, big endian.
+ * Encodes the value of {@link MetadataTableId#INODE}, big endian.
  *
  * <pre>
  * | format (u8) | flags (u8) | mode nlink uid gid rdev (i32 each) | size (i64) | truncate epoch (i32) |

@@ -16,14 +16,14 @@ import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.transaction.AncestorWalkResult;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.DentryScanPage;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileScanPage;
-import io.troupe.actors.volume.ReverseLookupResult;
+import io.troupe.actors.volume.InodeNameLookupResult;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -47,18 +47,18 @@ public final class NamespaceReader {
   private static final int ENTRIES_PER_SCAN = 5_000;
 
   private final PartitionId partition;
-  private final MetadataRecords records;
-  private final PartitionTableReader tables;
+  private final MetadataKeyValueReader records;
+  private final PartitionMetadataReader tables;
 
-  public NamespaceReader(PartitionId partition, MetadataRecords records) {
+  public NamespaceReader(PartitionId partition, MetadataKeyValueReader records) {
     this.partition = partition;
     this.records = records;
-    this.tables = new PartitionTableReader(partition, records);
+    this.tables = new PartitionMetadataReader(partition, records);
   }
 
-  private <T> T inSnapshot(Function<PartitionTableReader, T> read) {
-    try (MetadataRecords.View snapshot = records.view()) {
-      return read.apply(new PartitionTableReader(partition, snapshot.records()));
+  private <T> T inSnapshot(Function<PartitionMetadataReader, T> read) {
+    try (MetadataKeyValueReader.View snapshot = records.view()) {
+      return read.apply(new PartitionMetadataReader(partition, snapshot.records()));
     }
   }
 
@@ -71,7 +71,7 @@ public final class NamespaceReader {
     return inSnapshot(snapshot -> lookup(snapshot, parent, name));
   }
 
-  private static Result<Attributes> lookup(PartitionTableReader tables, long parent, Name name) {
+  private static Result<Attributes> lookup(PartitionMetadataReader tables, long parent, Name name) {
     Result<InodeRecord> directory = directory(tables, parent);
     if (!(directory instanceof Result.Ok<InodeRecord>(InodeRecord d))) {
       return directory instanceof Result.Failed<InodeRecord> f && f.errno() == Errno.ENOENT
@@ -136,7 +136,7 @@ public final class NamespaceReader {
   }
 
   private static Result<DirectoryPage> readDirectory(
-      PartitionTableReader tables,
+      PartitionMetadataReader tables,
       long inode,
       long afterCookie,
       int maxEntries,
@@ -174,13 +174,13 @@ public final class NamespaceReader {
    * Returns the operation that creates a directory in the partition chosen by the policy; empty if
    * the parent no longer exists.
    */
-  public Optional<ParticipantOperation.Make> newDirectory(
+  public Optional<TransactionParticipantOperation.Make> newDirectory(
       long parent, Name name, int mode, Caller caller, DirectoryPlacement directories) {
     return tables
         .inode(parent)
         .map(
             p ->
-                new ParticipantOperation.Make(
+                new TransactionParticipantOperation.Make(
                     directories.place(p.depth(), parent, name),
                     parent,
                     AttributeUpdateRules.modeOfSubdirectory(p.attributes(), mode),
@@ -210,12 +210,12 @@ public final class NamespaceReader {
   }
 
   /** Returns the commit decision of a transaction that some participant has yet to complete. */
-  public Optional<CommitDecision> decision(TransactionId id) {
+  public Optional<TransactionCommitRecord> decision(TransactionId id) {
     return tables.decision(id);
   }
 
   /** Returns this partition's decisions that some participant has yet to complete. */
-  public Map<TransactionId, CommitDecision> decisions(int max) {
+  public Map<TransactionId, TransactionCommitRecord> decisions(int max) {
     return tables.decisions(max);
   }
 
@@ -231,7 +231,7 @@ public final class NamespaceReader {
     return inSnapshot(snapshot -> xattr(snapshot, inode, name));
   }
 
-  private static Result<byte[]> xattr(PartitionTableReader tables, long inode, Name name) {
+  private static Result<byte[]> xattr(PartitionMetadataReader tables, long inode, Name name) {
     Result<InodeRecord> r = existing(tables, inode);
     if (!(r instanceof Result.Ok<InodeRecord>)) {
       return failure(r);
@@ -262,7 +262,7 @@ public final class NamespaceReader {
         snapshot -> existing(snapshot, inode).map(r -> protection(snapshot, r, name)));
   }
 
-  static InodePermissions protection(PartitionTableReader tables, InodeRecord r, Name name) {
+  static InodePermissions protection(PartitionMetadataReader tables, InodeRecord r, Name name) {
     long inode = r.attributes().inode();
     return new InodePermissions(
         r.attributes(),
@@ -274,7 +274,7 @@ public final class NamespaceReader {
 
   /** See {@link io.troupe.actors.volume.VolumeCommand.GetReservation}. */
   public Result<ReservedInodeRange> reservation(long inode, String grant) {
-    return InodeReservations.find(partition, records, inode, grant)
+    return InodeNumberReservations.find(partition, records, inode, grant)
         .map(
             reservedRange ->
                 Result.ok(
@@ -283,26 +283,26 @@ public final class NamespaceReader {
         .orElseGet(() -> Result.failed(Errno.ENOENT, "no inode " + inode));
   }
 
-  public MissingParentScanner parents() {
-    return new MissingParentScanner(tables, records);
+  public MissingParentPointerScanner parents() {
+    return new MissingParentPointerScanner(tables, records);
   }
 
   /** See {@link io.troupe.actors.volume.VolumeCommand.FindLinks}. */
   public DentryScanPage links(long firstInode, long lastInode, long directory, long cookie) {
-    try (MetadataRecords.View snapshot = records.view()) {
-      return new MissingParentScanner(
-              new PartitionTableReader(partition, snapshot.records()), snapshot.records())
+    try (MetadataKeyValueReader.View snapshot = records.view()) {
+      return new MissingParentPointerScanner(
+              new PartitionMetadataReader(partition, snapshot.records()), snapshot.records())
           .links(firstInode, lastInode, directory, cookie);
     }
   }
 
-  public QuotaRecords quotas() {
-    return new QuotaRecords(partition, records);
+  public QuotaRecordReader quotas() {
+    return new QuotaRecordReader(partition, records);
   }
 
   /** Returns a page of the audit log. */
   public AuditPage audit(long from) {
-    try (MetadataRecords.View snapshot = records.view()) {
+    try (MetadataKeyValueReader.View snapshot = records.view()) {
       return AuditLog.read(partition, snapshot.records(), from);
     }
   }
@@ -310,7 +310,7 @@ public final class NamespaceReader {
   /**
    * Returns files whose objects are to be deleted, after the given inode; 0 starts with the first.
    */
-  public List<PartitionTableReader.DeletedFile> garbage(long afterInode, int max) {
+  public List<PartitionMetadataReader.DeletedFile> garbage(long afterInode, int max) {
     return tables.garbage(afterInode, max);
   }
 
@@ -320,7 +320,7 @@ public final class NamespaceReader {
   }
 
   /** Searches for a name of an inode after a position. Directory 0 starts the search. */
-  public ReverseLookupResult nameOf(long inode, long directory, long cookie) {
+  public InodeNameLookupResult nameOf(long inode, long directory, long cookie) {
     return tables.nameOf(inode, directory, cookie, ENTRIES_PER_SCAN);
   }
 
@@ -365,8 +365,8 @@ public final class NamespaceReader {
   }
 
   /** The files that durable sessions have open or locked. */
-  public List<SessionFileRecords.Entry> sessionFiles() {
-    return SessionFileRecords.all(partition, records);
+  public List<SessionOpenFileRecords.Entry> sessionFiles() {
+    return SessionOpenFileRecords.all(partition, records);
   }
 
   /** The files whose OSDs may have a newer size. */
@@ -395,7 +395,7 @@ public final class NamespaceReader {
   }
 
   /** Reads an inode; fails with EXDEV if it is in another partition. */
-  static Result<InodeRecord> existing(PartitionTableReader tables, long inode) {
+  static Result<InodeRecord> existing(PartitionMetadataReader tables, long inode) {
     if (!tables.isLocal(inode)) {
       return Result.failed(Errno.EXDEV, "inode " + inode + " is in another partition");
     }
@@ -405,7 +405,7 @@ public final class NamespaceReader {
         .orElse(Result.failed(Errno.ENOENT));
   }
 
-  static Result<InodeRecord> directory(PartitionTableReader tables, long inode) {
+  static Result<InodeRecord> directory(PartitionMetadataReader tables, long inode) {
     Optional<InodeRecord> r = tables.inode(inode);
     if (r.isEmpty()) {
       return Result.failed(Errno.ENOENT);

@@ -15,9 +15,9 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.notice.Notices;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.CreateFileReply;
@@ -47,14 +47,14 @@ import java.util.function.LongPredicate;
  */
 public final class NamespaceWriter {
   private final PartitionLifecycle lifecycle;
-  private final CreateOperations createOperations;
+  private final InodeCreateOperations createOperations;
   private final UnlinkOperations unlinkOperations;
   private final RenameOperation renameOperation;
   private final SetAttributesOperation attributes;
-  private final FileSizeOperations fileSizeOperations;
+  private final FileSizeLocationUpdater fileSizeOperations;
   private final XattrRecordOperations xattrOperations;
   private final TwoPhaseCommitRecords twoPhaseCommitRecords;
-  private final PartitionTableWriter tables;
+  private final PartitionMetadataWriter tables;
   private final ChangeFeedLog feed;
   private final UncommittedRecordOverlay overlay;
   private final FileTime now;
@@ -89,23 +89,23 @@ public final class NamespaceWriter {
       FilePlacement placement,
       DirectoryPlacement directories,
       LongPredicate mayBeOpen) {
-    this.tables = new PartitionTableWriter(partition, overlay);
+    this.tables = new PartitionMetadataWriter(partition, overlay);
     this.now = now;
     this.overlay = overlay;
     this.feed = new ChangeFeedLog(partition, overlay, now);
     this.lifecycle = new PartitionLifecycle(tables, now);
-    this.createOperations = new CreateOperations(tables, now, placement, directories);
+    this.createOperations = new InodeCreateOperations(tables, now, placement, directories);
     this.unlinkOperations = new UnlinkOperations(tables, now, mayBeOpen);
     this.renameOperation = new RenameOperation(tables, now, unlinkOperations);
     this.attributes = new SetAttributesOperation(tables, now);
-    this.fileSizeOperations = new FileSizeOperations(tables, now);
+    this.fileSizeOperations = new FileSizeLocationUpdater(tables, now);
     this.xattrOperations = new XattrRecordOperations(tables, now);
     this.twoPhaseCommitRecords = new TwoPhaseCommitRecords(tables, now, unlinkOperations);
   }
 
   /** Returns the striping policy of new files. Throws if the volume is not initialized. */
-  public static StripingPolicy striping(PartitionId partition, MetadataRecords records) {
-    return new PartitionTableReader(partition, records).head().orElseThrow().policy().striping();
+  public static StripingPolicy striping(PartitionId partition, MetadataKeyValueReader records) {
+    return new PartitionMetadataReader(partition, records).head().orElseThrow().policy().striping();
   }
 
   /** Regular files that lost their last name in these operations and wait for their last close. */
@@ -114,7 +114,7 @@ public final class NamespaceWriter {
   }
 
   /** Returns the files whose objects these operations have queued for deletion. */
-  public List<PartitionTableReader.DeletedFile> discarded() {
+  public List<PartitionMetadataReader.DeletedFile> discarded() {
     return unlinkOperations.discarded();
   }
 
@@ -142,7 +142,7 @@ public final class NamespaceWriter {
   public Result<ReservedInodeRange> reserve(int count, String grant, long previous) {
     Result<ReservedInodeRange> result = createOperations.reserve(count);
     if (result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange granted)) {
-      new InodeReservations(tables.partition, overlay, grant).add(granted, previous);
+      new InodeNumberReservations(tables.partition, overlay, grant).add(granted, previous);
     }
     return result;
   }
@@ -153,7 +153,9 @@ public final class NamespaceWriter {
    * @param auditedClient the client's name, if the volume has an audit log
    */
   public Result<WriteBackBatchAck> replayBacklog(
-      VolumeCommand.HandOver changes, WriteBackQueueOwner owner, Optional<String> auditedClient) {
+      VolumeCommand.HandOver changes,
+      WriteBackClientContext owner,
+      Optional<String> auditedClient) {
     WriteBackChangePipeline pipeline =
         new WriteBackChangePipeline(tables, overlay, unlinkOperations, now, changes, auditedClient);
     return new WriteBackBatchReplay(tables, pipeline, unlinkOperations, feed, now, owner)
@@ -205,12 +207,12 @@ public final class NamespaceWriter {
     tables.recordParents(relinked);
   }
 
-  public MissingParentScanner parents() {
-    return new MissingParentScanner(tables, overlay);
+  public MissingParentPointerScanner parents() {
+    return new MissingParentPointerScanner(tables, overlay);
   }
 
   /** Sets the parent of a file that has none, if the tally covers all its names. */
-  public void setParent(MissingParentScanner.LinkTally found) {
+  public void setParent(MissingParentPointerScanner.LinkTally found) {
     tables
         .inode(found.inode())
         .filter(r -> r.parent() == 0 && r.attributes().nlink() == found.names())
@@ -218,9 +220,9 @@ public final class NamespaceWriter {
         .ifPresent(r -> tables.putWithoutRecall(r.inDirectory(found.directorySum())));
   }
 
-  /** See {@link MissingParentScanner#areComplete}. */
+  /** See {@link MissingParentPointerScanner#areComplete}. */
   public void markParentsComplete() {
-    overlay.put(NamespaceTable.QUOTA, parents().completeKey(), QuotaRecords.encode());
+    overlay.put(MetadataTableId.QUOTA, parents().completeKey(), QuotaRecordReader.encode());
   }
 
   /** Whether the preconditions on this partition's entries still hold. */
@@ -249,12 +251,12 @@ public final class NamespaceWriter {
     return new QuotaVoucherIssuer(tables, now);
   }
 
-  public QuotaAllowanceIssuer allowances() {
-    return new QuotaAllowanceIssuer(tables.accounts(), overlay, now);
+  public WriteBackQuotaReserver allowances() {
+    return new WriteBackQuotaReserver(tables.accounts(), overlay, now);
   }
 
-  public QuotaTransfers loans() {
-    return new QuotaTransfers(tables.accounts());
+  public CrossPartitionQuotaTransfers loans() {
+    return new CrossPartitionQuotaTransfers(tables.accounts());
   }
 
   /** Whether the volume exists and is not being removed. */
@@ -323,7 +325,7 @@ public final class NamespaceWriter {
 
   /** Prepares a transaction's operations, so that they can be committed or aborted. */
   public Result<PrepareVote> prepare(
-      TransactionId id, List<ParticipantOperation> operations, long ticket) {
+      TransactionId id, List<TransactionParticipantOperation> operations, long ticket) {
     return twoPhaseCommitRecords.prepare(id, operations, ticket);
   }
 
@@ -340,8 +342,8 @@ public final class NamespaceWriter {
   public Result<CommitDecisionResult> decide(
       TransactionId id,
       Optional<OperationId> operation,
-      List<ParticipantOperation> operations,
-      CommitDecision decision,
+      List<TransactionParticipantOperation> operations,
+      TransactionCommitRecord decision,
       ReplyCacheEntry.Value answer) {
     if (tables.decision(id).isPresent()) {
       return Result.ok(new CommitDecisionResult.Committed(answer));
@@ -360,7 +362,8 @@ public final class NamespaceWriter {
   }
 
   /** Checks the operations' preconditions, to confirm that a read-only result is valid now. */
-  public Result<PrepareVote> confirm(TransactionId id, List<ParticipantOperation> operations) {
+  public Result<PrepareVote> confirm(
+      TransactionId id, List<TransactionParticipantOperation> operations) {
     return twoPhaseCommitRecords.validate(id, operations);
   }
 
@@ -491,14 +494,14 @@ public final class NamespaceWriter {
   }
 
   /** Records nothing for a file that is gone, so that a removed volume stays empty. */
-  public void putSessionFile(SessionFileRecords.Entry entry) {
+  public void putSessionFile(SessionOpenFileRecords.Entry entry) {
     if (tables.isLive() && tables.inode(entry.inode()).isPresent()) {
-      SessionFileRecords.put(tables.partition, overlay, entry);
+      SessionOpenFileRecords.put(tables.partition, overlay, entry);
     }
   }
 
   public void removeSessionFile(UUID session, long inode) {
-    SessionFileRecords.delete(tables.partition, overlay, session, inode);
+    SessionOpenFileRecords.delete(tables.partition, overlay, session, inode);
   }
 
   public void setSizeMark(DirtyFileSizeRecords.Mark mark) {

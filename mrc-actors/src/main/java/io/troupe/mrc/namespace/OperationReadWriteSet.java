@@ -14,7 +14,7 @@ final class OperationReadWriteSet {
   private final List<Long> changedKeys = new ArrayList<>();
 
   /** Evaluated at the end of the operation, when all its inodes exist. */
-  private final List<BiFunction<PartitionTableReader, FileTime, Notice>> notices =
+  private final List<BiFunction<PartitionMetadataReader, FileTime, Notice>> notices =
       new ArrayList<>();
 
   private final List<Long> readInodes = new ArrayList<>();
@@ -59,13 +59,13 @@ final class OperationReadWriteSet {
   }
 
   /** Appends the collected notices to the feed with this timestamp. */
-  void publish(PartitionTableReader partitionTableReader, FileTime at, ChangeFeedLog feed) {
+  void publish(PartitionMetadataReader partitionTableReader, FileTime at, ChangeFeedLog feed) {
     notices.forEach(notice -> feed.add(() -> notice.apply(partitionTableReader, at)));
     notices.clear();
   }
 
   /** Ends the operation, and returns the changed cache keys (see {@link DelegationCacheKeys}). */
-  List<Long> end(PartitionTableReader partitionTableReader, FileTime now, ChangeFeedLog feed) {
+  List<Long> end(PartitionMetadataReader partitionTableReader, FileTime now, ChangeFeedLog feed) {
     publish(partitionTableReader, now, feed);
     List<Long> all = List.copyOf(changedKeys);
     changedKeys.clear();

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Initializes, reopens and removes a volume's partition. */
-record PartitionLifecycle(PartitionTableWriter tables, FileTime now) {
+record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
   /**
    * Exceeds the number of files that can be created within the longest sync interval. The 2^48
    * serials last for 67 million starts.
@@ -21,14 +21,14 @@ record PartitionLifecycle(PartitionTableWriter tables, FileTime now) {
 
   /** The first partition has the root directory; the others begin empty. */
   Result<Done> initialize(VolumePolicy policy) {
-    Optional<PartitionHeader> head = tables.head();
+    Optional<MetadataPartitionHeader> head = tables.head();
     if (head.isPresent()) {
       return head.get().removing()
           ? Result.failed(Errno.EBUSY, "the volume is being removed")
           : NamespaceReader.done();
     }
     if (tables.partition.number() > 0) {
-      tables.put(new PartitionHeader(policy, 1, 0, 0, false, false));
+      tables.put(new MetadataPartitionHeader(policy, 1, 0, 0, false, false));
       return NamespaceReader.done();
     }
     Attributes root =
@@ -48,7 +48,7 @@ record PartitionLifecycle(PartitionTableWriter tables, FileTime now) {
     tables.put(
         new InodeRecord(
             root, FileId.ROOT_INODE, OptionalLong.empty(), Optional.empty(), Optional.empty()));
-    tables.put(new PartitionHeader(policy, FileId.ROOT_INODE + 1, 1, 0, false, false));
+    tables.put(new MetadataPartitionHeader(policy, FileId.ROOT_INODE + 1, 1, 0, false, false));
     return NamespaceReader.done();
   }
 
@@ -60,7 +60,7 @@ record PartitionLifecycle(PartitionTableWriter tables, FileTime now) {
    * @return whether a record was changed
    */
   boolean skipLostSerials(boolean mayLose) {
-    Optional<PartitionHeader> head = tables.head();
+    Optional<MetadataPartitionHeader> head = tables.head();
     if (head.isEmpty() || !(mayLose || head.get().mayLoseCommits())) {
       return false;
     }
@@ -70,7 +70,7 @@ record PartitionLifecycle(PartitionTableWriter tables, FileTime now) {
 
   /** Marks an empty volume for removal. If the root has no entries, nothing is reachable. */
   Result<Done> retire() {
-    Optional<PartitionHeader> head = tables.head();
+    Optional<MetadataPartitionHeader> head = tables.head();
     if (head.isEmpty() || tables.inode(FileId.ROOT_INODE).isEmpty()) {
       return Result.failed(Errno.ENOENT, "no root directory in partition " + tables.partition);
     }
@@ -96,7 +96,7 @@ record PartitionLifecycle(PartitionTableWriter tables, FileTime now) {
    * @return whether records may be left, apart from garbage
    */
   boolean destroyStep(int maxRecords) {
-    Optional<PartitionHeader> head = tables.head();
+    Optional<MetadataPartitionHeader> head = tables.head();
     if (head.isEmpty()) {
       return false;
     }

@@ -27,7 +27,7 @@ import java.util.function.UnaryOperator;
 public final class QuotaAccounting {
   private final PartitionId partition;
   private final UncommittedRecordOverlay overlay;
-  private final QuotaRecords records;
+  private final QuotaRecordReader records;
   private boolean isProgressLoaded;
   private OptionalLong upTo = OptionalLong.empty();
   private Optional<QuotaShortfall> shortfall = Optional.empty();
@@ -37,10 +37,10 @@ public final class QuotaAccounting {
   QuotaAccounting(PartitionId partition, UncommittedRecordOverlay overlay) {
     this.partition = partition;
     this.overlay = overlay;
-    this.records = new QuotaRecords(partition, overlay);
+    this.records = new QuotaRecordReader(partition, overlay);
   }
 
-  public QuotaRecords records() {
+  public QuotaRecordReader records() {
     return records;
   }
 
@@ -53,7 +53,7 @@ public final class QuotaAccounting {
   }
 
   private void countedUpTo(long inode) {
-    overlay.put(NamespaceTable.QUOTA, records.progressKey(), QuotaRecords.encode(inode));
+    overlay.put(MetadataTableId.QUOTA, records.progressKey(), QuotaRecordReader.encode(inode));
     upTo = OptionalLong.of(inode);
   }
 
@@ -76,7 +76,7 @@ public final class QuotaAccounting {
 
   /** Counts more of the existing inodes, and returns whether all are counted. */
   public boolean countMore(int maxInodes) {
-    if (upTo().orElse(QuotaRecords.ALL_COUNTED) == QuotaRecords.ALL_COUNTED) {
+    if (upTo().orElse(QuotaRecordReader.ALL_COUNTED) == QuotaRecordReader.ALL_COUNTED) {
       return true;
     }
     NamespaceKeys keys = new NamespaceKeys(partition.volume());
@@ -86,7 +86,7 @@ public final class QuotaAccounting {
             ? keys.firstOf(partition)
             : NamespaceKeys.after(keys.inode(upTo.getAsLong()));
     overlay.scan(
-        NamespaceTable.INODE,
+        MetadataTableId.INODE,
         from,
         keys.endOf(partition),
         (key, value) ->
@@ -96,7 +96,7 @@ public final class QuotaAccounting {
     found.forEach(
         a -> Account.of(a).forEach(account -> sums.merge(account, amountOf(a), Amount::plus)));
     sums.forEach((account, sum) -> change(account, b -> b.plusUsage(sum, Amount.NONE)));
-    countedUpTo(found.size() < maxInodes ? QuotaRecords.ALL_COUNTED : found.getLast().inode());
+    countedUpTo(found.size() < maxInodes ? QuotaRecordReader.ALL_COUNTED : found.getLast().inode());
     return found.size() < maxInodes;
   }
 
@@ -113,9 +113,9 @@ public final class QuotaAccounting {
     if (before.isPresent() && after.isPresent() && haveSameCharge(before.get(), after.get())) {
       return;
     }
-    List<QuotaRecords.VoucherRecord> previousVouchers =
+    List<QuotaRecordReader.VoucherRecord> previousVouchers =
         before.filter(Attributes::isRegular).map(a -> records.vouchers(inode)).orElse(List.of());
-    List<QuotaRecords.VoucherRecord> left =
+    List<QuotaRecordReader.VoucherRecord> left =
         previousVouchers.stream()
             .filter(
                 v ->
@@ -134,7 +134,7 @@ public final class QuotaAccounting {
             && after.get().truncateEpoch() == before.orElseThrow().truncateEpoch()
             && after.get().sizeBytes() < charged;
     if (wasPreallocated && !staysPreallocated) {
-      overlay.delete(NamespaceTable.QUOTA, records.preallocatedKey(inode));
+      overlay.delete(MetadataTableId.QUOTA, records.preallocatedKey(inode));
     }
     before.ifPresent(
         a -> use(a, new Amount(-charged, -1), -reservedBeyond(charged, previousVouchers)));
@@ -177,7 +177,8 @@ public final class QuotaAccounting {
         && a.trees().equals(b.trees());
   }
 
-  private static long reservedBeyond(long chargedBytes, List<QuotaRecords.VoucherRecord> vouchers) {
+  private static long reservedBeyond(
+      long chargedBytes, List<QuotaRecordReader.VoucherRecord> vouchers) {
     return vouchers.stream().mapToLong(v -> v.maxSizeBytes() - chargedBytes).reduce(0, Math::max);
   }
 
@@ -191,22 +192,22 @@ public final class QuotaAccounting {
   void preallocate(Attributes file, long lengthBytes) {
     long charged = records.chargedBytes(file);
     if (lengthBytes > charged) {
-      List<QuotaRecords.VoucherRecord> vouchers = records.vouchers(file.inode());
+      List<QuotaRecordReader.VoucherRecord> vouchers = records.vouchers(file.inode());
       use(
           file,
           Amount.ofBytes(lengthBytes - charged),
           reservedBeyond(lengthBytes, vouchers) - reservedBeyond(charged, vouchers));
       overlay.put(
-          NamespaceTable.QUOTA,
+          MetadataTableId.QUOTA,
           records.preallocatedKey(file.inode()),
-          QuotaRecords.encode(lengthBytes));
+          QuotaRecordReader.encode(lengthBytes));
     }
   }
 
   /** Replaces a counted file's vouchers, dropping those that do not extend beyond its size. */
-  void setVouchers(Attributes file, List<QuotaRecords.VoucherRecord> vouchers) {
-    List<QuotaRecords.VoucherRecord> previousVouchers = records.vouchers(file.inode());
-    List<QuotaRecords.VoucherRecord> now =
+  void setVouchers(Attributes file, List<QuotaRecordReader.VoucherRecord> vouchers) {
+    List<QuotaRecordReader.VoucherRecord> previousVouchers = records.vouchers(file.inode());
+    List<QuotaRecordReader.VoucherRecord> now =
         vouchers.stream().filter(v -> v.maxSizeBytes() > file.sizeBytes()).toList();
     if (!now.equals(previousVouchers)) {
       long charged = records.chargedBytes(file);
@@ -218,11 +219,12 @@ public final class QuotaAccounting {
     }
   }
 
-  private void put(long inode, List<QuotaRecords.VoucherRecord> vouchers) {
+  private void put(long inode, List<QuotaRecordReader.VoucherRecord> vouchers) {
     if (vouchers.isEmpty()) {
-      overlay.delete(NamespaceTable.QUOTA, records.vouchersKey(inode));
+      overlay.delete(MetadataTableId.QUOTA, records.vouchersKey(inode));
     } else {
-      overlay.put(NamespaceTable.QUOTA, records.vouchersKey(inode), QuotaRecords.encode(vouchers));
+      overlay.put(
+          MetadataTableId.QUOTA, records.vouchersKey(inode), QuotaRecordReader.encode(vouchers));
     }
   }
 
@@ -238,14 +240,16 @@ public final class QuotaAccounting {
       return;
     }
     if (after.equals(QuotaBalance.NONE)) {
-      overlay.delete(NamespaceTable.QUOTA, records.balanceKey(account));
+      overlay.delete(MetadataTableId.QUOTA, records.balanceKey(account));
     } else {
-      overlay.put(NamespaceTable.QUOTA, records.balanceKey(account), QuotaRecords.encode(after));
+      overlay.put(
+          MetadataTableId.QUOTA, records.balanceKey(account), QuotaRecordReader.encode(after));
     }
   }
 
-  void put(Account account, int to, QuotaRecords.Loan loan) {
-    overlay.put(NamespaceTable.QUOTA, records.loanKey(account, to), QuotaRecords.encode(loan));
+  void put(Account account, int to, QuotaRecordReader.Loan loan) {
+    overlay.put(
+        MetadataTableId.QUOTA, records.loanKey(account, to), QuotaRecordReader.encode(loan));
   }
 
   // ---- quota checks

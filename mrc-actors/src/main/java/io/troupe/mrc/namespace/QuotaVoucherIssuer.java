@@ -6,7 +6,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.QuotaScope;
+import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.quota.WriteQuotaVoucher;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.VolumeCommand;
@@ -31,11 +31,11 @@ public final class QuotaVoucherIssuer {
   /** The limit per file. Further writers wait. */
   private static final int MAX_WRITERS = 256;
 
-  private final PartitionTableWriter tables;
+  private final PartitionMetadataWriter tables;
   private final QuotaAccounting quotaAccounting;
   private final FileTime now;
 
-  QuotaVoucherIssuer(PartitionTableWriter tables, FileTime now) {
+  QuotaVoucherIssuer(PartitionMetadataWriter tables, FileTime now) {
     this.tables = tables;
     this.quotaAccounting = tables.accounts();
     this.now = now;
@@ -107,7 +107,8 @@ public final class QuotaVoucherIssuer {
     }
     Amount more =
         Amount.ofBytes(Math.max(0, c.reachBytes() - quotaAccounting.coveredBytes(file.get())));
-    Optional<Result.Failed<Done>> quotaError = charge.tryCharge(QuotaScope.of(file.get()), more);
+    Optional<Result.Failed<Done>> quotaError =
+        charge.tryCharge(InodeQuotaOwnership.of(file.get()), more);
     if (quotaError.isPresent()) {
       return quotaError.get();
     }
@@ -140,13 +141,14 @@ public final class QuotaVoucherIssuer {
     if (!quotaAccounting.isCounted(file.inode())) {
       return true;
     }
-    List<QuotaRecords.VoucherRecord> all =
+    List<QuotaRecordReader.VoucherRecord> all =
         new ArrayList<>(quotaAccounting.records().vouchers(file.inode()));
     all.removeIf(v -> v.writer() == writer.id() && v.number() <= writer.number());
     if (all.size() >= MAX_WRITERS || all.stream().anyMatch(v -> v.writer() == writer.id())) {
       return false;
     }
-    all.add(new QuotaRecords.VoucherRecord(writer.id(), writer.number(), now.seconds(), reach));
+    all.add(
+        new QuotaRecordReader.VoucherRecord(writer.id(), writer.number(), now.seconds(), reach));
     quotaAccounting.setVouchers(file, all);
     return true;
   }
@@ -154,7 +156,7 @@ public final class QuotaVoucherIssuer {
   /** Expires the vouchers of a file's dead writers, and returns whether any voucher is left. */
   public boolean sweep(long inode, boolean mayBeOpen) {
     boolean isUsed = mayBeOpen || tables.entityCountsOpens(inode);
-    List<QuotaRecords.VoucherRecord> left =
+    List<QuotaRecordReader.VoucherRecord> left =
         quotaAccounting.records().vouchers(inode).stream()
             .filter(v -> isUsed && now.seconds() - v.second() < EXPIRY.toSeconds())
             .toList();

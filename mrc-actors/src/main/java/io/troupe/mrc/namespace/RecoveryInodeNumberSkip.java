@@ -10,9 +10,9 @@ public final class RecoveryInodeNumberSkip {
 
   private RecoveryInodeNumberSkip() {}
 
-  /** Returns a value of {@link NamespaceTable#HEAD} whose next inode number follows the gap. */
+  /** Returns a value of {@link MetadataTableId#HEAD} whose next inode number follows the gap. */
   public static byte[] skip(byte[] stored) {
-    PartitionHeader head = PartitionHeader.decode(stored);
+    MetadataPartitionHeader head = MetadataPartitionHeader.decode(stored);
     return head.skipSerials(SERIALS, head.mayLoseCommits()).encode();
   }
 }

@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  * involved.
  */
 record RenameOperation(
-    PartitionTableWriter tables, FileTime now, UnlinkOperations unlinkOperations) {
+    PartitionMetadataWriter tables, FileTime now, UnlinkOperations unlinkOperations) {
   Result<Done> rename(long parent, Name name, long newParent, Name newName, RenameMode mode) {
     Result<UnlinkOperations.ResolvedEntry> source =
         unlinkOperations.find(parent, name, Errno.EINVAL);
@@ -95,7 +95,7 @@ record RenameOperation(
 
   /** Creates a whiteout owned by root, the only user who may request one. */
   private long makeWhiteout(InodeRecord directory) {
-    PartitionHeader head = tables.head().orElseThrow();
+    MetadataPartitionHeader head = tables.head().orElseThrow();
     long inode = tables.inodeOf(head.nextSerial());
     tables.put(
         new InodeRecord(

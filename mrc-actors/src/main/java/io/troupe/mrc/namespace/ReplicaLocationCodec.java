@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * An xloc set, and the value of {@link NamespaceTable#GARBAGE}.
+ * An xloc set, and the value of {@link MetadataTableId#GARBAGE}.
  *
  * <pre>
  *   | format (u8) | version (i32) | replicas (u8) | each: object size (i32) | width (u16) | OSD uuids (16 each) |

@@ -48,11 +48,11 @@ public final class ReplyCacheCodec<T> {
           (tables, value) -> Result.ok(new CommitDecisionResult.AlreadyApplied()));
 
   private final Function<T, ReplyCacheEntry.Value> toStored;
-  private final BiFunction<PartitionTableReader, ReplyCacheEntry.Value, Result<T>> fromStored;
+  private final BiFunction<PartitionMetadataReader, ReplyCacheEntry.Value, Result<T>> fromStored;
 
   private ReplyCacheCodec(
       Function<T, ReplyCacheEntry.Value> toStored,
-      BiFunction<PartitionTableReader, ReplyCacheEntry.Value, Result<T>> fromStored) {
+      BiFunction<PartitionMetadataReader, ReplyCacheEntry.Value, Result<T>> fromStored) {
     this.toStored = toStored;
     this.fromStored = fromStored;
   }
@@ -61,13 +61,13 @@ public final class ReplyCacheCodec<T> {
     return toStored.apply(answer);
   }
 
-  Result<T> fromStored(PartitionTableReader tables, ReplyCacheEntry.Value value) {
+  Result<T> fromStored(PartitionMetadataReader tables, ReplyCacheEntry.Value value) {
     return fromStored.apply(tables, value);
   }
 
   /** Fails with EXDEV if the inode is in another partition. */
   private static Result<InodeRecord> inode(
-      PartitionTableReader tables, ReplyCacheEntry.Value value) {
+      PartitionMetadataReader tables, ReplyCacheEntry.Value value) {
     if (!tables.isLocal(value.inode())) {
       return NamespaceReader.existing(tables, value.inode());
     }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 
 /**
  * The outcome of the last change in a client's slot, which answers retries; the value of {@link
- * NamespaceTable#OUTCOME}. An outcome that changed nothing, such as any failure, is stored only if
+ * MetadataTableId#OUTCOME}. An outcome that changed nothing, such as any failure, is stored only if
  * the client has retried: another attempt may then be in transit, and must not contradict the
  * reply.
  *

@@ -9,7 +9,7 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributeUpdateRules;
 
 /** Applies chmod, chown and utimens to an inode. */
-record SetAttributesOperation(PartitionTableWriter tree, FileTime now) {
+record SetAttributesOperation(PartitionMetadataWriter tree, FileTime now) {
   /** The same limit as for volumes. */
   private static final int MAX_REPLICAS = 7;
 

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * and keep them: nothing is moved or linked out of a subtree, except for {@link
  * CrossSubtreeHardLinks}.
  */
-record SubtreeInodeTagger(PartitionTableWriter tables) {
+record SubtreeInodeTagger(PartitionMetadataWriter tables) {
   /** See {@link VolumeCommand.Enclose}. */
   Result<Integer> addToSubtree(long top, long parent, List<Long> inodes) {
     if (inodes.size() > VolumeCommand.MAX_ENCLOSED) {

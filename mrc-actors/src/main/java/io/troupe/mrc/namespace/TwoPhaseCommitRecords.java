@@ -8,9 +8,9 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.DirectoryCookies;
 import java.util.List;
 import java.util.Optional;
@@ -23,15 +23,15 @@ import java.util.function.Function;
  * preconditions still hold at commit.
  */
 record TwoPhaseCommitRecords(
-    PartitionTableWriter tables, FileTime now, UnlinkOperations unlinkOperations) {
+    PartitionMetadataWriter tables, FileTime now, UnlinkOperations unlinkOperations) {
   /**
    * Validates, locks and records a transaction's operations.
    *
    * @param ticket a new random number for each request
    */
   Result<PrepareVote> prepare(
-      TransactionId id, List<ParticipantOperation> operations, long ticket) {
-    Optional<PrepareRecord> existing = tables.prepareRecord(id);
+      TransactionId id, List<TransactionParticipantOperation> operations, long ticket) {
+    Optional<TransactionPrepareRecord> existing = tables.prepareRecord(id);
     if (existing.isPresent()) {
       return Result.ok(
           new PrepareVote.Ready(existing.get().ticket(), existing.get().createdInode()));
@@ -44,28 +44,28 @@ record TwoPhaseCommitRecords(
       return vote;
     }
     long newInode = 0;
-    for (ParticipantOperation share : operations) {
-      if (share instanceof ParticipantOperation.Make m) {
+    for (TransactionParticipantOperation share : operations) {
+      if (share instanceof TransactionParticipantOperation.Make m) {
         newInode = createDirectory(m);
       }
       tables.lock(share, id);
     }
-    tables.put(id, new PrepareRecord(ticket, newInode, operations));
+    tables.put(id, new TransactionPrepareRecord(ticket, newInode, operations));
     return Result.ok(new PrepareVote.Ready(ticket, newInode));
   }
 
   /** Commits or aborts a prepared transaction. */
   Result<Done> conclude(TransactionId id, long ticket, boolean commit) {
-    Optional<PrepareRecord> intent = tables.prepareRecord(id);
+    Optional<TransactionPrepareRecord> intent = tables.prepareRecord(id);
     if (intent.isEmpty() || (commit && intent.get().ticket() != ticket)) {
       // Already completed. A different ticket belongs to a delayed prepare request.
       return NamespaceReader.done();
     }
-    for (ParticipantOperation share : intent.get().operations()) {
+    for (TransactionParticipantOperation share : intent.get().operations()) {
       tables.unlock(share);
       if (commit) {
         apply(share);
-      } else if (share instanceof ParticipantOperation.Make) {
+      } else if (share instanceof TransactionParticipantOperation.Make) {
         tables.inode(intent.get().createdInode()).ifPresent(unlinkOperations::removeInode);
       }
     }
@@ -76,8 +76,8 @@ record TwoPhaseCommitRecords(
   /** The commit point: applies the coordinator's operations and records the decision. */
   Result<CommitDecisionResult> decide(
       TransactionId id,
-      List<ParticipantOperation> operations,
-      CommitDecision decision,
+      List<TransactionParticipantOperation> operations,
+      TransactionCommitRecord decision,
       ReplyCacheEntry.Value answer) {
     return switch (validate(id, operations)) {
       case Result.Failed<PrepareVote> f -> f.as();
@@ -100,14 +100,14 @@ record TwoPhaseCommitRecords(
   // ---- validation
 
   /** Checks the operations' preconditions without changing anything. */
-  Result<PrepareVote> validate(TransactionId id, List<ParticipantOperation> operations) {
-    for (ParticipantOperation share : operations) {
+  Result<PrepareVote> validate(TransactionId id, List<TransactionParticipantOperation> operations) {
+    for (TransactionParticipantOperation share : operations) {
       Optional<TransactionId> other = tables.conflictingTransaction(share, id);
       if (other.isPresent()) {
         return Result.ok(new PrepareVote.Held(other.get()));
       }
     }
-    for (ParticipantOperation share : operations) {
+    for (TransactionParticipantOperation share : operations) {
       Optional<Errno> error = check(share);
       if (error.isPresent()) {
         return Result.failed(error.get(), share + " of " + id);
@@ -116,36 +116,37 @@ record TwoPhaseCommitRecords(
     return Result.ok(new PrepareVote.Ready(0, 0));
   }
 
-  private Optional<Errno> check(ParticipantOperation share) {
+  private Optional<Errno> check(TransactionParticipantOperation share) {
     return switch (share) {
-      case ParticipantOperation.Entry e -> check(e);
-      case ParticipantOperation.Make m ->
+      case TransactionParticipantOperation.Entry e -> check(e);
+      case TransactionParticipantOperation.Make m ->
           tables
               .accounts()
               .checkQuota(Account.of(m.uid(), m.gid(), m.trees()), Amount.ONE_FILE)
               .map(Result.Failed::errno);
-      case ParticipantOperation.Link l ->
+      case TransactionParticipantOperation.Link l ->
           tables
               .inode(l.inode())
               .map(
                   r ->
-                      CreateOperations.checkLinkable(tables, r)
+                      InodeCreateOperations.checkLinkable(tables, r)
                           .or(() -> checkSubtreeBoundary(l, r)))
               .orElse(Optional.of(Errno.ENOENT));
-      case ParticipantOperation.Unlink u ->
+      case TransactionParticipantOperation.Unlink u ->
           checkInode(u.inode(), r -> r.isDirectory() ? Optional.of(Errno.EISDIR) : NONE);
-      case ParticipantOperation.RemoveDirectory d ->
+      case TransactionParticipantOperation.RemoveDirectory d ->
           checkInode(
               d.inode(),
               r ->
                   !r.isDirectory()
                       ? Optional.of(Errno.ENOTDIR)
                       : tables.isEmpty(d.inode()) ? NONE : Optional.of(Errno.ENOTEMPTY));
-      case ParticipantOperation.Move m -> checkInode(m.inode(), r -> NONE);
+      case TransactionParticipantOperation.Move m -> checkInode(m.inode(), r -> NONE);
     };
   }
 
-  private Optional<Errno> checkSubtreeBoundary(ParticipantOperation.Link link, InodeRecord file) {
+  private Optional<Errno> checkSubtreeBoundary(
+      TransactionParticipantOperation.Link link, InodeRecord file) {
     return link.trees()
         .filter(trees -> !tables.boundaryLinks().mayLink(file.attributes(), trees))
         .map(trees -> Errno.EXDEV);
@@ -158,7 +159,7 @@ record TwoPhaseCommitRecords(
     return tables.inode(inode).map(check).orElse(Optional.of(Errno.ESTALE));
   }
 
-  private Optional<Errno> check(ParticipantOperation.Entry e) {
+  private Optional<Errno> check(TransactionParticipantOperation.Entry e) {
     Optional<InodeRecord> directory = tables.inode(e.directory());
     if (directory.isEmpty()) {
       return Optional.of(Errno.ENOENT);
@@ -176,7 +177,7 @@ record TwoPhaseCommitRecords(
   }
 
   /** Whether the name's hash bucket is full, counting the slots reserved for prepared entries. */
-  private boolean isHashBucketFull(ParticipantOperation.Entry e) {
+  private boolean isHashBucketFull(TransactionParticipantOperation.Entry e) {
     long first = DirectoryCookies.first(e.name());
     int prepared = tables.preparedInBucket(e.directory(), first);
     return prepared > DirectoryCookies.MAX_ORDINAL / 2
@@ -185,8 +186,8 @@ record TwoPhaseCommitRecords(
 
   // ---- application
 
-  private long createDirectory(ParticipantOperation.Make m) {
-    PartitionHeader head = tables.head().orElseThrow();
+  private long createDirectory(TransactionParticipantOperation.Make m) {
+    MetadataPartitionHeader head = tables.head().orElseThrow();
     long inode = tables.inodeOf(head.nextSerial());
     int mode = FileType.DIRECTORY.bits() | (m.mode() & FileType.PERMISSION_MASK);
     tables.put(
@@ -214,24 +215,24 @@ record TwoPhaseCommitRecords(
     return inode;
   }
 
-  private void apply(ParticipantOperation share) {
+  private void apply(TransactionParticipantOperation share) {
     switch (share) {
-      case ParticipantOperation.Entry e -> apply(e);
-      case ParticipantOperation.Make m -> {} // The prepare has created the directory.
-      case ParticipantOperation.Link l ->
+      case TransactionParticipantOperation.Entry e -> apply(e);
+      case TransactionParticipantOperation.Make m -> {} // The prepare has created the directory.
+      case TransactionParticipantOperation.Link l ->
           tables
               .inode(l.inode())
               .ifPresent(
                   r ->
-                      CreateOperations.addLink(
+                      InodeCreateOperations.addLink(
                           tables, r, l.directory(), l.trees().orElse(r.attributes().trees()), now));
-      case ParticipantOperation.Unlink u ->
+      case TransactionParticipantOperation.Unlink u ->
           tables
               .inode(u.inode())
               .ifPresent(r -> unlinkOperations.dropLink(r, u.directory(), u.trees()));
-      case ParticipantOperation.RemoveDirectory d ->
+      case TransactionParticipantOperation.RemoveDirectory d ->
           tables.inode(d.inode()).ifPresent(unlinkOperations::removeInode);
-      case ParticipantOperation.Move m ->
+      case TransactionParticipantOperation.Move m ->
           tables
               .inode(m.inode())
               .map(r -> r.linked(0, now))
@@ -239,7 +240,7 @@ record TwoPhaseCommitRecords(
     }
   }
 
-  private void apply(ParticipantOperation.Entry e) {
+  private void apply(TransactionParticipantOperation.Entry e) {
     Optional<Dentry> existing = tables.dentry(e.directory(), e.name());
     if (existing.isEmpty()) {
       boolean entered = tables.addEntry(e.directory(), e.name(), e.to());

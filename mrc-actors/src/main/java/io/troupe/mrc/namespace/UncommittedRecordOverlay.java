@@ -8,27 +8,27 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** A batch's uncommitted changes, layered over the committed records. Not thread-safe. */
-public final class UncommittedRecordOverlay implements MetadataRecords {
-  private final MetadataRecords committed;
-  private final Map<NamespaceTable, NavigableMap<byte[], Optional<byte[]>>> changes =
-      new EnumMap<>(NamespaceTable.class);
+public final class UncommittedRecordOverlay implements MetadataKeyValueReader {
+  private final MetadataKeyValueReader committed;
+  private final Map<MetadataTableId, NavigableMap<byte[], Optional<byte[]>>> changes =
+      new EnumMap<>(MetadataTableId.class);
   private long bytes;
 
-  public UncommittedRecordOverlay(MetadataRecords committed) {
+  public UncommittedRecordOverlay(MetadataKeyValueReader committed) {
     this.committed = committed;
   }
 
-  void put(NamespaceTable table, byte[] key, byte[] value) {
+  void put(MetadataTableId table, byte[] key, byte[] value) {
     of(table).put(key, Optional.of(value));
     bytes += key.length + value.length;
   }
 
-  void delete(NamespaceTable table, byte[] key) {
+  void delete(MetadataTableId table, byte[] key) {
     of(table).put(key, Optional.empty());
     bytes += key.length;
   }
 
-  private NavigableMap<byte[], Optional<byte[]>> of(NamespaceTable table) {
+  private NavigableMap<byte[], Optional<byte[]>> of(MetadataTableId table) {
     return changes.computeIfAbsent(table, t -> new TreeMap<>(Arrays::compareUnsigned));
   }
 
@@ -36,7 +36,7 @@ public final class UncommittedRecordOverlay implements MetadataRecords {
     return changes.isEmpty();
   }
 
-  public boolean changes(NamespaceTable table) {
+  public boolean changes(MetadataTableId table) {
     return changes.containsKey(table);
   }
 
@@ -54,11 +54,11 @@ public final class UncommittedRecordOverlay implements MetadataRecords {
 
   /** Takes one change. */
   public interface Sink {
-    void accept(NamespaceTable table, byte[] key, Optional<byte[]> value);
+    void accept(MetadataTableId table, byte[] key, Optional<byte[]> value);
   }
 
   @Override
-  public Optional<byte[]> get(NamespaceTable table, byte[] key) {
+  public Optional<byte[]> get(MetadataTableId table, byte[] key) {
     NavigableMap<byte[], Optional<byte[]>> changed = changes.get(table);
     if (changed != null) {
       Optional<byte[]> value = changed.get(key);
@@ -70,7 +70,7 @@ public final class UncommittedRecordOverlay implements MetadataRecords {
   }
 
   @Override
-  public void scan(NamespaceTable table, byte[] from, byte[] to, Visitor visitor) {
+  public void scan(MetadataTableId table, byte[] from, byte[] to, Visitor visitor) {
     NavigableMap<byte[], Optional<byte[]>> changed = changes.get(table);
     if (changed == null) {
       committed.scan(table, from, to, visitor);
@@ -95,7 +95,7 @@ public final class UncommittedRecordOverlay implements MetadataRecords {
       this.next = from;
     }
 
-    void run(NamespaceTable table) {
+    void run(MetadataTableId table) {
       committed.scan(
           table,
           next,

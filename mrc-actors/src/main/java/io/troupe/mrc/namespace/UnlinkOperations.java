@@ -16,27 +16,27 @@ import java.util.function.LongPredicate;
  * be open remains as an orphan until its last close.
  */
 final class UnlinkOperations {
-  private final PartitionTableWriter tables;
+  private final PartitionMetadataWriter tables;
   private final FileTime now;
   private final LongPredicate mayBeOpen;
   private final List<Long> unlinked;
-  private final List<PartitionTableReader.DeletedFile> discarded;
+  private final List<PartitionMetadataReader.DeletedFile> discarded;
 
   /**
    * Creates the operations for one batch.
    *
    * @param mayBeOpen whether a file may be open, apart from the opens that its entity counts
    */
-  UnlinkOperations(PartitionTableWriter tables, FileTime now, LongPredicate mayBeOpen) {
+  UnlinkOperations(PartitionMetadataWriter tables, FileTime now, LongPredicate mayBeOpen) {
     this(tables, now, mayBeOpen, new ArrayList<>(), new ArrayList<>());
   }
 
   private UnlinkOperations(
-      PartitionTableWriter tables,
+      PartitionMetadataWriter tables,
       FileTime now,
       LongPredicate mayBeOpen,
       List<Long> unlinked,
-      List<PartitionTableReader.DeletedFile> discarded) {
+      List<PartitionMetadataReader.DeletedFile> discarded) {
     this.tables = tables;
     this.now = now;
     this.mayBeOpen = mayBeOpen;
@@ -55,7 +55,7 @@ final class UnlinkOperations {
   }
 
   /** Returns the files whose objects have been queued for deletion so far. */
-  List<PartitionTableReader.DeletedFile> discarded() {
+  List<PartitionMetadataReader.DeletedFile> discarded() {
     return List.copyOf(discarded);
   }
 
@@ -147,7 +147,7 @@ final class UnlinkOperations {
       int flags = tables.flags(inode);
       if (r.pendingTruncate().isPresent()
           || mayBeOpen.test(inode)
-          || (flags & FileUsageFlags.ENTITY_COUNTS_OPENS) != 0) {
+          || (flags & FileInUseFlags.ENTITY_COUNTS_OPENS) != 0) {
         // The File entity decides when to delete it. Until then the gate needs its last directory.
         tables.put(
             r.parent() == 0 && tables.recordsParents()
@@ -198,19 +198,19 @@ final class UnlinkOperations {
 
   void discardData(long inode, ReplicaLocationList xlocs) {
     tables.addGarbage(inode, xlocs);
-    discarded.add(new PartitionTableReader.DeletedFile(inode, xlocs));
+    discarded.add(new PartitionMetadataReader.DeletedFile(inode, xlocs));
   }
 
   /** Records that the File entity may count opens from now on. */
   void markEntityCountsOpens(long inode) {
     if (tables.inode(inode).isPresent() && !tables.entityCountsOpens(inode)) {
-      tables.setFlags(inode, tables.flags(inode) | FileUsageFlags.ENTITY_COUNTS_OPENS);
+      tables.setFlags(inode, tables.flags(inode) | FileInUseFlags.ENTITY_COUNTS_OPENS);
     }
   }
 
   void markLocked(long inode, boolean locked) {
     if (tables.inode(inode).isPresent() && tables.isLocked(inode) != locked) {
-      tables.setFlags(inode, tables.flags(inode) ^ FileUsageFlags.LOCKED);
+      tables.setFlags(inode, tables.flags(inode) ^ FileInUseFlags.LOCKED);
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
-import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.access.WriteBackAuthorizationContext;
-import io.troupe.actors.ask.AsyncResults;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.permission.NamespaceChangeAuthorizer;
@@ -24,20 +24,20 @@ import java.util.concurrent.CompletionStage;
 final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeLookup {
   private static final byte[] NO_ACL = {};
 
-  private final PartitionTableReader partitionTableReader;
-  private final KeyPermissions grant;
+  private final PartitionMetadataReader partitionTableReader;
+  private final ClientKeyPermissions grant;
   private final boolean seesAll;
   private final Set<Long> reachable;
 
   WriteBackBatchAuthorizer(
-      PartitionTableReader partitionTableReader, WriteBackAuthorizationContext restriction) {
+      PartitionMetadataReader partitionTableReader, WriteBackAuthorizationContext restriction) {
     this.partitionTableReader = partitionTableReader;
-    this.grant = KeyPermissions.parse(restriction.grant());
+    this.grant = ClientKeyPermissions.parse(restriction.grant());
     this.seesAll = grant.seesAll();
     this.reachable = new HashSet<>(restriction.reachable());
   }
 
-  KeyPermissions grant() {
+  ClientKeyPermissions grant() {
     return grant;
   }
 
@@ -68,7 +68,7 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
       UserIdentity identity, long inode, Name name) {
     return seesAll || reachable.contains(inode)
         ? protection(Optional.of(identity), inode, name)
-        : AsyncResults.denied("the client's key does not grant access to inode " + inode);
+        : AsyncResultCombinators.denied("the client's key does not grant access to inode " + inode);
   }
 
   @Override

@@ -36,12 +36,12 @@ final class WriteBackBatchReplay {
   /** How far a restricted key may date a change ahead; MRCs may have different clocks. */
   private static final Duration CLOCK_ERROR = Duration.ofHours(1);
 
-  private final PartitionTableWriter tables;
+  private final PartitionMetadataWriter tables;
   private final WriteBackChangePipeline pipeline;
   private final UnlinkOperations unlinkOperations;
   private final ChangeFeedLog feed;
   private final FileTime now;
-  private final WriteBackQueueOwner owner;
+  private final WriteBackClientContext owner;
   private boolean isRestricted;
 
   /** Why the remaining changes are refused. */
@@ -51,12 +51,12 @@ final class WriteBackBatchReplay {
   private record ExpectedEntry(long directory, Name name, long inode) {}
 
   WriteBackBatchReplay(
-      PartitionTableWriter tables,
+      PartitionMetadataWriter tables,
       WriteBackChangePipeline pipeline,
       UnlinkOperations unlinkOperations,
       ChangeFeedLog feed,
       FileTime now,
-      WriteBackQueueOwner owner) {
+      WriteBackClientContext owner) {
     this.tables = tables;
     this.pipeline = pipeline;
     this.unlinkOperations = unlinkOperations;

@@ -32,15 +32,15 @@ final class WriteBackChangePipeline {
   /** A change in its direct form, and its outcome. */
   record Step(VolumeCommand.Change change, Result<?> result) {}
 
-  private final PartitionTableWriter tree;
+  private final PartitionMetadataWriter tree;
   private final UncommittedRecordOverlay overlay;
   private final UnlinkOperations unlinkOperations;
   private final FileTime now;
   private final ActorRef<?> unanswered;
   private final Optional<String> auditedClient;
   private final Optional<WriteBackBatchAuthorizer> authorizer;
-  private final Optional<InodeReservations> reservations;
-  private final QuotaAllowanceIssuer.AllowanceCharger charger;
+  private final Optional<InodeNumberReservations> reservations;
+  private final WriteBackQuotaReserver.AllowanceCharger charger;
 
   /**
    * Creates the pipeline for one batch, which ends with {@link #flush}.
@@ -48,7 +48,7 @@ final class WriteBackChangePipeline {
    * @param auditedClient the client's name, if the volume has an audit log
    */
   WriteBackChangePipeline(
-      PartitionTableWriter tree,
+      PartitionMetadataWriter tree,
       UncommittedRecordOverlay overlay,
       UnlinkOperations unlinkOperations,
       FileTime now,
@@ -62,9 +62,11 @@ final class WriteBackChangePipeline {
     this.auditedClient = auditedClient;
     this.authorizer = batch.restriction().map(r -> new WriteBackBatchAuthorizer(tree, r));
     this.reservations =
-        batch.restriction().map(r -> new InodeReservations(tree.partition, overlay, r.grant()));
+        batch
+            .restriction()
+            .map(r -> new InodeNumberReservations(tree.partition, overlay, r.grant()));
     this.charger =
-        new QuotaAllowanceIssuer(tree.accounts(), overlay, now)
+        new WriteBackQuotaReserver(tree.accounts(), overlay, now)
             .charger(batch.holder(), authorizer.isPresent());
   }
 
@@ -139,7 +141,7 @@ final class WriteBackChangePipeline {
       case VolumeCommand.SetAttributes c ->
           new SetAttributesOperation(tree, at).setAttributes(c.inode(), c.change());
       case VolumeCommand.ReportSize c ->
-          new FileSizeOperations(tree, at)
+          new FileSizeLocationUpdater(tree, at)
               .reportSize(
                   c.inode(),
                   c.truncateEpoch(),
@@ -155,14 +157,14 @@ final class WriteBackChangePipeline {
     };
   }
 
-  private CreateOperations creation(BufferedMetadataChange.Mutation deferred) {
+  private InodeCreateOperations creation(BufferedMetadataChange.Mutation deferred) {
     Optional<BufferedMetadataChange.Make> make =
         deferred instanceof BufferedMetadataChange.Make c ? Optional.of(c) : Optional.empty();
     Result<ReplicaLocationList> place =
         make.flatMap(BufferedMetadataChange.Make::xlocs)
             .<Result<ReplicaLocationList>>map(Result::ok)
             .orElseGet(() -> Result.failed(Errno.EINVAL));
-    return new CreateOperations(
+    return new InodeCreateOperations(
         tree,
         deferred.at(),
         (inode, replicas) -> place,
@@ -202,6 +204,6 @@ final class WriteBackChangePipeline {
 
   void flush() {
     charger.flush();
-    reservations.ifPresent(InodeReservations::flush);
+    reservations.ifPresent(InodeNumberReservations::flush);
   }
 }

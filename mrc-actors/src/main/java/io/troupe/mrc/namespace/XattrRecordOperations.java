@@ -15,7 +15,7 @@ import java.util.Optional;
  * Extended attributes, within the limits of setxattr(2) and listxattr(2) and a total. Two of them
  * are access control lists, see {@link Acl}.
  */
-record XattrRecordOperations(PartitionTableWriter tables, FileTime now) {
+record XattrRecordOperations(PartitionMetadataWriter tables, FileTime now) {
   /** As XATTR_SIZE_MAX of {@code limits.h}. */
   static final int MAX_XATTR_BYTES = 64 << 10;
 
@@ -54,7 +54,7 @@ record XattrRecordOperations(PartitionTableWriter tables, FileTime now) {
 
   private Result<Done> put(InodeRecord r, Name name, Optional<byte[]> old, byte[] value) {
     long inode = r.attributes().inode();
-    PartitionTableReader.XattrUsage used = tables.xattrUsage(inode);
+    PartitionMetadataReader.XattrUsage used = tables.xattrUsage(inode);
     int more = value.length - old.map(v -> v.length).orElse(-name.length());
     if ((old.isEmpty() && used.names() >= MAX_XATTRS) || used.bytes() + more > MAX_XATTRS_BYTES) {
       return Result.failed(Errno.ENOSPC, "inode " + inode + " has too many attributes");

@@ -6,11 +6,11 @@ import io.troupe.actors.time.Backoff;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.actors.volume.RequestAttemptContext;
-import io.troupe.mrc.delegation.ChangeAuthor;
-import io.troupe.mrc.namespace.CommitDecision;
+import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
+import io.troupe.mrc.namespace.TransactionCommitRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,9 +37,9 @@ final class CrossPartitionTransaction {
   private static final int MAX_BACKOFF_MILLIS = 30;
 
   private final TransactionCoordinator coordinator;
-  private final TransactionContext local;
+  private final LocalTransactionServices local;
   private final TransactionPlanner planner;
-  private final TransactionPeers peers;
+  private final TransactionMessageSender peers;
   private CrossPartitionChange crossPartitionChange;
   private Optional<RequestAttemptContext> attempt;
   private final long startMillis;
@@ -58,8 +58,8 @@ final class CrossPartitionTransaction {
 
   CrossPartitionTransaction(
       TransactionCoordinator coordinator,
-      TransactionContext local,
-      TransactionPeers peers,
+      LocalTransactionServices local,
+      TransactionMessageSender peers,
       TransactionPlanner planner,
       CrossPartitionChange crossPartitionChange,
       Optional<RequestAttemptContext> attempt,
@@ -91,8 +91,8 @@ final class CrossPartitionTransaction {
         && attempt.filter(a -> a.isOver(Instant.ofEpochMilli(now))).isEmpty();
   }
 
-  private ChangeAuthor author() {
-    return attempt.map(ChangeAuthor::of).orElse(ChangeAuthor.ANONYMOUS);
+  private ChangeRecallPolicy author() {
+    return attempt.map(ChangeRecallPolicy::of).orElse(ChangeRecallPolicy.ANONYMOUS);
   }
 
   private boolean isRetried() {
@@ -166,7 +166,7 @@ final class CrossPartitionTransaction {
             local.millis() + time,
             new TwoPhaseCommitAttempt.OutcomeListener() {
               @Override
-              public void decided(ReplyCacheEntry.Value value, CommitDecision decision) {
+              public void decided(ReplyCacheEntry.Value value, TransactionCommitRecord decision) {
                 if (plan.isVisibleOnDecision()) {
                   answer(Result.ok(value));
                 }

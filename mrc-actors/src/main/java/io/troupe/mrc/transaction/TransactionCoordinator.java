@@ -6,8 +6,8 @@ import io.troupe.actors.time.Backoff;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
-import io.troupe.mrc.namespace.CommitDecision;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
+import io.troupe.mrc.namespace.TransactionCommitRecord;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,8 +31,8 @@ public final class TransactionCoordinator {
   /** For resending a commit. A prepared participant polls for the outcome at the longest delay. */
   private static final Backoff RESEND_BACKOFF = Backoff.ofMillis(50, 1_000);
 
-  private final TransactionContext local;
-  private final TransactionPeers peers;
+  private final LocalTransactionServices local;
+  private final TransactionMessageSender peers;
   private final TransactionPlanner planner;
   private final Map<TransactionId, TwoPhaseCommitAttempt> undecided = new HashMap<>();
   private final Set<TransactionId> concluding = new HashSet<>();
@@ -40,7 +40,9 @@ public final class TransactionCoordinator {
   private int inProgress;
 
   public TransactionCoordinator(
-      TransactionContext local, TransactionPeers peers, DirectoryPlacement directories) {
+      LocalTransactionServices local,
+      TransactionMessageSender peers,
+      DirectoryPlacement directories) {
     this.local = local;
     this.peers = peers;
     this.planner = new TransactionPlanner(local, peers, directories);
@@ -119,7 +121,7 @@ public final class TransactionCoordinator {
 
   /** Whether the prepare with this ticket is committed. Fails with EAGAIN while undecided. */
   public Result<Boolean> verdict(TransactionId id, long ticket) {
-    Optional<CommitDecision> decision = local.records().decision(id);
+    Optional<TransactionCommitRecord> decision = local.records().decision(id);
     if (decision.isPresent()) {
       return Result.ok(decision.get().commits(ticket));
     }
@@ -144,7 +146,7 @@ public final class TransactionCoordinator {
   }
 
   /** Has all participants commit, and then deletes the decision. */
-  void decided(TransactionId id, CommitDecision decision, long holder, Runnable done) {
+  void decided(TransactionId id, TransactionCommitRecord decision, long holder, Runnable done) {
     undecided.remove(id);
     concluding.add(id);
     if (decision.participants().isEmpty()) {
@@ -160,7 +162,7 @@ public final class TransactionCoordinator {
 
   private void conclude(
       TransactionId id,
-      CommitDecision.PreparedParticipant participant,
+      TransactionCommitRecord.PreparedParticipant participant,
       long holder,
       Set<Integer> open,
       Runnable done,

@@ -3,10 +3,10 @@ package io.troupe.mrc.transaction;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
-import io.troupe.mrc.delegation.ChangeAuthor;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
+import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,8 +18,8 @@ public final class TransactionParticipant {
   /** The maximum number of transactions in one poll. */
   private static final int MAX_POLLED = 1_000;
 
-  private final TransactionContext local;
-  private final TransactionPeers peers;
+  private final LocalTransactionServices local;
+  private final TransactionMessageSender peers;
   private final Runnable released;
 
   /** The prepared transactions at the previous poll, with their tickets. */
@@ -34,7 +34,7 @@ public final class TransactionParticipant {
    * @param released runs when a transaction has ended, so that blocked requests can retry
    */
   public TransactionParticipant(
-      TransactionContext local, TransactionPeers peers, Runnable released) {
+      LocalTransactionServices local, TransactionMessageSender peers, Runnable released) {
     this.local = local;
     this.peers = peers;
     this.released = released;
@@ -42,7 +42,7 @@ public final class TransactionParticipant {
 
   public void prepare(
       TransactionId id,
-      List<ParticipantOperation> shares,
+      List<TransactionParticipantOperation> shares,
       long holder,
       Consumer<Result<PrepareVote>> answer) {
     if (shares.stream().anyMatch(TransactionParticipant::needsSpace) && !local.hasSpace()) {
@@ -52,30 +52,30 @@ public final class TransactionParticipant {
     }
     long ticket = local.random();
     local.change(
-        new ChangeAuthor(holder, ChangeAuthor.RecallWaitPolicy.FOR_ANY),
+        new ChangeRecallPolicy(holder, ChangeRecallPolicy.RecallWaitPolicy.FOR_ANY),
         n -> n.prepare(id, shares, ticket),
         answer);
   }
 
-  private static boolean needsSpace(ParticipantOperation share) {
+  private static boolean needsSpace(TransactionParticipantOperation share) {
     return switch (share) {
-      case ParticipantOperation.Entry e -> e.from() == 0 && e.to() != 0;
-      case ParticipantOperation.Make m -> true;
-      case ParticipantOperation.Link l -> false; // only increments a count
-      case ParticipantOperation.Unlink u -> false;
-      case ParticipantOperation.RemoveDirectory d -> false;
-      case ParticipantOperation.Move m -> false;
+      case TransactionParticipantOperation.Entry e -> e.from() == 0 && e.to() != 0;
+      case TransactionParticipantOperation.Make m -> true;
+      case TransactionParticipantOperation.Link l -> false; // only increments a count
+      case TransactionParticipantOperation.Unlink u -> false;
+      case TransactionParticipantOperation.RemoveDirectory d -> false;
+      case TransactionParticipantOperation.Move m -> false;
     };
   }
 
   public void conclude(
       TransactionId id, long ticket, boolean commit, long holder, Consumer<Result<Done>> answer) {
     local.change(
-        new ChangeAuthor(
+        new ChangeRecallPolicy(
             holder,
             commit
-                ? ChangeAuthor.RecallWaitPolicy.FOR_ANY
-                : ChangeAuthor.RecallWaitPolicy.FOR_ITS_OWN),
+                ? ChangeRecallPolicy.RecallWaitPolicy.FOR_ANY
+                : ChangeRecallPolicy.RecallWaitPolicy.FOR_ITS_OWN),
         n -> n.conclude(id, ticket, commit),
         result -> {
           answer.accept(result);

@@ -1,7 +1,7 @@
 package io.troupe.mrc.transaction;
 
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import java.util.List;
@@ -14,14 +14,14 @@ import java.util.stream.Stream;
  * @param toPrepare operations that must be prepared first
  * @param withDecision the coordinator's operations, applied in the decision's commit
  * @param cycleChecks paths that must not pass through a moved directory
- * @param inode the inode in the reply; 0 for none, {@link ParticipantOperation#MADE} for the new
- *     one
+ * @param inode the inode in the reply; 0 for none, {@link TransactionParticipantOperation#MADE} for
+ *     the new one
  * @param readOnlyResult the reply if nothing changes. It is based on several reads, so the
  *     operations are no-ops that verify that all those reads hold at one instant
  */
 record TransactionPlan(
-    List<ParticipantOperation> toPrepare,
-    List<ParticipantOperation> withDecision,
+    List<TransactionParticipantOperation> toPrepare,
+    List<TransactionParticipantOperation> withDecision,
     List<CycleCheck> cycleChecks,
     long inode,
     Optional<Result<ReplyCacheEntry.Value>> readOnlyResult) {
@@ -36,7 +36,9 @@ record TransactionPlan(
   }
 
   static TransactionPlan of(
-      ParticipantOperation toPrepare, ParticipantOperation withDecision, long inode) {
+      TransactionParticipantOperation toPrepare,
+      TransactionParticipantOperation withDecision,
+      long inode) {
     return new TransactionPlan(
         List.of(toPrepare), List.of(withDecision), List.of(), inode, Optional.empty());
   }
@@ -44,7 +46,7 @@ record TransactionPlan(
   /** Whether the plan depends on the targets of entries, which may change until they are locked. */
   boolean dependsOnEntries() {
     return Stream.concat(toPrepare.stream(), withDecision.stream())
-        .anyMatch(s -> s instanceof ParticipantOperation.Entry e && e.from() != 0);
+        .anyMatch(s -> s instanceof TransactionParticipantOperation.Entry e && e.from() != 0);
   }
 
   /** Whether the plan expects the same entry targets as these preconditions. */
@@ -52,7 +54,7 @@ record TransactionPlan(
     return Stream.concat(toPrepare.stream(), withDecision.stream())
         .noneMatch(
             share ->
-                share instanceof ParticipantOperation.Entry e
+                share instanceof TransactionParticipantOperation.Entry e
                     && preconditions.stream()
                         .anyMatch(
                             s ->
@@ -75,6 +77,6 @@ record TransactionPlan(
    * Whether the decision makes the whole change visible: a new directory exists from its prepare.
    */
   boolean isVisibleOnDecision() {
-    return toPrepare.stream().allMatch(s -> s instanceof ParticipantOperation.Make);
+    return toPrepare.stream().allMatch(s -> s instanceof TransactionParticipantOperation.Make);
   }
 }

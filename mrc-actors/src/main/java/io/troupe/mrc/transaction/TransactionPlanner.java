@@ -3,7 +3,7 @@ package io.troupe.mrc.transaction;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.mrc.namespace.RenameChecks;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
@@ -18,7 +18,9 @@ import java.util.function.Consumer;
  * preconditions, and ESTALE triggers replanning if they no longer hold.
  */
 record TransactionPlanner(
-    TransactionContext local, TransactionPeers peers, DirectoryPlacement directories) {
+    LocalTransactionServices local,
+    TransactionMessageSender peers,
+    DirectoryPlacement directories) {
   void plan(CrossPartitionChange crossPartitionChange, Consumer<Result<TransactionPlan>> answer) {
     switch (crossPartitionChange) {
       case CrossPartitionChange.MakeDirectory t -> answer.accept(makeDirectory(t));
@@ -33,9 +35,9 @@ record TransactionPlanner(
                   answer.accept(
                       Result.ok(
                           TransactionPlan.of(
-                              new ParticipantOperation.Link(
+                              new TransactionParticipantOperation.Link(
                                   t.inode(), t.newParent(), Optional.of(subtreesOf(t.newParent()))),
-                              new ParticipantOperation.Entry(
+                              new TransactionParticipantOperation.Entry(
                                   t.newParent(), t.newName(), 0, t.inode(), 0),
                               t.inode()))));
       case CrossPartitionChange.Rename t ->
@@ -91,9 +93,9 @@ record TransactionPlanner(
                 Result.ok(
                     TransactionPlan.of(
                         make,
-                        new ParticipantOperation.Entry(
-                            t.parent(), t.name(), 0, ParticipantOperation.MADE, 1),
-                        ParticipantOperation.MADE)))
+                        new TransactionParticipantOperation.Entry(
+                            t.parent(), t.name(), 0, TransactionParticipantOperation.MADE, 1),
+                        TransactionParticipantOperation.MADE)))
         .orElse(Result.failed(Errno.ESTALE));
   }
 
@@ -103,8 +105,9 @@ record TransactionPlanner(
         ? Result.failed(Errno.ESTALE)
         : Result.ok(
             TransactionPlan.of(
-                new ParticipantOperation.Unlink(inode, t.parent(), subtreesOf(t.parent())),
-                new ParticipantOperation.Entry(t.parent(), t.name(), inode, 0, 0),
+                new TransactionParticipantOperation.Unlink(
+                    inode, t.parent(), subtreesOf(t.parent())),
+                new TransactionParticipantOperation.Entry(t.parent(), t.name(), inode, 0, 0),
                 0));
   }
 
@@ -114,8 +117,8 @@ record TransactionPlanner(
         ? Result.failed(Errno.ESTALE)
         : Result.ok(
             TransactionPlan.of(
-                new ParticipantOperation.RemoveDirectory(inode),
-                new ParticipantOperation.Entry(t.parent(), t.name(), inode, 0, -1),
+                new TransactionParticipantOperation.RemoveDirectory(inode),
+                new TransactionParticipantOperation.Entry(t.parent(), t.name(), inode, 0, -1),
                 0));
   }
 
@@ -172,10 +175,11 @@ record TransactionPlanner(
     if (error.isPresent()) {
       return readOnlyPlan(t, moved.inode(), old.inode(), Result.failed(error.get()));
     }
-    ParticipantOperation removal =
+    TransactionParticipantOperation removal =
         old.isDirectory()
-            ? new ParticipantOperation.RemoveDirectory(old.inode())
-            : new ParticipantOperation.Unlink(old.inode(), t.newParent(), subtreesOf(t.parent()));
+            ? new TransactionParticipantOperation.RemoveDirectory(old.inode())
+            : new TransactionParticipantOperation.Unlink(
+                old.inode(), t.newParent(), subtreesOf(t.parent()));
     return move(t, moved, old.inode(), Optional.of(removal), 0);
   }
 
@@ -187,8 +191,8 @@ record TransactionPlanner(
     TransactionPlan checks =
         divide(
             List.of(
-                new ParticipantOperation.Entry(t.parent(), t.name(), moved, moved, 0),
-                new ParticipantOperation.Entry(t.newParent(), t.newName(), old, old, 0)),
+                new TransactionParticipantOperation.Entry(t.parent(), t.name(), moved, moved, 0),
+                new TransactionParticipantOperation.Entry(t.newParent(), t.newName(), old, old, 0)),
             List.of());
     return Result.ok(
         new TransactionPlan(
@@ -208,18 +212,22 @@ record TransactionPlanner(
       CrossPartitionChange.Rename t,
       Attributes moved,
       long old,
-      Optional<ParticipantOperation> removal,
+      Optional<TransactionParticipantOperation> removal,
       int more) {
     boolean crosses = t.parent() != t.newParent();
     boolean replacesDirectory =
-        removal.filter(g -> g instanceof ParticipantOperation.RemoveDirectory).isPresent();
-    List<ParticipantOperation> shares = new ArrayList<>();
+        removal
+            .filter(g -> g instanceof TransactionParticipantOperation.RemoveDirectory)
+            .isPresent();
+    List<TransactionParticipantOperation> shares = new ArrayList<>();
     int linkDelta = moved.isDirectory() && (crosses || replacesDirectory) ? -1 : 0;
-    shares.add(new ParticipantOperation.Entry(t.parent(), t.name(), moved.inode(), 0, linkDelta));
     shares.add(
-        new ParticipantOperation.Entry(
+        new TransactionParticipantOperation.Entry(
+            t.parent(), t.name(), moved.inode(), 0, linkDelta));
+    shares.add(
+        new TransactionParticipantOperation.Entry(
             t.newParent(), t.newName(), old, moved.inode(), crosses ? more : 0));
-    shares.add(new ParticipantOperation.Move(moved.inode(), t.newParent(), t.parent()));
+    shares.add(new TransactionParticipantOperation.Move(moved.inode(), t.newParent(), t.parent()));
     removal.ifPresent(shares::add);
     List<TransactionPlan.CycleCheck> cycleChecks =
         crosses && moved.isDirectory()
@@ -242,11 +250,12 @@ record TransactionPlanner(
     return Result.ok(
         divide(
             List.of(
-                new ParticipantOperation.Entry(t.parent(), t.name(), a.inode(), b.inode(), -more),
-                new ParticipantOperation.Entry(
+                new TransactionParticipantOperation.Entry(
+                    t.parent(), t.name(), a.inode(), b.inode(), -more),
+                new TransactionParticipantOperation.Entry(
                     t.newParent(), t.newName(), b.inode(), a.inode(), more),
-                new ParticipantOperation.Move(a.inode(), t.newParent(), t.parent()),
-                new ParticipantOperation.Move(b.inode(), t.parent(), t.newParent())),
+                new TransactionParticipantOperation.Move(a.inode(), t.newParent(), t.parent()),
+                new TransactionParticipantOperation.Move(b.inode(), t.parent(), t.newParent())),
             cycleChecks));
   }
 
@@ -255,10 +264,10 @@ record TransactionPlanner(
    * changes parent, because nothing may change during the cycle check.
    */
   private TransactionPlan divide(
-      List<ParticipantOperation> shares, List<TransactionPlan.CycleCheck> cycleChecks) {
-    List<ParticipantOperation> toPrepare = new ArrayList<>();
-    List<ParticipantOperation> last = new ArrayList<>();
-    for (ParticipantOperation share : shares) {
+      List<TransactionParticipantOperation> shares, List<TransactionPlan.CycleCheck> cycleChecks) {
+    List<TransactionParticipantOperation> toPrepare = new ArrayList<>();
+    List<TransactionParticipantOperation> last = new ArrayList<>();
+    for (TransactionParticipantOperation share : shares) {
       boolean own = share.partition() == local.partition() && cycleChecks.isEmpty();
       (own ? last : toPrepare).add(share);
     }

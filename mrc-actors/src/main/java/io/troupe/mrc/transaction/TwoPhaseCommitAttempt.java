@@ -4,15 +4,15 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.transaction.AncestorWalkResult;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.OperationId;
-import io.troupe.mrc.delegation.ChangeAuthor;
-import io.troupe.mrc.namespace.CommitDecision;
+import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.namespace.CommitDecisionResult;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
+import io.troupe.mrc.namespace.TransactionCommitRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ final class TwoPhaseCommitAttempt {
     /**
      * The transaction is committed with this reply. Participants may apply their operations later.
      */
-    void decided(ReplyCacheEntry.Value value, CommitDecision decision);
+    void decided(ReplyCacheEntry.Value value, TransactionCommitRecord decision);
 
     /** The plan's read-only result is valid now. Stores it for retries if necessary. */
     void storeResult(NamespaceWriter n, Result<ReplyCacheEntry.Value> readOnlyResult);
@@ -67,14 +67,14 @@ final class TwoPhaseCommitAttempt {
     void aborted(Result.Failed<ReplyCacheEntry.Value> why);
   }
 
-  private final TransactionContext local;
-  private final TransactionPeers peers;
+  private final LocalTransactionServices local;
+  private final TransactionMessageSender peers;
   private final TransactionId id;
   private final Optional<OperationId> operation;
   private final long holder;
   private final TransactionPlan plan;
   private final OutcomeListener listener;
-  private final Map<Integer, List<ParticipantOperation>> toPrepare;
+  private final Map<Integer, List<TransactionParticipantOperation>> toPrepare;
   private final Map<Integer, Long> tickets = new TreeMap<>();
   private final BooleanSupplier isClientWaiting;
   private final long deadlineMillis;
@@ -96,8 +96,8 @@ final class TwoPhaseCommitAttempt {
    * @param deadlineMillis deadline in epoch milliseconds
    */
   TwoPhaseCommitAttempt(
-      TransactionContext local,
-      TransactionPeers peers,
+      LocalTransactionServices local,
+      TransactionMessageSender peers,
       TransactionId id,
       Optional<OperationId> operation,
       long holder,
@@ -118,7 +118,7 @@ final class TwoPhaseCommitAttempt {
         plan.toPrepare().stream()
             .collect(
                 Collectors.groupingBy(
-                    ParticipantOperation::partition, TreeMap::new, Collectors.toList()));
+                    TransactionParticipantOperation::partition, TreeMap::new, Collectors.toList()));
   }
 
   void begin() {
@@ -138,7 +138,7 @@ final class TwoPhaseCommitAttempt {
 
   // ---- prepare phase
 
-  private void prepare(int partition, List<ParticipantOperation> shares) {
+  private void prepare(int partition, List<TransactionParticipantOperation> shares) {
     if (!isFinished) {
       boolean last = tickets.size() == toPrepare.size() - 1;
       peers.prepare(partition, id, shares, holder, vote -> voted(partition, shares, last, vote));
@@ -151,7 +151,10 @@ final class TwoPhaseCommitAttempt {
    * @param last whether all other participants were prepared before this request was sent
    */
   private void voted(
-      int partition, List<ParticipantOperation> shares, boolean last, Result<PrepareVote> vote) {
+      int partition,
+      List<TransactionParticipantOperation> shares,
+      boolean last,
+      Result<PrepareVote> vote) {
     if (isFinished || tickets.containsKey(partition)) {
       return;
     }
@@ -181,7 +184,7 @@ final class TwoPhaseCommitAttempt {
    */
   private void refused(
       int partition,
-      List<ParticipantOperation> shares,
+      List<TransactionParticipantOperation> shares,
       boolean last,
       Result.Failed<PrepareVote> why) {
     if (plan.dependsOnEntries() && !plan.withDecision().isEmpty()) {
@@ -269,20 +272,25 @@ final class TwoPhaseCommitAttempt {
       confirm(plan.readOnlyResult().get());
       return;
     }
-    List<ParticipantOperation> last =
+    List<TransactionParticipantOperation> last =
         plan.withDecision().stream()
-            .map(s -> s instanceof ParticipantOperation.Entry e ? e.leadingTo(createdInode) : s)
+            .map(
+                s ->
+                    s instanceof TransactionParticipantOperation.Entry e
+                        ? e.leadingTo(createdInode)
+                        : s)
             .toList();
-    List<CommitDecision.PreparedParticipant> participants = new ArrayList<>();
+    List<TransactionCommitRecord.PreparedParticipant> participants = new ArrayList<>();
     tickets.forEach(
         (partition, ticket) ->
-            participants.add(new CommitDecision.PreparedParticipant(partition, ticket)));
-    CommitDecision decision = new CommitDecision(participants);
+            participants.add(new TransactionCommitRecord.PreparedParticipant(partition, ticket)));
+    TransactionCommitRecord decision = new TransactionCommitRecord(participants);
     ReplyCacheEntry.Value value =
         new ReplyCacheEntry.Value(
-            plan.inode() == ParticipantOperation.MADE ? createdInode : plan.inode(), false);
+            plan.inode() == TransactionParticipantOperation.MADE ? createdInode : plan.inode(),
+            false);
     local.change(
-        new ChangeAuthor(holder, ChangeAuthor.RecallWaitPolicy.FOR_ITS_OWN),
+        new ChangeRecallPolicy(holder, ChangeRecallPolicy.RecallWaitPolicy.FOR_ITS_OWN),
         n -> {
           // The disk may have hung meanwhile: never commit after the client has seen a failure.
           mayBeDecided = n.isDecided(id);

@@ -10,7 +10,7 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
 import io.troupe.actors.time.StallExcludingClock;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.namespace.SessionFileRecords;
+import io.troupe.mrc.namespace.SessionOpenFileRecords;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * the record. The clock stops while the MRC hangs, so that nothing expires then. One thread, no
  * I/O.
  */
-final class ClientSessionTable implements LockSessionTracker {
+final class ClientSessionTable implements LockSessionOperations {
   private static final Logger LOG = LoggerFactory.getLogger(ClientSessionTable.class);
   private static final Duration TICK = Duration.ofSeconds(1);
 
@@ -65,21 +65,21 @@ final class ClientSessionTable implements LockSessionTracker {
   }
 
   private final PartitionId partition;
-  private final SessionSettings settings;
-  private final PartitionContext context;
+  private final ClientSessionTimeouts settings;
+  private final PartitionRuntimeServices context;
   private final Consumer<QueuedMetadataChange<?>> changes;
   private final OpenFileState openState;
   private final Map<UUID, ClientSession> byId = new LinkedHashMap<>();
   private final Map<ActorRef<SessionEvent>, ClientSession> byActor = new HashMap<>();
-  private final SessionFileReservations reservedOpens = new SessionFileReservations();
-  private final SessionFileReservations reservedLocks = new SessionFileReservations();
+  private final FilesAwaitingSessionReclaim reservedOpens = new FilesAwaitingSessionReclaim();
+  private final FilesAwaitingSessionReclaim reservedLocks = new FilesAwaitingSessionReclaim();
   private final StallExcludingClock clock;
   private boolean isTicking;
 
   ClientSessionTable(
       PartitionId partition,
-      SessionSettings settings,
-      PartitionContext context,
+      ClientSessionTimeouts settings,
+      PartitionRuntimeServices context,
       Consumer<QueuedMetadataChange<?>> changes,
       OpenFileState openState) {
     this.partition = partition;
@@ -93,8 +93,8 @@ final class ClientSessionTable implements LockSessionTracker {
   // ---- life cycle
 
   /** Reserves what the records show, before any request is answered. */
-  void recover(List<SessionFileRecords.Entry> entries) {
-    for (SessionFileRecords.Entry e : entries) {
+  void recover(List<SessionOpenFileRecords.Entry> entries) {
+    for (SessionOpenFileRecords.Entry e : entries) {
       ClientSession s = session(e.session(), e.host());
       s.recorded.add(e.inode());
       if (e.isLocked()) {
@@ -395,10 +395,10 @@ final class ClientSessionTable implements LockSessionTracker {
   private void write(
       ClientSession s, List<Long> inodes, boolean syncs, Consumer<Result<Done>> then) {
     List<Long> closed = inodes.stream().filter(i -> !s.recorded.contains(i)).toList();
-    List<SessionFileRecords.Entry> open =
+    List<SessionOpenFileRecords.Entry> open =
         inodes.stream()
             .filter(s.recorded::contains)
-            .map(i -> new SessionFileRecords.Entry(s.id, i, s.locked.containsKey(i), s.host))
+            .map(i -> new SessionOpenFileRecords.Entry(s.id, i, s.locked.containsKey(i), s.host))
             .toList();
     List<Long> revoked =
         inodes.stream()

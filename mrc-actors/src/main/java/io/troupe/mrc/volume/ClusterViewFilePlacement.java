@@ -4,7 +4,7 @@ import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.mrc.namespace.MetadataRecords;
+import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.placement.FilePlacement;
 import io.troupe.mrc.placement.PlacementCandidates;
@@ -16,7 +16,7 @@ import java.util.List;
 /** Chooses the OSDs of new files from the registry's current view. */
 record ClusterViewFilePlacement(
     PartitionId partition,
-    MetadataRecords records,
+    MetadataKeyValueReader records,
     ClusterViewCache dirViewCache,
     PlacementPolicy policy)
     implements FilePlacement {

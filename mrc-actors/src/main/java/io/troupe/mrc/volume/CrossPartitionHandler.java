@@ -11,17 +11,17 @@ import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.delegation.ChangeAuthor;
+import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.read.DirectoryEntryResolver;
 import io.troupe.mrc.transaction.CrossPartitionChange;
-import io.troupe.mrc.transaction.TransactionContext;
+import io.troupe.mrc.transaction.LocalTransactionServices;
 import io.troupe.mrc.transaction.TransactionCoordinator;
+import io.troupe.mrc.transaction.TransactionMessageSender;
 import io.troupe.mrc.transaction.TransactionParticipant;
-import io.troupe.mrc.transaction.TransactionPeers;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,11 +39,11 @@ import org.apache.pekko.actor.typed.ActorRef;
  * TransactionCoordinator}), entries that refer to remote inodes, and requests blocked by a
  * transaction's locks.
  */
-final class CrossPartitionHandler implements TransactionContext {
+final class CrossPartitionHandler implements LocalTransactionServices {
   private final PartitionId partition;
   private final int maxBlocked;
   private final NamespaceReader namespace;
-  private final PartitionContext context;
+  private final PartitionRuntimeServices context;
   private final Consumer<QueuedMetadataChange<?>> changes;
   private final Consumer<VolumeCommand.Asked> retry;
   private final BooleanSupplier hasSpace;
@@ -76,7 +76,7 @@ final class CrossPartitionHandler implements TransactionContext {
       int maxBlocked,
       NamespaceReader namespace,
       DirectoryPlacement directories,
-      PartitionContext context,
+      PartitionRuntimeServices context,
       Consumer<QueuedMetadataChange<?>> changes,
       Consumer<VolumeCommand.Asked> retry,
       BooleanSupplier hasSpace,
@@ -91,7 +91,7 @@ final class CrossPartitionHandler implements TransactionContext {
     this.retry = retry;
     this.hasSpace = hasSpace;
     this.clock = clock;
-    TransactionPeers peers = new TransactionPeerClient(context);
+    TransactionMessageSender peers = new TransactionPeerClient(context);
     this.coordinator = new TransactionCoordinator(this, peers, directories);
     this.participant = new TransactionParticipant(this, peers, this::retryBlocked);
     this.directoryEntryResolver = new DirectoryEntryResolver(partition, context);
@@ -329,7 +329,7 @@ final class CrossPartitionHandler implements TransactionContext {
 
   @Override
   public <T> void change(
-      ChangeAuthor author,
+      ChangeRecallPolicy author,
       Function<NamespaceWriter, Result<T>> change,
       Consumer<Result<T>> answer) {
     changes.accept(QueuedMetadataChange.transactional(change, answer).by(author));

@@ -9,7 +9,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.namespace.PartitionTableReader.DeletedFile;
+import io.troupe.mrc.namespace.PartitionMetadataReader.DeletedFile;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import java.time.Duration;

@@ -26,7 +26,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Decides who arbitrates each file's locks. One client at a time may claim them and grant them
  * locally while it has the file open; two could grant the same lock. When a second client wants a
- * lock, the first reports its state, and {@link SharedLockArbiter} arbitrates from then on.
+ * lock, the first reports its state, and {@link MultiClientLockArbiter} arbitrates from then on.
  */
 final class FileLockCoordinator {
   /** Marks the files locked by clients without a durable session, for the grace period. */
@@ -45,7 +45,7 @@ final class FileLockCoordinator {
   private final ReopenGracePeriod grace;
   private final LongPredicate entityMayCountOpens;
   private final LockMarkers markers;
-  private final LockSessionTracker sessions;
+  private final LockSessionOperations sessions;
 
   /**
    * The clients that arbitrate a file's locks locally, and whether each can share them. After a
@@ -53,7 +53,7 @@ final class FileLockCoordinator {
    */
   private final Map<Long, Map<ActorRef<SessionEvent>, Boolean>> claims = new HashMap<>();
 
-  private final SharedLockArbiter shared;
+  private final MultiClientLockArbiter shared;
 
   /** The sessions to wake when a file's claimant has reported its locks. */
   private final Map<Long, Set<ActorRef<SessionEvent>>> waiters = new HashMap<>();
@@ -68,16 +68,16 @@ final class FileLockCoordinator {
       PartitionId partition,
       Function<LongPredicate, LockMarkers> markers,
       PartitionOpenCounts openCounts,
-      LockSessionTracker sessions,
+      LockSessionOperations sessions,
       ReopenGracePeriod grace,
       LongPredicate entityMayCountOpens,
-      Set<SharedLockArbiter.LockSafetyRule> rules) {
+      Set<MultiClientLockArbiter.LockSafetyRule> rules) {
     this.partition = partition;
     this.openCounts = openCounts;
     this.sessions = sessions;
     this.grace = grace;
     this.entityMayCountOpens = entityMayCountOpens;
-    this.shared = new SharedLockArbiter(this::wake, rules);
+    this.shared = new MultiClientLockArbiter(this::wake, rules);
     this.markers = markers.apply(this::isLocked);
   }
 

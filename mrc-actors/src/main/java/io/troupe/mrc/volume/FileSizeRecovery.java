@@ -6,7 +6,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
-import io.troupe.actors.stream.FilePositionCodec;
+import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.namespace.DirtyFileSizeRecords.Mark;
@@ -40,7 +40,7 @@ final class FileSizeRecovery {
 
   private final NamespaceReader namespace;
   private final DelegationTable delegations;
-  private final PartitionContext context;
+  private final PartitionRuntimeServices context;
   private final ExplicitMtimeTracker touched;
   private final Consumer<QueuedMetadataChange<?>> changes;
   private final Consumer<Runnable> guarded;
@@ -55,7 +55,7 @@ final class FileSizeRecovery {
   FileSizeRecovery(
       NamespaceReader namespace,
       DelegationTable delegations,
-      PartitionContext context,
+      PartitionRuntimeServices context,
       ExplicitMtimeTracker touched,
       Consumer<QueuedMetadataChange<?>> changes,
       Consumer<Runnable> guarded) {
@@ -174,7 +174,7 @@ final class FileSizeRecovery {
       return false;
     }
     int objectSizeBytes = file.xlocs().orElseThrow().first().striping().objectSizeBytes();
-    long sizeBytes = FilePositionCodec.offset(end.position(), objectSizeBytes);
+    long sizeBytes = PackedFileOffsetCodec.offset(end.position(), objectSizeBytes);
     Optional<FileTime> mtime = Optional.of(end.mtime()).filter(t -> !touched.wasSetSince(inode, t));
     return n.reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false)
         instanceof Result.Ok<?>;

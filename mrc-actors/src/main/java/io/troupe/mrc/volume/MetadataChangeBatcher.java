@@ -11,10 +11,10 @@ import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.journal.BatchSyncPolicy;
 import io.troupe.mrc.journal.MetadataBatchEvent;
-import io.troupe.mrc.namespace.MetadataRecords;
-import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.MetadataKeyValueReader;
+import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceWriter;
-import io.troupe.mrc.namespace.PartitionTableReader;
+import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.namespace.QuotaShortfall;
 import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -56,7 +56,7 @@ final class MetadataChangeBatcher {
     void transactionLocksChanged();
 
     /** The objects of these files may be deleted. */
-    void discarded(List<PartitionTableReader.DeletedFile> files);
+    void discarded(List<PartitionMetadataReader.DeletedFile> files);
   }
 
   /** Obtains quota from other partitions. */
@@ -95,7 +95,7 @@ final class MetadataChangeBatcher {
 
   private final PartitionId partition;
   private final MrcSettings settings;
-  private final MetadataRecords records;
+  private final MetadataKeyValueReader records;
   private final FilePlacement placement;
   private final DirectoryPlacement directories;
   private final PartitionLeadership leadership;
@@ -139,7 +139,7 @@ final class MetadataChangeBatcher {
   MetadataChangeBatcher(
       PartitionId partition,
       MrcSettings settings,
-      MetadataRecords records,
+      MetadataKeyValueReader records,
       FilePlacement placement,
       DirectoryPlacement directories,
       PartitionLeadership leadership,
@@ -371,15 +371,15 @@ final class MetadataChangeBatcher {
         quotaSource.orphaned(inode);
         batchAnswers.add(() -> openFileHooks.unlinked(inode));
       }
-      List<PartitionTableReader.DeletedFile> discarded = change.discarded();
+      List<PartitionMetadataReader.DeletedFile> discarded = change.discarded();
       if (!discarded.isEmpty()) {
         batchAnswers.add(() -> commitSink.discarded(discarded));
       }
-      if (overlay.changes(NamespaceTable.FEED)) {
+      if (overlay.changes(MetadataTableId.FEED)) {
         batchAnswers.add(onFeedChanged);
       }
       inFlight = batch;
-      changesTransactionLocks = overlay.changes(NamespaceTable.HOLD);
+      changesTransactionLocks = overlay.changes(MetadataTableId.HOLD);
       replies = batchAnswers;
       if (overlay.isEmpty() && !syncPolicy.needsCommit(sync)) {
         sendReplies();
@@ -387,7 +387,7 @@ final class MetadataChangeBatcher {
       }
       openFileHooks.deletedByBatch(
           discarded.stream()
-              .map(PartitionTableReader.DeletedFile::inode)
+              .map(PartitionMetadataReader.DeletedFile::inode)
               .collect(Collectors.toSet()));
       commitSink.commit(
           syncPolicy.event(leadership.logEpoch(), changesOf(overlay), reclaims, sync));

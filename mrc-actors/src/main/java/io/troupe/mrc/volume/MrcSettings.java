@@ -31,7 +31,7 @@ public record MrcSettings(
     MetadataDurability durability,
     Duration reopenGrace,
     Duration claimTimeout,
-    SessionSettings sessions) {
+    ClientSessionTimeouts sessions) {
   private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(30);
 
   /** The duration of a delegation lease. */
@@ -67,7 +67,7 @@ public record MrcSettings(
         durability,
         GRACE,
         CLAIM_TIMEOUT,
-        SessionSettings.DEFAULT);
+        ClientSessionTimeouts.DEFAULT);
   }
 
   /** Creates settings that sync each change before it is acknowledged. */
@@ -128,7 +128,7 @@ public record MrcSettings(
         MetadataDurability.of(c),
         grace,
         claimTimeout(troupe),
-        SessionSettings.of(c));
+        ClientSessionTimeouts.of(c));
   }
 
   /** A waiting call needs time left for a failover and for its own work. */

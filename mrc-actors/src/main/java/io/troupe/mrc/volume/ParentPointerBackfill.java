@@ -8,7 +8,7 @@ import io.troupe.actors.time.Backoff;
 import io.troupe.actors.volume.DentryScanPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.StoreException;
-import io.troupe.mrc.namespace.MissingParentScanner;
+import io.troupe.mrc.namespace.MissingParentPointerScanner;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import java.time.Duration;
@@ -38,9 +38,9 @@ final class ParentPointerBackfill {
   private final PartitionId partition;
   private final int partitions;
   private final NamespaceReader namespace;
-  private final PartitionContext context;
+  private final PartitionRuntimeServices context;
   private final Consumer<QueuedMetadataChange<?>> changes;
-  private final NavigableMap<Long, MissingParentScanner.LinkTally> tallies = new TreeMap<>();
+  private final NavigableMap<Long, MissingParentPointerScanner.LinkTally> tallies = new TreeMap<>();
   private boolean isEnabled;
   private boolean isRunning;
   private int rounds;
@@ -49,7 +49,7 @@ final class ParentPointerBackfill {
       PartitionId partition,
       int partitions,
       NamespaceReader namespace,
-      PartitionContext context,
+      PartitionRuntimeServices context,
       Consumer<QueuedMetadataChange<?>> changes) {
     this.partition = partition;
     this.partitions = partitions;
@@ -83,7 +83,7 @@ final class ParentPointerBackfill {
   }
 
   private void check(long afterInode) {
-    MissingParentScanner.MissingParentsPage missing;
+    MissingParentPointerScanner.MissingParentsPage missing;
     try {
       missing = namespace.parents().missing(afterInode);
     } catch (StoreException e) {
@@ -126,7 +126,8 @@ final class ParentPointerBackfill {
           page.links()
               .forEach(
                   l ->
-                      n.setParent(new MissingParentScanner.LinkTally(l.inode(), 1, l.directory())));
+                      n.setParent(
+                          new MissingParentPointerScanner.LinkTally(l.inode(), 1, l.directory())));
           return page;
         },
         page -> {
@@ -142,11 +143,12 @@ final class ParentPointerBackfill {
   private void select(long afterInode) {
     commit(
         n -> {
-          MissingParentScanner.MissingParentsPage missing = n.parents().missing(afterInode);
+          MissingParentPointerScanner.MissingParentsPage missing = n.parents().missing(afterInode);
           missing
               .inodes()
               .forEach(
-                  inode -> tallies.put(inode, new MissingParentScanner.LinkTally(inode, 0, 0)));
+                  inode ->
+                      tallies.put(inode, new MissingParentPointerScanner.LinkTally(inode, 0, 0)));
           return missing;
         },
         missing -> {
@@ -191,8 +193,8 @@ final class ParentPointerBackfill {
     }
     commit(
         n -> {
-          List<MissingParentScanner.LinkTally> batch =
-              tallies.values().stream().limit(MissingParentScanner.STEP).toList();
+          List<MissingParentPointerScanner.LinkTally> batch =
+              tallies.values().stream().limit(MissingParentPointerScanner.STEP).toList();
           batch.forEach(n::setParent);
           return batch;
         },

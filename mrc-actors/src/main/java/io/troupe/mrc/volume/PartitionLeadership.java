@@ -1,7 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.id.MasterEpoch;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Duration;
@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * A Volume's view of its partition's {@link GroupLeadership}. Used on the Volume's thread.
+ * A Volume's view of its partition's {@link GroupLeadershipTerm}. Used on the Volume's thread.
  *
  * <p>Clients need a higher epoch after each restart. A sole member has no log to provide one, so it
  * takes that epoch from the partition's lease, and changes nothing without that lease.
@@ -24,11 +24,11 @@ class PartitionLeadership {
    */
   private static final long PROPOSAL_BATCH_BYTES = 24 << 10;
 
-  private final GroupLeadership leadership;
+  private final GroupLeadershipTerm leadership;
   private final InstantSource clock;
   private GroupMasterLease soleLease = GroupMasterLease.NONE;
 
-  PartitionLeadership(GroupLeadership leadership, InstantSource clock) {
+  PartitionLeadership(GroupLeadershipTerm leadership, InstantSource clock) {
     this.leadership = leadership;
     this.clock = clock;
   }
@@ -90,7 +90,7 @@ class PartitionLeadership {
     return isSole() ? Long.MAX_VALUE : PROPOSAL_BATCH_BYTES;
   }
 
-  /** See {@link GroupLeadership#survivesFailedCommit}. */
+  /** See {@link GroupLeadershipTerm#survivesFailedCommit}. */
   boolean survivesFailure() {
     return leadership.survivesFailedCommit();
   }

@@ -50,7 +50,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   private final NamespaceReader namespace;
   private final RetryDeduplicator retryDeduplicator;
   private final PartitionServerIncarnation incarnation;
-  private final PartitionContext context;
+  private final PartitionRuntimeServices context;
   private final Clock clock;
   private final Consumer<QueuedMetadataChange<?>> changes;
   private final Consumer<VolumeCommand.Asked> retry;
@@ -88,11 +88,11 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
       NamespaceReader namespace,
       RetryDeduplicator retryDeduplicator,
       PartitionServerIncarnation incarnation,
-      PartitionContext context,
+      PartitionRuntimeServices context,
       Clock clock,
       Consumer<QueuedMetadataChange<?>> changes,
       Consumer<VolumeCommand.Asked> retry,
-      Set<SharedLockArbiter.LockSafetyRule> lockRules) {
+      Set<MultiClientLockArbiter.LockSafetyRule> lockRules) {
     this.partition = partition;
     this.settings = settings;
     this.namespace = namespace;
@@ -110,7 +110,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     this.locks =
         new FileLockCoordinator(
             partition,
-            isLocked -> new LockedFileMarkers(namespace, changes, isLocked),
+            isLocked -> new PersistedFileLockFlags(namespace, changes, isLocked),
             openCounts,
             clientSessionTable,
             grace,

@@ -17,14 +17,14 @@ final class PartitionPurger {
 
   private final NamespaceReader namespace;
   private final Consumer<QueuedMetadataChange<?>> changes;
-  private final PartitionContext context;
+  private final PartitionRuntimeServices context;
   private final ActorRef<DeletedFileReaper.Command> reaper;
   private final List<ActorRef<Result<Done>>> requesters = new ArrayList<>();
 
   PartitionPurger(
       NamespaceReader namespace,
       Consumer<QueuedMetadataChange<?>> changes,
-      PartitionContext context,
+      PartitionRuntimeServices context,
       ActorRef<DeletedFileReaper.Command> reaper) {
     this.namespace = namespace;
     this.changes = changes;

@@ -7,7 +7,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.QuotaGrantReply;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
-import io.troupe.mrc.delegation.ChangeAuthor;
+import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.QuotaShortfall;
@@ -52,7 +52,7 @@ final class QueuedMetadataChange<T> {
   private boolean syncs;
   private Optional<RetryableRequest<T>> request = Optional.empty();
   private Instant requestedAt = Instant.MAX;
-  private ChangeAuthor author = ChangeAuthor.ANONYMOUS;
+  private ChangeRecallPolicy author = ChangeRecallPolicy.ANONYMOUS;
   private Function<T, List<Long>> exclusiveInodes = value -> List.of();
 
   /** False for the Volume's internal changes, which do not wait for holders' buffered changes. */
@@ -110,10 +110,10 @@ final class QueuedMetadataChange<T> {
   /** Makes the change take effect once across the client's retries. */
   QueuedMetadataChange<T> once(RequestAttemptContext attempt, ReplyCacheCodec<T> replyCacheCodec) {
     request = Optional.of(new RetryableRequest<>(attempt, replyCacheCodec));
-    return by(ChangeAuthor.of(attempt));
+    return by(ChangeRecallPolicy.of(attempt));
   }
 
-  QueuedMetadataChange<T> by(ChangeAuthor newAuthor) {
+  QueuedMetadataChange<T> by(ChangeRecallPolicy newAuthor) {
     author = newAuthor;
     waitsForHolders = true;
     return this;

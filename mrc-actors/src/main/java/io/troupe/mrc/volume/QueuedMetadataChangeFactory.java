@@ -7,7 +7,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.delegation.ChangeAuthor;
+import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.namespace.DirtyFileSizeRecords;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
@@ -141,7 +141,7 @@ final class QueuedMetadataChangeFactory {
     QueuedMetadataChange<Attributes> change =
         c.handsBack()
             ? reclaiming(report, c, c.replyTo(), attempt, ReplyCacheCodec.ATTRIBUTES)
-                .by(new ChangeAuthor(holder, ChangeAuthor.RecallWaitPolicy.FOR_NONE))
+                .by(new ChangeRecallPolicy(holder, ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE))
                 .ignoringExclusiveHolders()
             : growing(report, c, c.replyTo(), attempt, ReplyCacheCodec.ATTRIBUTES)
                 .writing(a -> c.inode());
@@ -233,6 +233,6 @@ final class QueuedMetadataChangeFactory {
       ReplyCacheCodec<T> replyCacheCodec) {
     return attempt
         .map(a -> operation.once(a, replyCacheCodec))
-        .orElseGet(() -> operation.by(ChangeAuthor.ANONYMOUS));
+        .orElseGet(() -> operation.by(ChangeRecallPolicy.ANONYMOUS));
   }
 }

@@ -10,10 +10,10 @@ import io.troupe.actors.quota.QuotaGrantReply;
 import io.troupe.actors.quota.QuotaReclaimReply;
 import io.troupe.actors.time.StallExcludingClock;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.namespace.CrossPartitionQuotaTransfers;
 import io.troupe.mrc.namespace.NamespaceWriter;
-import io.troupe.mrc.namespace.QuotaRecords;
+import io.troupe.mrc.namespace.QuotaRecordReader;
 import io.troupe.mrc.namespace.QuotaShortfall;
-import io.troupe.mrc.namespace.QuotaTransfers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,9 +29,9 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
- * Rebalances quota between partitions. The others {@linkplain QuotaTransfers borrow} from the
- * first, which collects their unused quota when it runs short, and refuses a request only after
- * that.
+ * Rebalances quota between partitions. The others {@linkplain CrossPartitionQuotaTransfers borrow}
+ * from the first, which collects their unused quota when it runs short, and refuses a request only
+ * after that.
  */
 final class QuotaRebalancer implements MetadataChangeBatcher.QuotaSource {
   /** Coalesces the overdrafts of a recursive chown into few rounds. */
@@ -45,9 +45,9 @@ final class QuotaRebalancer implements MetadataChangeBatcher.QuotaSource {
 
   private final int self;
   private final int partitions;
-  private final QuotaRecords records;
+  private final QuotaRecordReader records;
   private final OrphanQuotaTracker orphans;
-  private final PartitionContext context;
+  private final PartitionRuntimeServices context;
   private final Consumer<QueuedMetadataChange<?>> changes;
 
   /** The accounts with a running round, and the requests that wait for the next one. */
@@ -70,9 +70,9 @@ final class QuotaRebalancer implements MetadataChangeBatcher.QuotaSource {
   QuotaRebalancer(
       PartitionId partition,
       int partitions,
-      QuotaRecords records,
+      QuotaRecordReader records,
       OrphanQuotaTracker orphans,
-      PartitionContext context,
+      PartitionRuntimeServices context,
       Consumer<QueuedMetadataChange<?>> changes) {
     this.self = partition.number();
     this.partitions = partitions;

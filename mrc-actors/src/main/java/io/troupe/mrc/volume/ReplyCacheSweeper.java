@@ -18,11 +18,11 @@ final class ReplyCacheSweeper {
   private static final int STEP = 1_000;
 
   private final Consumer<QueuedMetadataChange<?>> changes;
-  private final PartitionContext context;
+  private final PartitionRuntimeServices context;
   private final Clock clock;
 
   ReplyCacheSweeper(
-      Consumer<QueuedMetadataChange<?>> changes, PartitionContext context, Clock clock) {
+      Consumer<QueuedMetadataChange<?>> changes, PartitionRuntimeServices context, Clock clock) {
     this.changes = changes;
     this.context = context;
     this.clock = clock;

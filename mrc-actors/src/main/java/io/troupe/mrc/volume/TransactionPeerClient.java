@@ -6,16 +6,16 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.transaction.AncestorWalkResult;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.transaction.TransactionPeers;
+import io.troupe.mrc.transaction.TransactionMessageSender;
 import java.util.List;
 import java.util.function.Consumer;
 
 /** Sends the requests of transactions as messages to the Volume entities. */
-record TransactionPeerClient(PartitionContext context) implements TransactionPeers {
+record TransactionPeerClient(PartitionRuntimeServices context) implements TransactionMessageSender {
   @Override
   public void follow(long inode, Consumer<Result<Attributes>> answer) {
     context.<Attributes>ask(
@@ -50,7 +50,7 @@ record TransactionPeerClient(PartitionContext context) implements TransactionPee
   public void prepare(
       int partition,
       TransactionId id,
-      List<ParticipantOperation> operations,
+      List<TransactionParticipantOperation> operations,
       long holder,
       Consumer<Result<PrepareVote>> answer) {
     context.<PrepareVote>ask(

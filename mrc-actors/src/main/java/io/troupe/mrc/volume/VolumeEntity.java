@@ -19,10 +19,10 @@ import io.troupe.mrc.journal.MetadataBatchCommitter;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.PlacementPolicy;
-import io.troupe.mrc.read.LsmMetadataRecords;
+import io.troupe.mrc.read.LsmMetadataReader;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
@@ -42,9 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Volume entity: the actor of a {@link PartitionServer}. It serves for as long as it has its
- * partition's {@link PartitionLeadership}, whose epoch every event carries, and replaces a failed
- * committer.
+ * The Volume entity: the actor of a {@link MetadataPartitionServer}. It serves for as long as it
+ * has its partition's {@link PartitionLeadership}, whose epoch every event carries, and replaces a
+ * failed committer.
  */
 public final class VolumeEntity {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeEntity.class);
@@ -96,8 +96,8 @@ public final class VolumeEntity {
   private final PartitionId partition;
   private final MrcSettings settings;
   private final ActorRef<DeletedFileReaper.Command> reaper;
-  private final PartitionServer server;
-  private final CommitterSupervisor committerSupervisor;
+  private final MetadataPartitionServer server;
+  private final MetadataCommitterSupervisor committerSupervisor;
   private final MetadataChangeBatcher changeBatcher;
   private final PartitionPurger partitionPurger;
   private final ReplyCacheSweeper replyCacheSweeper;
@@ -130,7 +130,7 @@ public final class VolumeEntity {
     this.lease = lease;
     this.epoch = leadership.epoch();
     this.hasOtherPartitions = !directories.equals(DirectoryPlacement.WITH_PARENT);
-    LsmMetadataRecords records = new LsmMetadataRecords(store, partition);
+    LsmMetadataReader records = new LsmMetadataReader(store, partition);
     this.reaper =
         context.spawn(
             DeletedFileReaper.create(
@@ -142,12 +142,12 @@ public final class VolumeEntity {
             "reaper",
             Props.empty().withDispatcherSameAsParent());
     this.committerSupervisor =
-        new CommitterSupervisor(
+        new MetadataCommitterSupervisor(
             context, partition, () -> leadership.diskSpace(store.hasRoom()), records, reaper);
-    PartitionContext partitionContext =
-        new ActorPartitionContext(context, partition, entities, settings.requestTimeout());
+    PartitionRuntimeServices partitionContext =
+        new ActorBackedPartitionServices(context, partition, entities, settings.requestTimeout());
     this.server =
-        new PartitionServer(
+        new MetadataPartitionServer(
             partition,
             settings,
             records,
@@ -179,7 +179,7 @@ public final class VolumeEntity {
       Store store,
       PlacementPolicy policy,
       DirectoryPlacement directories,
-      GroupLeadership groupLeadership,
+      GroupLeadershipTerm groupLeadership,
       Clock clock) {
     return Behaviors.withStash(
         MAX_STASHED,
@@ -355,9 +355,9 @@ public final class VolumeEntity {
 
   private void handleLocal(VolumeCommand.Local command) {
     switch (command) {
-      case ActorPartitionContext.ScheduledAction e -> e.action().run();
+      case ActorBackedPartitionServices.ScheduledAction e -> e.action().run();
       case CheckTransactions l -> server.runGuarded(server::tick);
-      case ActorPartitionContext.SessionGone s ->
+      case ActorBackedPartitionServices.SessionGone s ->
           server.runGuarded(() -> server.opens().forget(s.session()));
       case GraceOver g -> graceOver();
       case Reaped r -> server.reaped(r.inode());
@@ -377,13 +377,14 @@ public final class VolumeEntity {
             Stream.concat(server.opens().openers().stream(), server.delegations().sessions()));
       }
       case Begin b -> {}
-      case CommitterSupervisor.CommitterMessage(MetadataBatchCommitter.Committed c) ->
+      case MetadataCommitterSupervisor.CommitterMessage(MetadataBatchCommitter.Committed c) ->
           changeBatcher.committed();
-      case CommitterSupervisor.CommitterMessage(MetadataBatchCommitter.Recovered(long highest)) -> {
+      case MetadataCommitterSupervisor.CommitterMessage(
+              MetadataBatchCommitter.Recovered(long highest)) -> {
         committerSupervisor.recovered();
         changeBatcher.recovered(highest);
       }
-      case CommitterSupervisor.RestartCommitter b -> committerSupervisor.restart();
+      case MetadataCommitterSupervisor.RestartCommitter b -> committerSupervisor.restart();
       case Stop s -> stopping = true;
       default -> context.getLog().warn("event=unknown message={}", command);
     }

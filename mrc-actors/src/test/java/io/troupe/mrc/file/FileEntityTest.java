@@ -20,7 +20,7 @@ import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
-import io.troupe.actors.volume.LocationUpdateAck;
+import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.RequestAttemptContext;
@@ -244,7 +244,7 @@ final class FileEntityTest {
   }
 
   /** Reports a migration, and confirms it when the entity checks that the report is current. */
-  private void moved(OsdId to, TestProbe<Result<LocationUpdateAck>> osd) {
+  private void moved(OsdId to, TestProbe<Result<FileLocationUpdateAck>> osd) {
     entity.tell(new FileCommand.Moved(FIRST, osd.ref()));
     describe(described(0, 0));
     ReplicaCommand.Move asked = (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();
@@ -252,26 +252,26 @@ final class FileEntityTest {
     asked.replyTo().tell(Result.ok(new FileMigrationProgress(Optional.of(to), true, 0)));
     VolumeCommand.Relocate r = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
     assertThat(r).isEqualTo(new VolumeCommand.Relocate(file.inode(), 1, FIRST, to, r.replyTo()));
-    r.replyTo().tell(Result.ok(new LocationUpdateAck(false)));
+    r.replyTo().tell(Result.ok(new FileLocationUpdateAck(false)));
   }
 
   @Test
   void sourceOsdMayDropRedirectAfterLastClose() {
     OsdId third = OsdId.ofSet(3);
-    TestProbe<Result<LocationUpdateAck>> osd = node.probe();
+    TestProbe<Result<FileLocationUpdateAck>> osd = node.probe();
     opened(session);
 
     moved(third, osd);
-    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new LocationUpdateAck(true)));
+    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new FileLocationUpdateAck(true)));
     close(session);
     moved(third, osd);
 
-    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new LocationUpdateAck(false)));
+    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new FileLocationUpdateAck(false)));
   }
 
   @Test
   void staleMigrationNoticeIsIgnored() {
-    TestProbe<Result<LocationUpdateAck>> osd = node.probe();
+    TestProbe<Result<FileLocationUpdateAck>> osd = node.probe();
     entity.tell(new FileCommand.Moved(FIRST, osd.ref()));
     describe(described(0, 0));
     ReplicaCommand.Move asked = (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();

@@ -25,7 +25,7 @@ import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.volume.AttributesAndLayout;
-import io.troupe.actors.volume.LocationUpdateAck;
+import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
@@ -71,8 +71,8 @@ final class FileMigrationDriverTest {
   @BeforeEach
   void begin() {
     entityProbes = new EntityProbes(node);
-    TruncateProtocol file =
-        new TruncateProtocol(FILE, entityProbes.entities(), Duration.ofSeconds(30));
+    TruncateCoordinator file =
+        new TruncateCoordinator(FILE, entityProbes.entities(), Duration.ofSeconds(30));
     fileMigrationDriver =
         new FileMigrationDriver(
             file, ClusterViewCache.get(node.system()), new FreeSpacePlacement());
@@ -168,7 +168,7 @@ final class FileMigrationDriverTest {
     VolumeCommand.Relocate noted = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
     assertThat(noted)
         .isEqualTo(new VolumeCommand.Relocate(FILE.inode(), 4, SOURCE, SMALL, noted.replyTo()));
-    noted.replyTo().tell(Result.ok(new LocationUpdateAck(true)));
+    noted.replyTo().tell(Result.ok(new FileLocationUpdateAck(true)));
     describe(5, SMALL);
 
     assertThat(answer.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 1, 5)));

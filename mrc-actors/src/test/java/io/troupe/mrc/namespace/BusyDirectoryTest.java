@@ -6,9 +6,9 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import java.util.List;
@@ -29,8 +29,8 @@ class BusyDirectoryTest {
   }
 
   private void prepare(int number) {
-    ParticipantOperation.Entry entry =
-        new ParticipantOperation.Entry(
+    TransactionParticipantOperation.Entry entry =
+        new TransactionParticipantOperation.Entry(
             done, Name.of("f" + number), 0, (1L << 48) | (number + 1), 0);
     PrepareVote vote = volume.commit(n -> n.prepare(id(number), List.of(entry), number));
     assertThat(vote).isInstanceOf(PrepareVote.Ready.class);
@@ -78,7 +78,9 @@ class BusyDirectoryTest {
                 RenameMode.REPLACE));
     volume.assertRefused(
         Errno.ENOTEMPTY,
-        n -> n.prepare(id(99), List.of(new ParticipantOperation.RemoveDirectory(done)), 99));
+        n ->
+            n.prepare(
+                id(99), List.of(new TransactionParticipantOperation.RemoveDirectory(done)), 99));
     assertThat(volume.namespace().attributes(other)).isInstanceOf(Result.Ok.class);
   }
 }

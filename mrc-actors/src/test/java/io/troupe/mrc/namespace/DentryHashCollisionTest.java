@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.DirectoryCookies;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,17 +30,17 @@ class DentryHashCollisionTest {
 
   private UncommittedRecordOverlay overlay =
       new UncommittedRecordOverlay(new InMemoryMetadataRecords());
-  private PartitionTableWriter tables = new PartitionTableWriter(PARTITION, overlay);
+  private PartitionMetadataWriter tables = new PartitionMetadataWriter(PARTITION, overlay);
 
   @BeforeTry
   void emptyDirectory() {
     overlay = new UncommittedRecordOverlay(new InMemoryMetadataRecords());
-    tables = new PartitionTableWriter(PARTITION, overlay);
+    tables = new PartitionMetadataWriter(PARTITION, overlay);
   }
 
   private void plantCollision(int ordinal) {
     Dentry d = new Dentry(FIRST + ordinal, 1000 + ordinal, Name.of("stranger" + ordinal));
-    overlay.put(NamespaceTable.DENTRY, tables.keys.dentry(DIRECTORY, d.cookie()), d.encode());
+    overlay.put(MetadataTableId.DENTRY, tables.keys.dentry(DIRECTORY, d.cookie()), d.encode());
   }
 
   @Property
@@ -79,7 +79,8 @@ class DentryHashCollisionTest {
     for (int i = 0; i < DirectoryCookies.MAX_ORDINAL; i++) {
       plantCollision(i);
     }
-    ParticipantOperation prepared = new ParticipantOperation.Entry(DIRECTORY, NAME, 0, 7, 0);
+    TransactionParticipantOperation prepared =
+        new TransactionParticipantOperation.Entry(DIRECTORY, NAME, 0, 7, 0);
     tables.lock(prepared, new TransactionId(1, 2, 3));
 
     // Any other name with this hash would need the same slot.

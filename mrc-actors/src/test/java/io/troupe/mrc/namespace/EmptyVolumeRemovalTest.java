@@ -3,8 +3,8 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -36,8 +36,9 @@ class EmptyVolumeRemovalTest {
   @Test
   void waitsForOpenTransaction() {
     TransactionId id = new TransactionId(1, 1, 1);
-    ParticipantOperation entry =
-        new ParticipantOperation.Entry(NamespaceFixture.ROOT, NAME, 0, (1L << 48) | 1, 0);
+    TransactionParticipantOperation entry =
+        new TransactionParticipantOperation.Entry(
+            NamespaceFixture.ROOT, NAME, 0, (1L << 48) | 1, 0);
     volume.commit(n -> n.prepare(id, List.of(entry), 5));
 
     volume.assertRefused(Errno.EBUSY, NamespaceWriter::retire);

@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** An in-memory stand-in for a store's committed records. */
-public final class InMemoryMetadataRecords implements MetadataRecords {
-  private final Map<NamespaceTable, NavigableMap<byte[], byte[]>> tables =
-      new EnumMap<>(NamespaceTable.class);
+public final class InMemoryMetadataRecords implements MetadataKeyValueReader {
+  private final Map<MetadataTableId, NavigableMap<byte[], byte[]>> tables =
+      new EnumMap<>(MetadataTableId.class);
 
   private volatile Optional<byte[]> unreadable = Optional.empty();
 
@@ -35,11 +35,11 @@ public final class InMemoryMetadataRecords implements MetadataRecords {
     }
   }
 
-  public NavigableMap<byte[], byte[]> table(NamespaceTable table) {
+  public NavigableMap<byte[], byte[]> table(MetadataTableId table) {
     return tables.computeIfAbsent(table, t -> new TreeMap<>(Arrays::compareUnsigned));
   }
 
-  /** A value of {@link NamespaceTable#OUTCOME}. */
+  /** A value of {@link MetadataTableId#OUTCOME}. */
   public static ReplyCacheEntry outcome(byte[] value) {
     return ReplyCacheEntry.decode(value);
   }
@@ -58,8 +58,8 @@ public final class InMemoryMetadataRecords implements MetadataRecords {
   /** Applies the changes of an event. */
   public void commit(List<RecordChange> changes) {
     for (RecordChange change : changes) {
-      NamespaceTable table =
-          Arrays.stream(NamespaceTable.values())
+      MetadataTableId table =
+          Arrays.stream(MetadataTableId.values())
               .filter(t -> t.index().equals(change.index()))
               .findAny()
               .orElseThrow();
@@ -72,13 +72,13 @@ public final class InMemoryMetadataRecords implements MetadataRecords {
   }
 
   @Override
-  public Optional<byte[]> get(NamespaceTable table, byte[] key) {
+  public Optional<byte[]> get(MetadataTableId table, byte[] key) {
     read(key);
     return Optional.ofNullable(table(table).get(key));
   }
 
   @Override
-  public void scan(NamespaceTable table, byte[] from, byte[] to, Visitor visitor) {
+  public void scan(MetadataTableId table, byte[] from, byte[] to, Visitor visitor) {
     for (Map.Entry<byte[], byte[]> e : table(table).subMap(from, to).entrySet()) {
       read(e.getKey());
       if (!visitor.visit(e.getKey(), e.getValue())) {

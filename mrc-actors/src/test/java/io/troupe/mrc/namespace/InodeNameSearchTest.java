@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.InodeNameLookupResult;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.actors.volume.ReverseLookupResult;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -16,8 +16,8 @@ final class InodeNameSearchTest {
 
   private final NamespaceFixture volume = new NamespaceFixture();
 
-  private ReverseLookupResult search(long inode) {
-    ReverseLookupResult at = volume.namespace().nameOf(inode, 0, 0);
+  private InodeNameLookupResult search(long inode) {
+    InodeNameLookupResult at = volume.namespace().nameOf(inode, 0, 0);
     while (at.name().isEmpty() && !at.isLast()) {
       at = volume.namespace().nameOf(inode, at.directory(), at.cookie());
     }
@@ -25,7 +25,7 @@ final class InodeNameSearchTest {
   }
 
   private void assertName(long inode, long directory, String name) {
-    ReverseLookupResult found = search(inode);
+    InodeNameLookupResult found = search(inode);
     assertThat(found.name()).contains(Name.of(name));
     assertThat(found.directory()).isEqualTo(directory);
   }
@@ -64,6 +64,6 @@ final class InodeNameSearchTest {
     assertName(file, directory, "x");
 
     volume.commit(n -> n.unlink(directory, Name.of("x")));
-    assertThat(search(file)).extracting(ReverseLookupResult::name).isEqualTo(Optional.empty());
+    assertThat(search(file)).extracting(InodeNameLookupResult::name).isEqualTo(Optional.empty());
   }
 }

@@ -13,7 +13,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.DirectoryCookies;
 import io.troupe.actors.volume.VolumePolicy;
 import java.nio.ByteBuffer;
@@ -98,38 +98,38 @@ class NamespaceCodecTest {
   void headerRoundTrips(@ForAll long seed, @ForAll boolean removing) {
     Random r = new Random(seed);
     VolumePolicy policy = new VolumePolicy(striping(r), r.nextInt(), r.nextInt(), r.nextInt());
-    PartitionHeader head =
-        new PartitionHeader(
+    MetadataPartitionHeader head =
+        new MetadataPartitionHeader(
             policy, r.nextLong(), r.nextLong(), r.nextLong(), removing, r.nextBoolean());
 
-    assertThat(PartitionHeader.decode(head.encode())).isEqualTo(head);
+    assertThat(MetadataPartitionHeader.decode(head.encode())).isEqualTo(head);
   }
 
   @Property
   void transactionRecordsRoundTrip(
       @ForAll long seed, @ForAll @Size(min = 1, max = 255) byte[] name) {
     Random r = new Random(seed);
-    PrepareRecord prepareRecord =
-        new PrepareRecord(
+    TransactionPrepareRecord prepareRecord =
+        new TransactionPrepareRecord(
             r.nextLong(),
             r.nextLong(),
             List.of(
-                new ParticipantOperation.Entry(
+                new TransactionParticipantOperation.Entry(
                     r.nextLong(), Name.of(name), r.nextLong(), r.nextLong(), -1),
-                new ParticipantOperation.Make(
+                new TransactionParticipantOperation.Make(
                     0xffff, r.nextLong(), r.nextInt(), r.nextInt(), r.nextInt(), r.nextInt(8)),
-                new ParticipantOperation.Link(r.nextLong()),
-                new ParticipantOperation.Unlink(r.nextLong()),
-                new ParticipantOperation.RemoveDirectory(r.nextLong()),
-                new ParticipantOperation.Move(r.nextLong(), r.nextLong())));
-    CommitDecision decision =
-        new CommitDecision(
+                new TransactionParticipantOperation.Link(r.nextLong()),
+                new TransactionParticipantOperation.Unlink(r.nextLong()),
+                new TransactionParticipantOperation.RemoveDirectory(r.nextLong()),
+                new TransactionParticipantOperation.Move(r.nextLong(), r.nextLong())));
+    TransactionCommitRecord decision =
+        new TransactionCommitRecord(
             List.of(
-                new CommitDecision.PreparedParticipant(0, r.nextLong()),
-                new CommitDecision.PreparedParticipant(0xffff, r.nextLong())));
+                new TransactionCommitRecord.PreparedParticipant(0, r.nextLong()),
+                new TransactionCommitRecord.PreparedParticipant(0xffff, r.nextLong())));
 
-    assertThat(PrepareRecord.decode(prepareRecord.encode())).isEqualTo(prepareRecord);
-    assertThat(CommitDecision.decode(decision.encode())).isEqualTo(decision);
+    assertThat(TransactionPrepareRecord.decode(prepareRecord.encode())).isEqualTo(prepareRecord);
+    assertThat(TransactionCommitRecord.decode(decision.encode())).isEqualTo(decision);
   }
 
   @Property

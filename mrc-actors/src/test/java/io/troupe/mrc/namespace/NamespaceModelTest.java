@@ -306,7 +306,7 @@ class NamespaceModelTest {
                   List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(1, inode)))))));
     }
 
-    private void assertMatchesModel(MetadataRecords records) {
+    private void assertMatchesModel(MetadataKeyValueReader records) {
       NamespaceReader namespace = new NamespaceReader(PARTITION, records);
       model.nodes.forEach(
           (inode, n) -> {
@@ -328,7 +328,7 @@ class NamespaceModelTest {
       assertThat(namespace.garbage(0, 1000))
           .containsExactlyElementsOf(
               model.garbage.entrySet().stream()
-                  .map(e -> new PartitionTableReader.DeletedFile(e.getKey(), e.getValue()))
+                  .map(e -> new PartitionMetadataReader.DeletedFile(e.getKey(), e.getValue()))
                   .toList());
       assertThat(namespace.usage())
           .isEqualTo(Result.ok(new VolumeUsage(model.nodes.size(), model.usedBytes())));
@@ -363,14 +363,14 @@ class NamespaceModelTest {
     }
 
     private void assertNoLeakedRecords() {
-      assertThat(committed.table(NamespaceTable.INODE)).hasSize(model.nodes.size());
-      assertThat(committed.table(NamespaceTable.DENTRY))
+      assertThat(committed.table(MetadataTableId.INODE)).hasSize(model.nodes.size());
+      assertThat(committed.table(MetadataTableId.DENTRY))
           .hasSize(model.nodes.values().stream().mapToInt(n -> n.entries.size()).sum());
-      assertThat(committed.table(NamespaceTable.XATTR))
+      assertThat(committed.table(MetadataTableId.XATTR))
           .hasSize(model.nodes.values().stream().mapToInt(n -> n.xattrs.size()).sum());
-      assertThat(committed.table(NamespaceTable.ORPHAN)).hasSize(model.orphans().size());
-      assertThat(committed.table(NamespaceTable.GARBAGE)).hasSize(model.garbage.size());
-      assertThat(committed.table(NamespaceTable.HEAD)).hasSize(1);
+      assertThat(committed.table(MetadataTableId.ORPHAN)).hasSize(model.orphans().size());
+      assertThat(committed.table(MetadataTableId.GARBAGE)).hasSize(model.garbage.size());
+      assertThat(committed.table(MetadataTableId.HEAD)).hasSize(1);
     }
   }
 }

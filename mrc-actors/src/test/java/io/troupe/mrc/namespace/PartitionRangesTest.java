@@ -108,7 +108,8 @@ class PartitionRangesTest {
     for (Op op : workload) {
       PartitionId partition = PARTITIONS.get(op.partition());
       UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
-      Optional<PartitionHeader> head = new PartitionTableReader(partition, committed).head();
+      Optional<MetadataPartitionHeader> head =
+          new PartitionMetadataReader(partition, committed).head();
       if (head.isEmpty()) {
         begin(partition, overlay);
       } else if (head.get().removing()) {
@@ -145,7 +146,7 @@ class PartitionRangesTest {
           .orThrow();
       return;
     }
-    PartitionTableWriter tree = new PartitionTableWriter(partition, overlay);
+    PartitionMetadataWriter tree = new PartitionMetadataWriter(partition, overlay);
     FileTime t = FileTime.EPOCH;
     long inode = top(partition);
     Attributes directory =
@@ -157,7 +158,7 @@ class PartitionRangesTest {
             OptionalLong.empty(),
             Optional.empty(),
             Optional.empty()));
-    tree.put(new PartitionHeader(POLICY, 2, 1, 0, false, false));
+    tree.put(new MetadataPartitionHeader(POLICY, 2, 1, 0, false, false));
   }
 
   private static long top(PartitionId partition) {
@@ -169,7 +170,7 @@ class PartitionRangesTest {
     NamespaceKeys keys = new NamespaceKeys(partition.volume());
     List<Long> found = new ArrayList<>();
     overlay.scan(
-        NamespaceTable.INODE,
+        MetadataTableId.INODE,
         keys.firstOf(partition),
         keys.endOf(partition),
         (key, value) -> found.add(NamespaceKeys.inodeIn(key)));

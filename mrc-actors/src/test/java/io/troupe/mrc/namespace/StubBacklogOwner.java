@@ -3,7 +3,7 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.volume.BufferedMetadataChange;
 
 /** A holder that has claimed everything or nothing. */
-final class StubBacklogOwner implements WriteBackQueueOwner {
+final class StubBacklogOwner implements WriteBackClientContext {
   private final boolean hasClaims;
   private boolean isEvicted;
 

@@ -11,8 +11,8 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.Requester;
@@ -112,13 +112,13 @@ final class SubtreeQuotaTest {
   void parentIsTrackedAcrossPartitions() {
     long file = fileIn(ROOT, A);
     long far = 1L << PartitionId.INODE_BITS | 5;
-    List<ParticipantOperation> shares =
+    List<TransactionParticipantOperation> shares =
         List.of(
-            new ParticipantOperation.Link(file, far),
-            new ParticipantOperation.Move(file, far + 1, far),
-            new ParticipantOperation.Unlink(file, ROOT));
+            new TransactionParticipantOperation.Link(file, far),
+            new TransactionParticipantOperation.Move(file, far + 1, far),
+            new TransactionParticipantOperation.Unlink(file, ROOT));
 
-    for (ParticipantOperation share : shares) {
+    for (TransactionParticipantOperation share : shares) {
       TransactionId id = new TransactionId(1, 1, shares.indexOf(share));
       volume.commit(n -> n.prepare(id, List.of(share), 1));
       volume.commit(n -> n.conclude(id, 1, true));

@@ -60,9 +60,9 @@ class UncommittedRecordOverlayTest {
                 .map(UncommittedRecordOverlayTest::show)
                 .toList());
     for (Change c : batch) {
-      assertThat(overlay.get(NamespaceTable.XATTR, c.key()).map(Arrays::toString))
+      assertThat(overlay.get(MetadataTableId.XATTR, c.key()).map(Arrays::toString))
           .isEqualTo(Optional.ofNullable(expected.get(c.key())).map(Arrays::toString));
-      assertThat(overlay.get(NamespaceTable.INODE, c.key())).isEmpty();
+      assertThat(overlay.get(MetadataTableId.INODE, c.key())).isEmpty();
     }
     committed.commit(overlay);
     assertThat(scan(committed, new byte[0], new byte[] {-1, -1, -1}, 1000))
@@ -72,18 +72,19 @@ class UncommittedRecordOverlayTest {
   private static void apply(
       UncommittedRecordOverlay overlay, Map<byte[], byte[]> expected, Change c) {
     if (c.value().isPresent()) {
-      overlay.put(NamespaceTable.XATTR, c.key(), c.value().get());
+      overlay.put(MetadataTableId.XATTR, c.key(), c.value().get());
       expected.put(c.key(), c.value().get());
     } else {
-      overlay.delete(NamespaceTable.XATTR, c.key());
+      overlay.delete(MetadataTableId.XATTR, c.key());
       expected.remove(c.key());
     }
   }
 
-  private static List<String> scan(MetadataRecords records, byte[] from, byte[] to, int enough) {
+  private static List<String> scan(
+      MetadataKeyValueReader records, byte[] from, byte[] to, int enough) {
     List<String> seen = new ArrayList<>();
     records.scan(
-        NamespaceTable.XATTR,
+        MetadataTableId.XATTR,
         from,
         to,
         (key, value) -> {

@@ -79,7 +79,7 @@ class VolumeDestructionTest {
       UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
       more = change(partition(2), overlay).destroyStep(perStep);
       committed.commit(overlay);
-      assertThat(new PartitionTableReader(partition(2), committed).isLive()).isFalse();
+      assertThat(new PartitionMetadataReader(partition(2), committed).isLive()).isFalse();
       assertThat(
               change(partition(2), new UncommittedRecordOverlay(committed))
                   .initialize(new VolumePolicy(STRIPING, 0755, 0, 0)))
@@ -97,12 +97,12 @@ class VolumeDestructionTest {
     change.removeHead();
     committed.commit(overlay);
 
-    assertThat(committed.table(NamespaceTable.HEAD)).hasSize(2);
-    assertThat(committed.table(NamespaceTable.INODE)).hasSize(2 * 3);
-    assertThat(committed.table(NamespaceTable.DENTRY)).hasSize(2 * 1);
-    assertThat(committed.table(NamespaceTable.XATTR)).hasSize(2 * 2);
-    assertThat(committed.table(NamespaceTable.ORPHAN)).hasSize(2 * 1);
-    assertThat(committed.table(NamespaceTable.GARBAGE)).isEmpty();
+    assertThat(committed.table(MetadataTableId.HEAD)).hasSize(2);
+    assertThat(committed.table(MetadataTableId.INODE)).hasSize(2 * 3);
+    assertThat(committed.table(MetadataTableId.DENTRY)).hasSize(2 * 1);
+    assertThat(committed.table(MetadataTableId.XATTR)).hasSize(2 * 2);
+    assertThat(committed.table(MetadataTableId.ORPHAN)).hasSize(2 * 1);
+    assertThat(committed.table(MetadataTableId.GARBAGE)).isEmpty();
     assertThat(change(partition(2), new UncommittedRecordOverlay(committed)).destroyStep(perStep))
         .isFalse();
   }

@@ -46,7 +46,7 @@ final class WriteBackBatchReplayTest {
   private final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
   private final NamespaceReader namespace = new NamespaceReader(PARTITION, records);
   private final ActorTestKit kit = ActorTestKit.create();
-  private final WriteBackQueueOwner owner = new StubBacklogOwner(false);
+  private final WriteBackClientContext owner = new StubBacklogOwner(false);
   private long reserved;
 
   @BeforeEach
@@ -146,7 +146,7 @@ final class WriteBackBatchReplayTest {
     assertThat(flush(1, batch).refusedFrom()).as("repeated").isEqualTo(1);
     assertThat(names()).isEqualTo(Map.of("b", file));
     assertThat(namespace.garbage(0, 10))
-        .extracting(PartitionTableReader.DeletedFile::inode)
+        .extracting(PartitionMetadataReader.DeletedFile::inode)
         .containsExactly(reserved);
   }
 
@@ -199,7 +199,7 @@ final class WriteBackBatchReplayTest {
 
     assertThat(names()).isEqualTo(Map.of("a", original));
     assertThat(namespace.garbage(0, 10))
-        .extracting(PartitionTableReader.DeletedFile::inode)
+        .extracting(PartitionMetadataReader.DeletedFile::inode)
         .containsExactly(reserved);
   }
 

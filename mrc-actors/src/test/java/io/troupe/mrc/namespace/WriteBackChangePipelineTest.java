@@ -3,7 +3,7 @@ package io.troupe.mrc.namespace;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.access.WriteBackAuthorizationContext;
 import io.troupe.actors.audit.AuditEntry;
@@ -20,7 +20,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.QuotaScope;
+import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.Requester;
@@ -44,11 +44,12 @@ final class WriteBackChangePipelineTest {
   private static final int DIRECTORY = FileType.DIRECTORY.bits() | 0755;
   private static final UidGidMap MAP = UidGidMap.parse("1001-1002=2001");
   private static final String GRANT =
-      new KeyPermissions(
-              true, Optional.empty(), Optional.of(new KeyPermissions.Users(MAP, MAP)), false)
+      new ClientKeyPermissions(
+              true, Optional.empty(), Optional.of(new ClientKeyPermissions.Users(MAP, MAP)), false)
           .words();
   private static final Caller ALICE = new Caller(1001, 1001);
-  private static final QuotaScope OF_ALICE = new QuotaScope(2001, 2001, List.of());
+  private static final InodeQuotaOwnership OF_ALICE =
+      new InodeQuotaOwnership(2001, 2001, List.of());
   private static final Name A = Name.of("a");
   private static final Name B = Name.of("b");
 

@@ -13,11 +13,11 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.transaction.AncestorWalkResult;
-import io.troupe.actors.transaction.ParticipantOperation;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.mrc.delegation.ChangeAuthor;
+import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
@@ -39,8 +39,9 @@ class TransactionParticipantTest {
       new TransactionParticipant(local, new StubCoordinators(), () -> {});
 
   private void prepareFor(int coordinator, long since) {
-    ParticipantOperation name =
-        new ParticipantOperation.Entry(FileId.ROOT_INODE, Name.of("name" + since), 0, 0, 0);
+    TransactionParticipantOperation name =
+        new TransactionParticipantOperation.Entry(
+            FileId.ROOT_INODE, Name.of("name" + since), 0, 0, 0);
     participant.prepare(
         new TransactionId(since, coordinator, 0), List.of(name), 0, vote -> vote.orThrow());
   }
@@ -71,7 +72,7 @@ class TransactionParticipantTest {
   }
 
   /** Commits at once. */
-  private static final class InMemoryPartition implements TransactionContext {
+  private static final class InMemoryPartition implements LocalTransactionServices {
     private final PartitionId id = new PartitionId(new VolumeId(new UUID(1, 2)), 0);
     private final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
     private boolean full;
@@ -93,7 +94,7 @@ class TransactionParticipantTest {
 
     @Override
     public <T> void change(
-        ChangeAuthor author,
+        ChangeRecallPolicy author,
         Function<NamespaceWriter, Result<T>> change,
         Consumer<Result<T>> answer) {
       UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
@@ -125,7 +126,7 @@ class TransactionParticipantTest {
   }
 
   /** One coordinator is unreachable, and the other has aborted everything. */
-  private static final class StubCoordinators implements TransactionPeers {
+  private static final class StubCoordinators implements TransactionMessageSender {
     @Override
     public void attributes(long inode, Consumer<Result<Attributes>> answer) {
       throw new UnsupportedOperationException();
@@ -160,7 +161,7 @@ class TransactionParticipantTest {
     public void prepare(
         int partition,
         TransactionId id,
-        List<ParticipantOperation> shares,
+        List<TransactionParticipantOperation> shares,
         long holder,
         Consumer<Result<PrepareVote>> answer) {
       throw new AssertionError("asks nobody to promise " + shares);

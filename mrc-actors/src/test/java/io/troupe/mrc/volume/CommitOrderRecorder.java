@@ -4,8 +4,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
-import io.troupe.mrc.namespace.MetadataRecords;
-import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.MetadataKeyValueReader;
+import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -21,7 +21,7 @@ import java.util.UUID;
  * reads its stored outcome, and the last one to do so in a batch writes the new outcome.
  */
 record CommitOrderRecorder(InMemoryMetadataRecords records, SequencedSet<ByteBuffer> outcomeReads)
-    implements MetadataRecords {
+    implements MetadataKeyValueReader {
   /**
    * Changes that are committed together.
    *
@@ -34,15 +34,15 @@ record CommitOrderRecorder(InMemoryMetadataRecords records, SequencedSet<ByteBuf
   }
 
   @Override
-  public Optional<byte[]> get(NamespaceTable table, byte[] key) {
-    if (table == NamespaceTable.OUTCOME) {
+  public Optional<byte[]> get(MetadataTableId table, byte[] key) {
+    if (table == MetadataTableId.OUTCOME) {
       outcomeReads.addLast(ByteBuffer.wrap(key));
     }
     return records.get(table, key);
   }
 
   @Override
-  public void scan(NamespaceTable table, byte[] from, byte[] to, Visitor visitor) {
+  public void scan(MetadataTableId table, byte[] from, byte[] to, Visitor visitor) {
     records.scan(table, from, to, visitor);
   }
 
@@ -50,7 +50,7 @@ record CommitOrderRecorder(InMemoryMetadataRecords records, SequencedSet<ByteBuf
   Batch batch(List<RecordChange> changes) {
     Map<ByteBuffer, byte[]> left = new LinkedHashMap<>();
     for (RecordChange change : changes) {
-      if (change.index().equals(NamespaceTable.OUTCOME.index())) {
+      if (change.index().equals(MetadataTableId.OUTCOME.index())) {
         change.value().ifPresent(value -> left.put(ByteBuffer.wrap(change.key()), value));
       }
     }

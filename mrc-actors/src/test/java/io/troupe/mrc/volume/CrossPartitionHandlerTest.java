@@ -30,7 +30,7 @@ import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.ShardedEntityIds;
 import io.troupe.sharding.ShardedEntityTypes;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.nio.file.Path;
@@ -129,8 +129,8 @@ final class CrossPartitionHandlerTest {
     }
   }
 
-  private static GroupLeadership leadership(ReplicationGroup group) {
-    return new GroupLeadership(() -> group, CLOCK);
+  private static GroupLeadershipTerm leadership(ReplicationGroup group) {
+    return new GroupLeadershipTerm(() -> group, CLOCK);
   }
 
   private static final class ElectedMember implements ReplicationGroup {

@@ -15,7 +15,7 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
-import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.transaction.CrossPartitionChange;
 import io.troupe.testkit.SimEventLoop;
 import io.troupe.testkit.SimNetworkLink;
@@ -188,17 +188,17 @@ final class CrossPartitionSim {
     batch.outcomes().forEach(this::applied);
     partition.records.commit(batch.changes());
     if (mutant == TwoPhaseCommitMutant.HOLDS_NOTHING) {
-      partition.records.table(NamespaceTable.HOLD).clear();
+      partition.records.table(MetadataTableId.HOLD).clear();
     }
     if (mutant == TwoPhaseCommitMutant.FORGETS_REFUSALS) {
       partition
           .records
-          .table(NamespaceTable.OUTCOME)
+          .table(MetadataTableId.OUTCOME)
           .values()
           .removeIf(o -> InMemoryMetadataRecords.outcome(o).reply() instanceof Result.Failed<?>);
     }
     if (mutant == TwoPhaseCommitMutant.DECIDES_FROM_MEMORY) {
-      partition.records.table(NamespaceTable.DECISION).clear();
+      partition.records.table(MetadataTableId.DECISION).clear();
     }
   }
 
@@ -401,7 +401,7 @@ final class CrossPartitionSim {
   private void checkTree() {
     Map<Long, Long> links = new TreeMap<>();
     for (SimTransactionPartition p : partitions) {
-      for (byte[] key : p.records.table(NamespaceTable.INODE).keySet()) {
+      for (byte[] key : p.records.table(MetadataTableId.INODE).keySet()) {
         long inode = ByteBuffer.wrap(key).getLong(16);
         Attributes a = p.namespace.attributes(inode).orThrow();
         links.put(inode, (long) a.nlink());

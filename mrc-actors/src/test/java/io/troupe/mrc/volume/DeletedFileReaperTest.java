@@ -25,7 +25,7 @@ import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.sharding.ShardedEntityIds;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -151,7 +151,7 @@ final class DeletedFileReaperTest {
     long inode = garbage(FIRST);
     records.corrupt(PARTITION, inode);
     reaper.tell(new DeletedFileReaper.Begin());
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the record is met", MrcNodeFixture.TIMEOUT, () -> !records.isCorruptionPending());
 
     node.advanceTime(TICK);

@@ -3,7 +3,7 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.transaction.ParticipantOperation;
+import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.mrc.transaction.CrossPartitionChange;
 import java.util.Map;
@@ -26,7 +26,7 @@ final class DirectoryTreeModel {
 
   /** Returns the error that an operation would get now; empty if it would succeed. */
   Optional<Errno> wouldFail(SimNamespaceChange op) {
-    return new DirectoryTreeModel(this).apply(op, ParticipantOperation.MADE);
+    return new DirectoryTreeModel(this).apply(op, TransactionParticipantOperation.MADE);
   }
 
   /** Whether it is a rename between two names of one inode, which succeeds and does nothing. */

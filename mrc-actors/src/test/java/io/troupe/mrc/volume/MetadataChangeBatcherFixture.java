@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
@@ -13,9 +13,9 @@ import io.troupe.mrc.delegation.DelegationSafetyRule;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.delegation.ExclusiveDelegationTable;
 import io.troupe.mrc.journal.MetadataBatchEvent;
-import io.troupe.mrc.namespace.MetadataRecords;
+import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
-import io.troupe.mrc.namespace.PartitionTableReader;
+import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.namespace.QuotaShortfall;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -56,7 +56,7 @@ final class MetadataChangeBatcherFixture {
    */
   MetadataChangeBatcherFixture(
       PartitionId partition,
-      MetadataRecords records,
+      MetadataKeyValueReader records,
       FilePlacement placement,
       DirectoryPlacement directories,
       Clock clock,
@@ -75,7 +75,7 @@ final class MetadataChangeBatcherFixture {
             new DelegationTable(
                 new DelegationTable.DelegationEffects() {
                   @Override
-                  public void recall(ActorRef<SessionEvent> session, Recall recall) {
+                  public void recall(ActorRef<SessionEvent> session, DelegationRecall recall) {
                     throw new AssertionError("nobody holds anything");
                   }
 
@@ -128,7 +128,7 @@ final class MetadataChangeBatcherFixture {
               public void transactionLocksChanged() {}
 
               @Override
-              public void discarded(List<PartitionTableReader.DeletedFile> files) {}
+              public void discarded(List<PartitionMetadataReader.DeletedFile> files) {}
             });
   }
 

@@ -51,7 +51,7 @@ final class MrcSettingsTest {
 
   @Test
   void theLockGraceEndsBeforeTheSession() {
-    assertThat(with("").sessions()).isEqualTo(SessionSettings.DEFAULT);
+    assertThat(with("").sessions()).isEqualTo(ClientSessionTimeouts.DEFAULT);
     assertThatIllegalArgumentException().isThrownBy(() -> with("mrc.lock-grace = 1s"));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> with("mrc.session-timeout = 59s"))

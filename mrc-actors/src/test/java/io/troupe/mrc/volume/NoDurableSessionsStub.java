@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** The session state of a partition whose clients all predate durable sessions. */
-final class NoDurableSessionsStub implements LockSessionTracker {
+final class NoDurableSessionsStub implements LockSessionOperations {
   @Override
   public long epoch(ActorRef<SessionEvent> actor) {
     return 0;

@@ -8,7 +8,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.namespace.MissingParentScanner;
+import io.troupe.mrc.namespace.MissingParentPointerScanner;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -42,7 +42,7 @@ final class ParentPointerBackfillSimTest {
     long directory = cluster.directoryIn(0);
     List<Long> files =
         Stream.generate(() -> cluster.file(directory, cluster.name()))
-            .limit(MissingParentScanner.STEP + 10)
+            .limit(MissingParentPointerScanner.STEP + 10)
             .toList();
 
     cluster.upgrade();

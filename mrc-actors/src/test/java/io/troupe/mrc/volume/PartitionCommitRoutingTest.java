@@ -22,7 +22,7 @@ import io.troupe.mrc.PartitionKeyRanges;
 import io.troupe.mrc.file.FileEntity;
 import io.troupe.mrc.journal.MetadataBatchCommitter;
 import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
-import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.MetadataTableId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -126,7 +126,7 @@ final class PartitionCommitRoutingTest {
     TestProbe<MetadataBatchCommitter.CommitNotification> probe = node.probe();
     var change =
         RecordChange.put(
-            NamespaceTable.HEAD.index(), NamespaceTable.prefixOf(partition), new byte[] {1});
+            MetadataTableId.HEAD.index(), MetadataTableId.prefixOf(partition), new byte[] {1});
     node.kit()
         .spawn(MetadataBatchCommitter.create(partition, probe.ref()))
         .tell(

@@ -3,7 +3,7 @@ package io.troupe.mrc.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.id.MasterEpoch;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Instant;
@@ -16,7 +16,7 @@ final class PartitionLeadershipTest {
   private Instant now = Instant.EPOCH;
 
   private PartitionLeadership leadershipOf(ReplicationGroup group) {
-    return new PartitionLeadership(new GroupLeadership(() -> group, () -> now), () -> now);
+    return new PartitionLeadership(new GroupLeadershipTerm(() -> group, () -> now), () -> now);
   }
 
   @Test

@@ -20,7 +20,7 @@ import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.CreateFileReply;
-import io.troupe.actors.volume.LocationUpdateAck;
+import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.RenameMode;
@@ -139,21 +139,21 @@ final class PartitionOpenFileTrackerTest {
     OsdId to = OsdId.ofSet(7);
 
     assertThat(
-            volume.<LocationUpdateAck>askOk(
+            volume.<FileLocationUpdateAck>askOk(
                 r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
-        .isEqualTo(new LocationUpdateAck(true));
+        .isEqualTo(new FileLocationUpdateAck(true));
     assertThat(located(a)).isEqualTo(before.moved(from, to));
     clients.close(a, session);
     assertThat(
-            volume.<LocationUpdateAck>askOk(
+            volume.<FileLocationUpdateAck>askOk(
                 r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
-        .isEqualTo(new LocationUpdateAck(false));
+        .isEqualTo(new FileLocationUpdateAck(false));
     assertThat(located(a)).isEqualTo(before.moved(from, to));
 
     clients.unlink("a");
-    volume.<LocationUpdateAck>assertRefused(
+    volume.<FileLocationUpdateAck>assertRefused(
         Errno.ENOENT, r -> new VolumeCommand.Relocate(a, before.version(), from, to, r));
-    volume.<LocationUpdateAck>assertRefused(
+    volume.<FileLocationUpdateAck>assertRefused(
         Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, 9, to, from, r));
   }
 
@@ -164,10 +164,11 @@ final class PartitionOpenFileTrackerTest {
     int view = before.version();
     OsdId home = before.first().osds().getFirst();
     OsdId other = OsdId.ofSet(7);
-    volume.<LocationUpdateAck>askOk(r -> new VolumeCommand.Relocate(a, view, home, other, r));
-    volume.<LocationUpdateAck>askOk(r -> new VolumeCommand.Relocate(a, view + 1, other, home, r));
+    volume.<FileLocationUpdateAck>askOk(r -> new VolumeCommand.Relocate(a, view, home, other, r));
+    volume.<FileLocationUpdateAck>askOk(
+        r -> new VolumeCommand.Relocate(a, view + 1, other, home, r));
 
-    volume.<LocationUpdateAck>assertRefused(
+    volume.<FileLocationUpdateAck>assertRefused(
         Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, view, home, other, r));
 
     assertThat(located(a).first().osds()).containsExactly(home);

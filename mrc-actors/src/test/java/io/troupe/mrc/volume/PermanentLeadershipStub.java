@@ -1,7 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.id.MasterEpoch;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -13,7 +13,8 @@ final class PermanentLeadershipStub extends PartitionLeadership {
 
   PermanentLeadershipStub() {
     super(
-        GroupLeadership.inCurrentEpoch(ReplicationGroup.SOLE), InstantSource.fixed(Instant.EPOCH));
+        GroupLeadershipTerm.inCurrentEpoch(ReplicationGroup.SOLE),
+        InstantSource.fixed(Instant.EPOCH));
     onLeaseGranted(new MasterEpoch(1), Instant.MAX);
   }
 

@@ -17,7 +17,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.QuotaScope;
+import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.quota.WriteQuotaVoucher;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributesAndLayout;
@@ -26,8 +26,8 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.namespace.NamespaceTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -41,8 +41,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Simulates one user's writers, which fill and free a quota across several real {@link
- * PartitionServer}s. Messages are lost, duplicated and delayed, and power failures lose unsynced
- * commits. Usage must never exceed the limit, and in the end the whole quota must be usable.
+ * MetadataPartitionServer}s. Messages are lost, duplicated and delayed, and power failures lose
+ * unsynced commits. Usage must never exceed the limit, and in the end the whole quota must be
+ * usable.
  */
 final class QuotaSim {
   private static final Caller USER = new Caller(7, 7);
@@ -189,7 +190,7 @@ final class QuotaSim {
     Amount all = Amount.NONE;
     for (SimPartitionedVolume.Node node : cluster.nodes) {
       Amount here =
-          node.disk.records.table(NamespaceTable.INODE).keySet().stream()
+          node.disk.records.table(MetadataTableId.INODE).keySet().stream()
               .map(key -> node.namespace().attributes(ByteBuffer.wrap(key).getLong(16)).orThrow())
               .filter(a -> a.uid() == USER.uid())
               .map(a -> new Amount(node.namespace().quotas().chargedBytes(a), 1))
@@ -254,7 +255,7 @@ final class QuotaSim {
     private void defer() {
       long holder = random.nextLong();
       Amount wanted = new Amount(1 + random.nextInt(60), 1 + random.nextInt(2));
-      QuotaScope scope = new QuotaScope(USER.uid(), USER.gid(), List.of());
+      InodeQuotaOwnership scope = new InodeQuotaOwnership(USER.uid(), USER.gid(), List.of());
       Runnable giveBack =
           () ->
               cluster.<Done>ask(

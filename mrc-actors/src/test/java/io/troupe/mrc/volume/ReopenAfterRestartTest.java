@@ -25,8 +25,8 @@ import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.read.LsmMetadataRecords;
-import io.troupe.testkit.Eventually;
+import io.troupe.mrc.read.LsmMetadataReader;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -335,7 +335,7 @@ final class ReopenAfterRestartTest {
   /** Waits, because the marker is removed only after the reply to the call that released it. */
   private void awaitLockMarkerRemoval(long inode) {
     NamespaceReader stored = stored();
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the note that somebody had locks is gone",
         MrcNodeFixture.TIMEOUT,
         () -> !stored.isLocked(inode));
@@ -343,7 +343,7 @@ final class ReopenAfterRestartTest {
 
   private NamespaceReader stored() {
     return new NamespaceReader(
-        volume.partition(), new LsmMetadataRecords(node.store(), volume.partition()));
+        volume.partition(), new LsmMetadataReader(node.store(), volume.partition()));
   }
 
   @Test

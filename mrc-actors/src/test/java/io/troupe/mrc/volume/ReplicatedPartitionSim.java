@@ -10,11 +10,11 @@ import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.lease.LeaseParticipantView;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lease.flease.LeaseResourceLimits;
-import io.troupe.lease.flease.LeaseTiming;
+import io.troupe.lease.flease.LeaseTimingParameters;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.lsm.replicated.ReplicatedLogEntry;
@@ -23,7 +23,7 @@ import io.troupe.mrc.history.LinearizabilityChecker;
 import io.troupe.mrc.history.LinearizabilityResult;
 import io.troupe.mrc.history.RecordedCall;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
-import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.testkit.SimEventLoop;
@@ -51,7 +51,7 @@ import java.util.stream.Collectors;
  * records equal.
  */
 final class ReplicatedPartitionSim {
-  static final LeaseTiming TIMING = new LeaseTiming(800_000, 95_000, 20_000, 3);
+  static final LeaseTimingParameters TIMING = new LeaseTimingParameters(800_000, 95_000, 20_000, 3);
   static final LeaseResourceLimits LIMITS = new LeaseResourceLimits(2, 2, 100, 8);
   static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(1, 2)), 0);
   static final LeasedResourceId CELL = LeasedResourceId.ofPartition(PARTITION);
@@ -93,7 +93,7 @@ final class ReplicatedPartitionSim {
   private final Set<ReplicatedPartitionSafetyRule> rules;
   final SimEventLoop events;
   private final List<SimMrcMachine> machines = new ArrayList<>();
-  private final LeaseParticipantView view;
+  private final LeaseGroupMembership view;
   private final VoterConfiguration membership;
   private final List<SimMetadataClient> clients = new ArrayList<>();
   private final boolean[][] isLinkDown = new boolean[NODES][NODES];
@@ -140,7 +140,7 @@ final class ReplicatedPartitionSim {
       machine.offset = drift();
       machines.add(machine);
     }
-    this.view = new LeaseParticipantView(1, machines.stream().map(m -> m.id).toList());
+    this.view = new LeaseGroupMembership(1, machines.stream().map(m -> m.id).toList());
     this.membership =
         new VoterConfiguration(machines.stream().map(m -> m.member).collect(Collectors.toSet()));
     machines.forEach(this::boot);
@@ -206,7 +206,7 @@ final class ReplicatedPartitionSim {
   /** Whether orphans remain. They must be deleted once they are closed. */
   private boolean hasOrphans() {
     SimReplicatedMrcNode node = machines.getFirst().node;
-    return node == null || !node.log().records.table(NamespaceTable.ORPHAN).isEmpty();
+    return node == null || !node.log().records.table(MetadataTableId.ORPHAN).isEmpty();
   }
 
   /** Checks that no client still needs a file whose data is about to be deleted. */
@@ -266,7 +266,7 @@ final class ReplicatedPartitionSim {
       if (first == null) {
         first = records;
       }
-      for (NamespaceTable table : NamespaceTable.values()) {
+      for (MetadataTableId table : MetadataTableId.values()) {
         var one = first.table(table);
         var other = records.table(table);
         boolean same =
@@ -345,7 +345,7 @@ final class ReplicatedPartitionSim {
 
   // ---- nodes and the network between them
 
-  LeaseParticipantView view() {
+  LeaseGroupMembership view() {
     return view;
   }
 
@@ -514,7 +514,7 @@ final class ReplicatedPartitionSim {
   void apply(ReplicatedLogEntry.Batch batch, InMemoryMetadataRecords records) {
     records.commit(Objects.requireNonNull(batches.get(batch)));
     if (!isEnabled(ReplicatedPartitionSafetyRule.REMEMBER_OUTCOMES)) {
-      records.table(NamespaceTable.OUTCOME).clear();
+      records.table(MetadataTableId.OUTCOME).clear();
     }
   }
 

@@ -2,8 +2,8 @@ package io.troupe.mrc.volume;
 
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
-import io.troupe.mrc.namespace.MetadataRecords;
-import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.MetadataKeyValueReader;
+import io.troupe.mrc.namespace.MetadataTableId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -36,12 +36,12 @@ final class SimMetadataDisk {
   void losePower(int survivors) {
     syncedBatches += survivors;
     log.subList(syncedBatches, log.size()).clear();
-    Arrays.stream(NamespaceTable.values()).forEach(table -> records.table(table).clear());
+    Arrays.stream(MetadataTableId.values()).forEach(table -> records.table(table).clear());
     log.forEach(records::commit);
   }
 
   /** Returns the records without the unsynced batches. */
-  MetadataRecords durableRecords() {
+  MetadataKeyValueReader durableRecords() {
     log.subList(batchesInDurable, syncedBatches).forEach(durable::commit);
     batchesInDurable = syncedBatches;
     return durable;

@@ -1,7 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.id.MasterEpoch;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Clock;
@@ -18,7 +18,7 @@ final class SimPartitionLeadership extends PartitionLeadership {
       BooleanSupplier requestHandover,
       Clock clock) {
     super(
-        new GroupLeadership(
+        new GroupLeadershipTerm(
             () -> new Member(mastership, hasSpace, willHaveSpace, stepDown, requestHandover),
             clock),
         clock);

@@ -10,8 +10,8 @@ import io.troupe.lsm.replicated.ReplicatedLogAction;
 import io.troupe.lsm.replicated.ReplicatedLogEntry;
 import io.troupe.lsm.replicated.ReplicatedLogInput;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
-import io.troupe.mrc.namespace.MetadataRecords;
-import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.MetadataKeyValueReader;
+import io.troupe.mrc.namespace.MetadataTableId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -207,7 +207,7 @@ final class SimPartitionLogMember {
   }
 
   /** The records as a Volume reads them: what is committed may become visible at any moment. */
-  private final class VisibleRecords implements MetadataRecords {
+  private final class VisibleRecords implements MetadataKeyValueReader {
     private void maybeAdvance() {
       if (committed > applied && sim.oneIn(3)) {
         makeVisible(committed);
@@ -215,13 +215,13 @@ final class SimPartitionLogMember {
     }
 
     @Override
-    public Optional<byte[]> get(NamespaceTable table, byte[] key) {
+    public Optional<byte[]> get(MetadataTableId table, byte[] key) {
       maybeAdvance();
       return records.get(table, key);
     }
 
     @Override
-    public void scan(NamespaceTable table, byte[] from, byte[] to, Visitor visitor) {
+    public void scan(MetadataTableId table, byte[] from, byte[] to, Visitor visitor) {
       maybeAdvance();
       records.scan(table, from, to, visitor);
     }
@@ -233,7 +233,7 @@ final class SimPartitionLogMember {
     }
   }
 
-  MetadataRecords visible() {
+  MetadataKeyValueReader visible() {
     return new VisibleRecords();
   }
 

@@ -15,8 +15,8 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.DelegationSafetyRule;
-import io.troupe.mrc.namespace.MetadataRecords;
-import io.troupe.mrc.namespace.PartitionTableReader;
+import io.troupe.mrc.namespace.MetadataKeyValueReader;
+import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import io.troupe.testkit.SimEventLoop;
@@ -32,11 +32,12 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * One run of the real {@link PartitionServer} on simulated time, in place of {@link VolumeEntity}.
- * A simulator supplies the commits and the peers that its workload needs. A request to any other
- * peer fails the run.
+ * One run of the real {@link MetadataPartitionServer} on simulated time, in place of {@link
+ * VolumeEntity}. A simulator supplies the commits and the peers that its workload needs. A request
+ * to any other peer fails the run.
  */
-abstract class SimPartitionProcess implements PartitionContext, MetadataChangeBatcher.CommitSink {
+abstract class SimPartitionProcess
+    implements PartitionRuntimeServices, MetadataChangeBatcher.CommitSink {
   /** The location of every file in simulators without OSDs. */
   static final ReplicaLocationList XLOCS =
       new ReplicaLocationList(
@@ -52,7 +53,7 @@ abstract class SimPartitionProcess implements PartitionContext, MetadataChangeBa
       FilePlacement files,
       DirectoryPlacement directories,
       Set<DelegationSafetyRule> rules,
-      Set<SharedLockArbiter.LockSafetyRule> lockRules) {
+      Set<MultiClientLockArbiter.LockSafetyRule> lockRules) {
     static Setup withoutOsds(PartitionId id, int maxBatch, DirectoryPlacement directories) {
       return new Setup(
           id,
@@ -60,11 +61,11 @@ abstract class SimPartitionProcess implements PartitionContext, MetadataChangeBa
           (inode, replicas) -> Result.ok(XLOCS),
           directories,
           EnumSet.allOf(DelegationSafetyRule.class),
-          EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class));
+          EnumSet.allOf(MultiClientLockArbiter.LockSafetyRule.class));
     }
   }
 
-  final PartitionServer server;
+  final MetadataPartitionServer server;
   final PartitionServerIncarnation incarnation;
 
   /** The process has ended, so its timers no longer fire. */
@@ -73,7 +74,7 @@ abstract class SimPartitionProcess implements PartitionContext, MetadataChangeBa
   private final SimEventLoop loop;
 
   /** Starts the only replica of a partition. */
-  SimPartitionProcess(SimEventLoop loop, Setup setup, MetadataRecords records) {
+  SimPartitionProcess(SimEventLoop loop, Setup setup, MetadataKeyValueReader records) {
     this(
         loop,
         setup,
@@ -86,14 +87,14 @@ abstract class SimPartitionProcess implements PartitionContext, MetadataChangeBa
   SimPartitionProcess(
       SimEventLoop loop,
       Setup setup,
-      MetadataRecords records,
+      MetadataKeyValueReader records,
       PartitionLeadership leadership,
       Clock clock,
       PartitionServerIncarnation incarnation) {
     this.loop = loop;
     this.incarnation = incarnation;
     this.server =
-        new PartitionServer(
+        new MetadataPartitionServer(
             setup.id(),
             setup.settings(),
             records,
@@ -122,7 +123,7 @@ abstract class SimPartitionProcess implements PartitionContext, MetadataChangeBa
         MetadataDurability.ALWAYS,
         Duration.ofSeconds(15),
         claimTimeout,
-        SessionSettings.DEFAULT);
+        ClientSessionTimeouts.DEFAULT);
   }
 
   /** Runs an action after a delay, unless the process has ended by then. */
@@ -165,7 +166,7 @@ abstract class SimPartitionProcess implements PartitionContext, MetadataChangeBa
   public void transactionLocksChanged() {}
 
   @Override
-  public void discarded(List<PartitionTableReader.DeletedFile> files) {}
+  public void discarded(List<PartitionMetadataReader.DeletedFile> files) {}
 
   @Override
   public void watch(ActorRef<SessionEvent> session) {}

@@ -11,8 +11,8 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.journal.MetadataBatchEvent;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
+import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import java.time.Duration;
@@ -26,8 +26,8 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * One MRC with one of the volume's partitions: the real {@link PartitionServer} over in-memory
- * records. Its disk can hang or fill up, but loses no acknowledged write.
+ * One MRC with one of the volume's partitions: the real {@link MetadataPartitionServer} over
+ * in-memory records. Its disk can hang or fill up, but loses no acknowledged write.
  */
 final class SimTransactionPartition {
   static final VolumeId VOLUME = new VolumeId(new UUID(7, 7));
@@ -84,9 +84,9 @@ final class SimTransactionPartition {
   }
 
   boolean hasTransactions() {
-    return !records.table(NamespaceTable.HOLD).isEmpty()
-        || !records.table(NamespaceTable.INTENT).isEmpty()
-        || !records.table(NamespaceTable.DECISION).isEmpty();
+    return !records.table(MetadataTableId.HOLD).isEmpty()
+        || !records.table(MetadataTableId.INTENT).isEmpty()
+        || !records.table(MetadataTableId.DECISION).isEmpty();
   }
 
   final class MrcProcess extends SimPartitionProcess {

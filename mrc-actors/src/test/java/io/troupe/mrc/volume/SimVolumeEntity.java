@@ -5,7 +5,7 @@ import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.journal.MetadataBatchEvent;
-import io.troupe.mrc.namespace.PartitionTableReader;
+import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.time.Clock;
 import java.time.Duration;
@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A {@link VolumeEntity} without an actor: its {@link PartitionServer}, over the simulated journal.
+ * A {@link VolumeEntity} without an actor: its {@link MetadataPartitionServer}, over the simulated
+ * journal.
  */
 final class SimVolumeEntity extends SimPartitionProcess {
   /** How long after its start the Volume treats every file as possibly open, in microseconds. */
@@ -125,7 +126,7 @@ final class SimVolumeEntity extends SimPartitionProcess {
   }
 
   @Override
-  public void discarded(List<PartitionTableReader.DeletedFile> files) {
+  public void discarded(List<PartitionMetadataReader.DeletedFile> files) {
     files.forEach(f -> sim.discarded(f.inode(), this));
   }
 

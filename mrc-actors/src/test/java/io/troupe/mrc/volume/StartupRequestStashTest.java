@@ -22,7 +22,7 @@ import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FreeSpacePlacement;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -74,7 +74,7 @@ final class StartupRequestStashTest {
                       node.store(),
                       new FreeSpacePlacement(),
                       DirectoryPlacement.WITH_PARENT,
-                      GroupLeadership.inCurrentEpoch(ReplicationGroup.SOLE),
+                      GroupLeadershipTerm.inCurrentEpoch(ReplicationGroup.SOLE),
                       clock));
       TestProbe<Result<Attributes>> late = node.probe();
       volume.tell(makeDirectory("late", late.ref()));

@@ -25,7 +25,7 @@ import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FreeSpacePlacement;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Clock;
 import java.time.Duration;
@@ -99,7 +99,7 @@ final class VolumeEntityFixture implements AutoCloseable {
                 node.store(),
                 new FreeSpacePlacement(),
                 DirectoryPlacement.WITH_PARENT,
-                GroupLeadership.inCurrentEpoch(ReplicationGroup.SOLE),
+                GroupLeadershipTerm.inCurrentEpoch(ReplicationGroup.SOLE),
                 Clock.fixed(now, ZoneOffset.UTC)));
   }
 

@@ -8,30 +8,30 @@ import io.troupe.node.cli.cluster.RecoverCommand;
 import io.troupe.node.cli.cluster.StatusCommand;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.keys.ClientKeyCommand;
-import io.troupe.node.cli.keys.InviteCommand;
+import io.troupe.node.cli.keys.CreateJoinTokenCommand;
 import io.troupe.node.cli.keys.KeyManagementCommand;
 import io.troupe.node.cli.keys.LoginCommand;
-import io.troupe.node.cli.lsm.LsmCommand;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.lsm.OfflineLsmToolsCommand;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
 import io.troupe.node.cli.process.DoctorCommand;
 import io.troupe.node.cli.process.MountCommand;
 import io.troupe.node.cli.process.RemountCommand;
 import io.troupe.node.cli.process.RunNodeCommand;
 import io.troupe.node.cli.process.SingleNodeUpCommand;
-import io.troupe.node.cli.process.TokenFileExpander;
+import io.troupe.node.cli.process.TokenFileArgumentExpander;
 import io.troupe.node.cli.process.UnmountCommand;
-import io.troupe.node.cli.volume.AuditCommand;
 import io.troupe.node.cli.volume.ChangeVolumeCommand;
 import io.troupe.node.cli.volume.FileInfoCommand;
 import io.troupe.node.cli.volume.ListVolumesCommand;
 import io.troupe.node.cli.volume.MakeVolumeCommand;
-import io.troupe.node.cli.volume.QuotaCommand;
+import io.troupe.node.cli.volume.PrintAuditLogCommand;
+import io.troupe.node.cli.volume.QuotaListCommand;
 import io.troupe.node.cli.volume.RemoveVolumeCommand;
 import io.troupe.node.cli.volume.ReplicaCountCommand;
 import io.troupe.node.cli.volume.ScrubCommand;
-import io.troupe.node.cli.volume.WatchCommand;
-import io.troupe.node.config.SpellingNormalizer;
+import io.troupe.node.cli.volume.WatchDirectoryCommand;
+import io.troupe.node.config.ConfigSpellingNormalizer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +56,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     name = "troupe",
     description = "A distributed POSIX file system made of actors.",
     mixinStandardHelpOptions = true,
-    versionProvider = ManifestVersionProvider.class,
+    versionProvider = JarManifestVersionProvider.class,
     subcommandsRepeatable = false,
     footer = {"", "To get started: troupe up --mount DIR"},
     subcommands = {
@@ -69,7 +69,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       MountCommand.class,
       UnmountCommand.class,
       RemountCommand.class,
-      WatchCommand.class,
+      WatchDirectoryCommand.class,
       FileInfoCommand.class,
       ScrubCommand.class,
       PartitionAdminCommand.class,
@@ -79,16 +79,16 @@ import picocli.CommandLine.UnmatchedArgumentException;
       DecommissionCommand.class,
       DecommissionCommand.LegacyGiveUpAlias.class,
       RecoverCommand.class,
-      InviteCommand.class,
+      CreateJoinTokenCommand.class,
       LoginCommand.class,
       ClientKeyCommand.class,
       KeyManagementCommand.class,
-      QuotaCommand.class,
-      AuditCommand.class,
+      QuotaListCommand.class,
+      PrintAuditLogCommand.class,
       StatusCommand.class,
       DoctorCommand.class,
-      ConfigCommand.class,
-      LsmCommand.class,
+      ShowConfigCommand.class,
+      OfflineLsmToolsCommand.class,
       AutoComplete.GenerateCompletion.class,
       CommandLine.HelpCommand.class
     })
@@ -113,8 +113,8 @@ public final class TroupeCommand implements Runnable, CommonOptions.Provider {
     line.setExecutionExceptionHandler(TroupeCommand::explain);
     line.setParameterExceptionHandler(TroupeCommand::explainUsage);
     try {
-      return line.execute(TokenFileExpander.expand(args));
-    } catch (CommandFailure e) {
+      return line.execute(TokenFileArgumentExpander.expand(args));
+    } catch (CommandFailedException e) {
       line.getErr().println("troupe: " + e.getMessage());
       return CommandLine.ExitCode.SOFTWARE;
     }
@@ -200,7 +200,7 @@ public final class TroupeCommand implements Runnable, CommonOptions.Provider {
     return parent.subcommands().entrySet().stream()
         .filter(e -> !e.getValue().getCommandSpec().usageMessage().hidden())
         .map(Map.Entry::getKey)
-        .filter(name -> name.startsWith(typed) || SpellingNormalizer.resembles(typed, name))
+        .filter(name -> name.startsWith(typed) || ConfigSpellingNormalizer.resembles(typed, name))
         .toList();
   }
 }

@@ -86,7 +86,7 @@ final class SettingsSchema {
    */
   private void checkFirstPart(String key, ConfigValue value, String source) {
     for (String known : defaults.root().keySet()) {
-      if (SpellingNormalizer.resembles(key, known)) {
+      if (ConfigSpellingNormalizer.resembles(key, known)) {
         throw new ConfigurationException(
             "unknown key " + key + where(value, source) + "; did you mean " + known + "?");
       }
@@ -189,8 +189,8 @@ final class SettingsSchema {
       return text;
     }
     return switch (valueType) {
-      case DURATION -> SpellingNormalizer.duration(text);
-      case SIZE -> SpellingNormalizer.size(text);
+      case DURATION -> ConfigSpellingNormalizer.duration(text);
+      case SIZE -> ConfigSpellingNormalizer.size(text);
       case NUMBER, BOOLEAN, TEXT, LIST, OBJECT -> text;
     };
   }

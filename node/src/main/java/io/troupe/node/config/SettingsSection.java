@@ -3,7 +3,7 @@ package io.troupe.node.config;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.troupe.actors.security.SecurityMode;
-import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.fuse.FuseSettings;
 import io.troupe.gateway.GatewaySettings;
@@ -66,7 +66,7 @@ public enum SettingsSection {
               MetadataDurability.syncInterval(c.getConfig(section)));
       case METADATA -> MrcSettings.of(c.getConfig("troupe"));
       case CONTENT -> OsdSettings.of(c.getConfig(section));
-      case STREAMS -> StreamSettings.of(c.getConfig(section));
+      case STREAMS -> ObjectStreamSettings.of(c.getConfig(section));
       case CLIENT -> GatewaySettings.of(c.getConfig(section));
       case MOUNT -> FuseSettings.parse(c.getConfig(section), "any");
     };

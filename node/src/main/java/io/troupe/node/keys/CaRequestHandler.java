@@ -1,6 +1,6 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.security.CertificateSubject;
@@ -43,7 +43,7 @@ public final class CaRequestHandler {
    */
   public static final String CREATE = "create";
 
-  /** Requests the {@link LoginString}. */
+  /** Requests the {@link LoginConnectionString}. */
   public static final String INVITE_USERS = "invite-users";
 
   /**
@@ -117,7 +117,7 @@ public final class CaRequestHandler {
     CertificateSubject certificateSubject =
         caller.orElseThrow(() -> new IllegalArgumentException("this request requires a key"));
     if (requestType.equals(CaMessageCodec.RENEW + "/1")) {
-      if (LoginKeyPolicy.isLoginKey(certificateSubject)) {
+      if (LoginKeyIdentityPolicy.isLoginKey(certificateSubject)) {
         throw new IllegalArgumentException("a login key cannot be renewed: run troupe login again");
       }
       return List.of(chain(certificateSubject, CaMessageCodec.publicKey(fields.get(1))));
@@ -144,7 +144,7 @@ public final class CaRequestHandler {
           List.of(
               create(
                   CertificateSubject.newUntrustedClient(
-                      fields.get(1), KeyPermissions.parse(fields.get(3))),
+                      fields.get(1), ClientKeyPermissions.parse(fields.get(3))),
                   CaMessageCodec.publicKey(fields.get(2))));
       case REVOKE + "/1" -> revoke(certificateSubject, fields.get(1));
       case LIST + "/0" -> List.copyOf(issuedKeyRegistry.lines());
@@ -183,7 +183,7 @@ public final class CaRequestHandler {
           "logins are disabled on the node at %s: enable them with troupe.login.authentication"
               .formatted(at.seed()));
     }
-    return new LoginString(
+    return new LoginConnectionString(
             at.seed(), at.loginPort(), JoinToken.hash(authority.tlsCredentials().certificate()))
         .encode();
   }
@@ -230,10 +230,10 @@ public final class CaRequestHandler {
 
   /** Records the key before returning it, because an unrecorded key could not be revoked. */
   private String issue(CertificateSubject certificateSubject, PublicKey key) throws IOException {
-    if (certificateSubject.name().startsWith(LoginKeyPolicy.PREFIX)) {
+    if (certificateSubject.name().startsWith(LoginKeyIdentityPolicy.PREFIX)) {
       throw new IllegalArgumentException(
           "names that begin with '%s' are reserved for logins: choose another name"
-              .formatted(LoginKeyPolicy.PREFIX));
+              .formatted(LoginKeyIdentityPolicy.PREFIX));
     }
     issuedKeyRegistry.recordIssued(certificateSubject);
     LOG.info("event=key-issued to=\"{}\"", certificateSubject);

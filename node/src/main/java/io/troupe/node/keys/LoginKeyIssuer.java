@@ -1,6 +1,6 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
@@ -53,20 +53,23 @@ public final class LoginKeyIssuer {
           "the cluster has not started yet, or some of its nodes run an earlier version of"
               + " Troupe");
     }
-    Optional<String> refusal = LoginKeyPolicy.refusalReason(account, settings.lowestUid());
+    Optional<String> refusal = LoginKeyIdentityPolicy.refusalReason(account, settings.lowestUid());
     if (refusal.isPresent()) {
       throw new LoginRefusedException(user + " " + refusal.get());
     }
-    Optional<KeyPermissions.Place> place = volumeRestriction();
-    KeyPermissions grant =
-        new KeyPermissions(
-            true, place, Optional.of(LoginKeyPolicy.idMapping(account, localUid, localGid)), true);
-    String name = LoginKeyPolicy.keyName(user);
+    Optional<ClientKeyPermissions.Place> place = volumeRestriction();
+    ClientKeyPermissions grant =
+        new ClientKeyPermissions(
+            true,
+            place,
+            Optional.of(LoginKeyIdentityPolicy.idMapping(account, localUid, localGid)),
+            true);
+    String name = LoginKeyIdentityPolicy.keyName(user);
     String id =
         recordKey(
             name,
-            new KeyPermissions(
-                true, place, Optional.of(LoginKeyPolicy.recordedMapping(account)), true));
+            new ClientKeyPermissions(
+                true, place, Optional.of(LoginKeyIdentityPolicy.recordedMapping(account)), true));
     return authority.certify(
         new CertificateSubject(name, Set.of(), id, Optional.of(grant)),
         key,
@@ -74,7 +77,7 @@ public final class LoginKeyIssuer {
         settings.lifetime());
   }
 
-  private Optional<KeyPermissions.Place> volumeRestriction() throws LoginRefusedException {
+  private Optional<ClientKeyPermissions.Place> volumeRestriction() throws LoginRefusedException {
     if (settings.volume().isEmpty()) {
       return Optional.empty();
     }
@@ -86,22 +89,22 @@ public final class LoginKeyIssuer {
                 () ->
                     new LoginRefusedException(
                         "logins are restricted to the volume " + name + ", which does not exist"));
-    return Optional.of(KeyPermissions.Place.called(name, id, FileId.ROOT_INODE));
+    return Optional.of(ClientKeyPermissions.Place.called(name, id, FileId.ROOT_INODE));
   }
 
   /**
    * Records the key and returns its id. This precedes issuing it, because an unrecorded key could
    * not be revoked.
    */
-  private synchronized String recordKey(String name, KeyPermissions grant)
+  private synchronized String recordKey(String name, ClientKeyPermissions grant)
       throws LoginRefusedException {
     List<CertificateSubject> known = issuedKeyRegistry.activeKeysNamed(name);
-    if (!known.stream().allMatch(LoginKeyPolicy::isLoginKey)) {
+    if (!known.stream().allMatch(LoginKeyIdentityPolicy::isLoginKey)) {
       throw new LoginRefusedException(
           "a client machine has a key named %1$s: free the name with troupe key revoke %1$s"
               .formatted(name));
     }
-    String id = LoginKeyPolicy.keyId(name, issuedKeyRegistry.revokedIds());
+    String id = LoginKeyIdentityPolicy.keyId(name, issuedKeyRegistry.revokedIds());
     if (known.stream().noneMatch(certificateSubject -> certificateSubject.id().equals(id))) {
       try {
         issuedKeyRegistry.recordIssued(

@@ -170,7 +170,7 @@ public final class LoginRequestHandler {
             ? HexFormat.of().formatHex(from.getAddress(), 0, IPV6_PREFIX_BYTES)
             : from.getHostAddress();
     return proof instanceof Proof.Password credential
-        ? List.of(machine, LoginKeyPolicy.keyName(credential.user()))
+        ? List.of(machine, LoginKeyIdentityPolicy.keyName(credential.user()))
         : List.of(machine);
   }
 
@@ -181,12 +181,13 @@ public final class LoginRequestHandler {
         loginKeyIssuer.certify(
             user, account, request.uid(), request.gid(), request.key(), clock.instant());
     int omittedGroups =
-        Math.max(0, LoginKeyPolicy.groups(account).size() - LoginKeyPolicy.MAX_GROUPS);
+        Math.max(
+            0, LoginKeyIdentityPolicy.groups(account).size() - LoginKeyIdentityPolicy.MAX_GROUPS);
     LOG.info(
         "from={} by={} event=logged-in name={} uid={} until={}{}",
         from.getHostAddress(),
         request.kind(),
-        LoginKeyPolicy.keyName(user),
+        LoginKeyIdentityPolicy.keyName(user),
         Integer.toUnsignedString(account.uid()),
         chain.getFirst().getNotAfter().toInstant(),
         omittedGroups == 0 ? "" : " groups-left-out=" + omittedGroups);

@@ -45,7 +45,7 @@ public record Plugins(List<Authentication.Check> checks, UserMapping.Accounts ac
                 .open(config));
       }
       LoginSettings.text(config, "domain")
-          .map(UserDomainFilter::new)
+          .map(UserNameDomainStripper::new)
           .ifPresent(domain -> checks.replaceAll(domain::appliedTo));
       return new Plugins(
           checks,

@@ -14,7 +14,7 @@ import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.quota.Quota;
 import io.troupe.lsm.StoreStats;
 import io.troupe.node.config.ConfigurationException;
-import io.troupe.osd.store.Scrubber;
+import io.troupe.osd.store.BackgroundDataScrubber;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class MetricsServer implements AutoCloseable {
       Supplier<List<PartitionStatus>> partitions,
       Supplier<StoreStats> store,
       DoubleSupplier incompletePartitions,
-      Supplier<Scrubber.ScrubStats> scrub,
+      Supplier<BackgroundDataScrubber.ScrubStats> scrub,
       DoubleSupplier followerReads,
       ClientOperationMetrics activity,
       Supplier<Map<String, List<Quota>>> quotas) {}
@@ -241,7 +241,7 @@ public final class MetricsServer implements AutoCloseable {
         () -> stats.get().queuedBytes());
   }
 
-  private void scrub(Supplier<Scrubber.ScrubStats> found) {
+  private void scrub(Supplier<BackgroundDataScrubber.ScrubStats> found) {
     counter(
         "troupe_scrub_read_bytes_total", "Bytes read by scrubbing.", () -> found.get().readBytes());
     counter(

@@ -10,7 +10,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.FileSystemOperationKind;
-import io.troupe.actors.metrics.OperationOutcome;
+import io.troupe.actors.metrics.OperationOutcomeCategory;
 import io.troupe.actors.metrics.OperationStats;
 
 /**
@@ -37,7 +37,7 @@ final class OperationMetricsCollector implements MultiCollector {
     for (FileSystemOperationKind kind : FileSystemOperationKind.values()) {
       OperationStats stats = activity.stats(kind);
       Labels labels = Labels.of("operation", MetricsServer.label(kind));
-      for (OperationOutcome outcome : OperationOutcome.values()) {
+      for (OperationOutcomeCategory outcome : OperationOutcomeCategory.values()) {
         counts.dataPoint(
             CounterDataPointSnapshot.builder()
                 .labels(labels.add("outcome", MetricsServer.label(outcome)))

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  *   objects/       the object store's segments
  *   objects/owner  the node that owns the object store
  *   key.pem, authority.pem, keys, token.used, access.conf
- *                  see {@link NodeKeyEnrolment} and {@link NodeKeyService}
+ *                  see {@link NodeKeyEnrolment} and {@link NodeCertificateServices}
  *   peers, address, cluster.id, fenced
  *                  see {@link ClusterPeerStore}
  * </pre>

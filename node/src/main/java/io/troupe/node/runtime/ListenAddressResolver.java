@@ -33,7 +33,7 @@ final class ListenAddressResolver {
     if (address.getAddress().isLoopbackAddress()) {
       requireLocalSeeds(host, address.getAddress(), seeds);
     }
-    PortProbe.awaitFree(host, address);
+    ListenPortAvailabilityCheck.awaitFree(host, address);
     return host;
   }
 

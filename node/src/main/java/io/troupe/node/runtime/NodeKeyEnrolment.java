@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Obtains the key of a starting node. The node reuses its stored key, uses a configured one,
  * fetches one with a join token that it was given or requested itself, or bootstraps a cluster with
- * a new CA. It runs without a key if its former cluster or its seeds ({@link SeedSecurityProbe})
- * are unauthenticated.
+ * a new CA. It runs without a key if its former cluster or its seeds ({@link
+ * SeedNodeSecurityProbe}) are unauthenticated.
  */
 final class NodeKeyEnrolment {
   private static final Logger LOG = LoggerFactory.getLogger(NodeKeyEnrolment.class);
@@ -57,7 +57,7 @@ final class NodeKeyEnrolment {
   private final TlsKeyFile keyFile;
   private final TlsKeyFile authority;
   private final FirstStartMarker first;
-  private final SeedSecurityProbe seedSecurityProbe;
+  private final SeedNodeSecurityProbe seedSecurityProbe;
 
   /** The token that {@link #mode} obtained through the seeds, for use by {@link #key}. */
   private Optional<JoinToken> seedToken = Optional.empty();
@@ -69,7 +69,7 @@ final class NodeKeyEnrolment {
     this.keyFile = TlsKeyFile.of(options.config()).orElse(new TlsKeyFile(root.resolve(KEY)));
     this.authority = new TlsKeyFile(root.resolve(AUTHORITY));
     this.first = new FirstStartMarker(root);
-    this.seedSecurityProbe = new SeedSecurityProbe(options);
+    this.seedSecurityProbe = new SeedNodeSecurityProbe(options);
   }
 
   TlsKeyFile file() {

@@ -18,12 +18,12 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.security.TlsContext;
-import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.fuse.FuseMount;
 import io.troupe.fuse.FuseSettings;
-import io.troupe.gateway.authorization.ClientAuthorizationGate;
+import io.troupe.gateway.authorization.ClientConnectionHandlerFactory;
 import io.troupe.gateway.client.Consistency;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.VolumeFileSystem;
@@ -36,21 +36,21 @@ import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.MrcRole;
 import io.troupe.node.config.SettingsSection;
 import io.troupe.node.metrics.MetricsServer;
-import io.troupe.node.metrics.QuotaReader;
+import io.troupe.node.metrics.QuotaMetricsFetcher;
 import io.troupe.osd.OsdRole;
+import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.ObjectStore;
-import io.troupe.osd.store.Scrubber;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.HostedEntitySpec;
 import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.directory.DirServiceRole;
-import io.troupe.sharding.directory.LocalCatalogReader;
+import io.troupe.sharding.directory.LocalClusterCatalogReader;
 import io.troupe.sharding.group.ReplicationGroupHost;
-import io.troupe.sharding.joining.ClusterLifecycle;
-import io.troupe.sharding.joining.ClusterSettings;
+import io.troupe.sharding.joining.ClusterJoinSettings;
+import io.troupe.sharding.joining.ClusterMemberLifecycle;
 import io.troupe.sharding.link.LegacyRequestServer;
-import io.troupe.sharding.link.NodePortServer;
+import io.troupe.sharding.link.NodeConnectionListener;
 import io.troupe.sharding.security.CapabilitySigner;
 import io.troupe.sharding.security.PortDiscoveryReply;
 import java.io.IOException;
@@ -105,7 +105,7 @@ public final class NodeRuntime implements AutoCloseable {
   private static final Duration FOREVER = Duration.ofDays(10_000);
 
   private final DataDirectory data;
-  private final NodeKeyService keys;
+  private final NodeCertificateServices keys;
   private final NodeOptions options;
   private final ActorSystem<SpawnProtocol.Command> system;
   private final Entities entities;
@@ -120,7 +120,7 @@ public final class NodeRuntime implements AutoCloseable {
 
   private NodeRuntime(
       DataDirectory data,
-      NodeKeyService keys,
+      NodeCertificateServices keys,
       NodeOptions options,
       ActorSystem<SpawnProtocol.Command> system,
       Entities entities,
@@ -164,7 +164,7 @@ public final class NodeRuntime implements AutoCloseable {
       return start(options, data);
     } catch (IOException | InterruptedException | RuntimeException e) {
       data.close();
-      Optional<String> damage = StoreHealthMonitor.corruptionMessage(data.lsm(), e);
+      Optional<String> damage = LsmStoreHealthMonitor.corruptionMessage(data.lsm(), e);
       if (damage.isPresent()) {
         throw new IOException(damage.get(), e);
       }
@@ -178,8 +178,8 @@ public final class NodeRuntime implements AutoCloseable {
     List<String> known = clusterPeerStore.read();
     String host = ListenAddressResolver.resolve(options.config(), options.seeds(), known);
     Config config = withStore(options.config(), data, host);
-    ClusterSettings settings =
-        new ClusterSettings(
+    ClusterJoinSettings settings =
+        new ClusterJoinSettings(
             host,
             config.getInt("troupe.node.port"),
             data.node(),
@@ -190,7 +190,7 @@ public final class NodeRuntime implements AutoCloseable {
             config);
     // After a full outage, the other nodes may be started much later.
     Duration limit = known.isEmpty() ? config.getDuration("troupe.node.join-timeout") : FOREVER;
-    NodeKeyService keys = NodeKeyService.of(options, data);
+    NodeCertificateServices keys = NodeCertificateServices.of(options, data);
     Optional<ActorSystem<SpawnProtocol.Command>> system = Optional.empty();
     try {
       system = Optional.of(join(settings, keys, data, limit));
@@ -203,11 +203,14 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   private static ActorSystem<SpawnProtocol.Command> join(
-      ClusterSettings settings, NodeKeyService keys, DataDirectory data, Duration limit)
+      ClusterJoinSettings settings,
+      NodeCertificateServices keys,
+      DataDirectory data,
+      Duration limit)
       throws InterruptedException {
     long startNanos = System.nanoTime();
     try {
-      return ClusterLifecycle.start(
+      return ClusterMemberLifecycle.start(
           settings,
           keys.security(),
           limit,
@@ -232,7 +235,7 @@ public final class NodeRuntime implements AutoCloseable {
     Store store = LsmStores.get(system).store();
     if (roles.contains(Role.DIR)) {
       // Fail here if the DIR's state is corrupt, because its entity would retry the read forever.
-      var unused = LocalCatalogReader.isEmpty(system);
+      var unused = LocalClusterCatalogReader.isEmpty(system);
     }
     store.setVolunteers(CallerRunsThread::tryEnqueueBlocking);
     boolean osd = roles.contains(Role.OSD);
@@ -248,7 +251,7 @@ public final class NodeRuntime implements AutoCloseable {
       DataDirectory data,
       Config config,
       ClusterPeerStore clusterPeerStore,
-      NodeKeyService keys,
+      NodeCertificateServices keys,
       ActorSystem<SpawnProtocol.Command> system)
       throws IOException, InterruptedException {
     Optional<OsdRole> osd =
@@ -256,8 +259,8 @@ public final class NodeRuntime implements AutoCloseable {
             ? Optional.of(OsdRole.open(system, data.objects(), OsdId.of(data.node())))
             : Optional.empty();
     CompletableFuture<Optional<String>> ended = new CompletableFuture<>();
-    StoreHealthMonitor store =
-        new StoreHealthMonitor(
+    LsmStoreHealthMonitor store =
+        new LsmStoreHealthMonitor(
             LsmStores.get(system).store(),
             data.lsm(),
             reason -> ended.complete(Optional.of(reason)));
@@ -298,14 +301,14 @@ public final class NodeRuntime implements AutoCloseable {
       StartupWaiter.await(system, data.node(), directory.participate(all, replicationGroupHost));
     }
     mrc.ifPresent(m -> m.started(all, replicationGroupHost));
-    osd.ifPresent(o -> o.started(all, replicationGroupHost, StreamSettings.of(system)));
+    osd.ifPresent(o -> o.started(all, replicationGroupHost, ObjectStreamSettings.of(system)));
     CapabilitySigner signer = CapabilitySigner.start(system, data.node());
     osd.ifPresent(
         o ->
             endpoint.set(
                 o.serve(
                     all,
-                    StreamSettings.of(system),
+                    ObjectStreamSettings.of(system),
                     config.getString("troupe.node.host"),
                     signer::secret)));
     ServerSideCopier copier = new ServerSideCopier(system, all);
@@ -320,7 +323,11 @@ public final class NodeRuntime implements AutoCloseable {
     TlsContext tlsContext = keys.security();
     Optional<LegacyRequestServer> requests =
         ClientRequestDispatcher.serve(
-            system, data.node(), all, gateway, ClientAuthorizationGate.start(system, all, signer));
+            system,
+            data.node(),
+            all,
+            gateway,
+            ClientConnectionHandlerFactory.start(system, all, signer));
     requests.ifPresent(
         r -> {
           requestPort.set(r.port());
@@ -416,7 +423,7 @@ public final class NodeRuntime implements AutoCloseable {
       Optional<StreamEndpoint> endpoint,
       int requestPort,
       int caPort,
-      StoreHealthMonitor store,
+      LsmStoreHealthMonitor store,
       DiskThroughputMeter load) {
     try {
       var disk = java.nio.file.Files.getFileStore(data.root());
@@ -468,10 +475,12 @@ public final class NodeRuntime implements AutoCloseable {
                       () -> partitions(SCRAPE_TIMEOUT),
                       store::stats,
                       () -> catchUpStatus().partitions(),
-                      () -> osd.map(OsdRole::scrubResults).orElse(Scrubber.ScrubStats.NOTHING),
+                      () ->
+                          osd.map(OsdRole::scrubResults)
+                              .orElse(BackgroundDataScrubber.ScrubStats.NOTHING),
                       () -> osd.map(OsdRole::redirectedReadsServed).orElse(0L),
                       ClientOperationMetrics.of(system).orElseThrow(),
-                      new QuotaReader(dirViewCache, entities, SCRAPE_TIMEOUT)::read)));
+                      new QuotaMetricsFetcher(dirViewCache, entities, SCRAPE_TIMEOUT)::read)));
     }
     return this;
   }
@@ -481,8 +490,8 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   /** Returns how far this node lags in its replicated groups. */
-  public CatchUpStatus catchUpStatus() {
-    return CatchUpStatus.of(
+  public NodeCatchUpStatus catchUpStatus() {
+    return NodeCatchUpStatus.of(
         ClusterViewCache.get(system).view(), node(), replicationGroupHost.progress());
   }
 
@@ -641,10 +650,10 @@ public final class NodeRuntime implements AutoCloseable {
     copier.close();
     keys.close();
     osd.ifPresent(OsdRole::stopServing);
-    NodePortServer.of(system).ifPresent(NodePortServer::stopServing);
+    NodeConnectionListener.of(system).ifPresent(NodeConnectionListener::stopServing);
     requests.ifPresent(LegacyRequestServer::close); // clients now use other nodes
     try {
-      if (!ClusterLifecycle.stop(system, STOP_TIMEOUT)) {
+      if (!ClusterMemberLifecycle.stop(system, STOP_TIMEOUT)) {
         LOG.warn("node={} event=stop-incomplete", data.node());
       }
     } catch (InterruptedException e) {

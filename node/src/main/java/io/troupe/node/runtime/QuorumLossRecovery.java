@@ -12,18 +12,18 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.PartitionKeyRanges;
-import io.troupe.mrc.namespace.NamespaceTable;
+import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.RecoveryInodeNumberSkip;
 import io.troupe.osd.replicaset.ReplicaSetKeyRanges;
 import io.troupe.sharding.ReplicationGroupIdFactory;
-import io.troupe.sharding.directory.LocalCatalogReader;
-import io.troupe.sharding.group.DamagedMemberTracker;
-import io.troupe.sharding.group.DirStorageKeys;
+import io.troupe.sharding.directory.LocalClusterCatalogReader;
+import io.troupe.sharding.group.DamagedGroupMemberTracker;
+import io.troupe.sharding.group.DirServiceStorageKeys;
 import io.troupe.sharding.group.ForcedRecoveryVerdict;
-import io.troupe.sharding.group.OfflineGroupMember;
+import io.troupe.sharding.group.OfflineGroupMemberStorage;
 import io.troupe.sharding.joining.FencedNodes;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -93,12 +93,12 @@ public final class QuorumLossRecovery implements AutoCloseable {
   /** The catalog, if this node has a replica of the DIR. */
   public Optional<DirectoryView> catalog() {
     var unused = member(Optional.empty()); // finishes an interrupted snapshot installation
-    return LocalCatalogReader.catalog(system);
+    return LocalClusterCatalogReader.catalog(system);
   }
 
   /** Whether a repair of the store has dropped records of replicated logs or state. */
   public boolean wasRepaired() {
-    return DamagedMemberTracker.wasRepaired(store());
+    return DamagedGroupMemberTracker.wasRepaired(store());
   }
 
   /**
@@ -107,13 +107,14 @@ public final class QuorumLossRecovery implements AutoCloseable {
    * @param survivors its remaining voters
    */
   public record Finding(
-      ReplicationGroupInfo group, ForcedRecoveryVerdict verdict, List<NodeId> survivors) {}
+      ReplicationGroupCatalogEntry group, ForcedRecoveryVerdict verdict, List<NodeId> survivors) {}
 
   /** Finds the groups that have no majority without the lost nodes. */
   public List<Finding> examine(DirectoryView catalog, Set<NodeId> lost) {
     List<Finding> findings = new ArrayList<>();
-    for (ReplicationGroupInfo group : ReplicationGroupInfo.all(catalog)) {
-      Optional<PartitionRecord> logged = member(group.log()).map(OfflineGroupMember::membership);
+    for (ReplicationGroupCatalogEntry group : ReplicationGroupCatalogEntry.all(catalog)) {
+      Optional<PartitionRecord> logged =
+          member(group.log()).map(OfflineGroupMemberStorage::membership);
       ForcedRecoveryVerdict verdict =
           ForcedRecoveryVerdict.of(node(), group.record(), logged, group.witnesses(), lost);
       if (verdict != ForcedRecoveryVerdict.HAS_QUORUM) {
@@ -135,10 +136,10 @@ public final class QuorumLossRecovery implements AutoCloseable {
    *
    * @param lost with their addresses; includes those that are already {@link #fenced}
    */
-  public void recover(List<ReplicationGroupInfo> groups, Map<NodeId, String> lost)
+  public void recover(List<ReplicationGroupCatalogEntry> groups, Map<NodeId, String> lost)
       throws IOException {
     clusterPeerStore.fence(lost);
-    for (ReplicationGroupInfo group : groups) {
+    for (ReplicationGroupCatalogEntry group : groups) {
       member(group.log())
           .orElseThrow()
           .continueAlone(
@@ -151,19 +152,19 @@ public final class QuorumLossRecovery implements AutoCloseable {
   }
 
   private void skipInodes(PartitionId partition, WriteBatch batch) {
-    Index heads = store().index(NamespaceTable.HEAD.index());
-    byte[] key = NamespaceTable.prefixOf(partition);
+    Index heads = store().index(MetadataTableId.HEAD.index());
+    byte[] key = MetadataTableId.prefixOf(partition);
     store()
         .get(heads, key)
         .ifPresent(head -> batch.put(heads, key, RecoveryInodeNumberSkip.skip(head)));
   }
 
-  private Optional<OfflineGroupMember> member(Optional<PartitionId> log) {
-    return OfflineGroupMember.voter(
-        ReplicationGroupStore.of(store()),
+  private Optional<OfflineGroupMemberStorage> member(Optional<PartitionId> log) {
+    return OfflineGroupMemberStorage.voter(
+        ReplicationGroupBackingStore.of(store()),
         node(),
         log.map(ReplicationGroupIdFactory::of).orElse(ReplicationGroupIdFactory.DIR),
-        log.map(QuorumLossRecovery::ranges).orElse(DirStorageKeys.RANGES));
+        log.map(QuorumLossRecovery::ranges).orElse(DirServiceStorageKeys.RANGES));
   }
 
   private static GroupRanges ranges(PartitionId log) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Role;
 import io.troupe.node.cli.output.ByteSize;
-import io.troupe.node.cli.process.TokenFileExpander;
+import io.troupe.node.cli.process.TokenFileArgumentExpander;
 import io.troupe.node.cli.volume.QuotaSetCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,9 +36,10 @@ final class ArgumentParsingTest {
   void readsTokenFilesAsPeopleSaveThem(String text, @TempDir Path dir) throws IOException {
     String file = "@" + Files.writeString(dir.resolve("token"), text);
 
-    assertThat(TokenFileExpander.expand("node", "--join", file)).endsWith("troupe1.a-Db");
-    assertThat(TokenFileExpander.expand("node", "--join=" + file)).endsWith("--join=troupe1.a-Db");
-    assertThat(TokenFileExpander.expand("login", file)).endsWith("troupe1.a-Db");
+    assertThat(TokenFileArgumentExpander.expand("node", "--join", file)).endsWith("troupe1.a-Db");
+    assertThat(TokenFileArgumentExpander.expand("node", "--join=" + file))
+        .endsWith("--join=troupe1.a-Db");
+    assertThat(TokenFileArgumentExpander.expand("login", file)).endsWith("troupe1.a-Db");
   }
 
   @ParameterizedTest
@@ -46,7 +47,7 @@ final class ArgumentParsingTest {
   void aTokenFileMayHoldFurtherOptions(String option, @TempDir Path dir) throws IOException {
     String file = "@" + Files.writeString(dir.resolve("token"), "troupe1.a " + option);
 
-    CommandLine node = parse(TokenFileExpander.expand("node", "--join", file));
+    CommandLine node = parse(TokenFileArgumentExpander.expand("node", "--join", file));
 
     assertThat(node.getParseResult().matchedOptions()).hasSize(2);
   }
@@ -77,7 +78,8 @@ final class ArgumentParsingTest {
   void leavesADeletedTokenFileToTheNode(@TempDir Path dir) {
     String file = "@" + dir.resolve("deleted");
 
-    assertThat(TokenFileExpander.expand("node", "--join", file)).endsWith(file);
-    assertThat(TokenFileExpander.expand("node", "--join=" + file)).endsWith("--join=" + file);
+    assertThat(TokenFileArgumentExpander.expand("node", "--join", file)).endsWith(file);
+    assertThat(TokenFileArgumentExpander.expand("node", "--join=" + file))
+        .endsWith("--join=" + file);
   }
 }

@@ -9,7 +9,7 @@ import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.node.runtime.DataDirectory;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -42,7 +42,7 @@ final class CliErrorMessageTest {
   /** The ActorSystem of a failed start stops later, and would log into the next test's output. */
   @AfterEach
   void awaitActorSystems() {
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the ActorSystem has stopped",
         Duration.ofSeconds(30),
         () ->
@@ -219,7 +219,7 @@ final class CliErrorMessageTest {
           Durability.SYNC);
     }
     try (Store store = Store.open(lsm, StoreOptions.small())) {
-      Eventually.holds(
+      TestConditionPoller.holds(
           "the log is taken into a table",
           Duration.ofSeconds(20),
           () -> store.stats().tables() > 0);
@@ -233,7 +233,7 @@ final class CliErrorMessageTest {
 
     assertCorruptionReported(run, lsm);
     // A process would end now; here the store is closed a moment later.
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the store is closed",
         Duration.ofSeconds(20),
         () -> {

@@ -12,7 +12,7 @@ import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -61,7 +61,7 @@ final class ClientMetricsTest {
   }
 
   private void awaitValue(String series, double expected) {
-    Eventually.holds(series + " is " + expected, LIMIT, () -> value(series) == expected);
+    TestConditionPoller.holds(series + " is " + expected, LIMIT, () -> value(series) == expected);
   }
 
   @Test

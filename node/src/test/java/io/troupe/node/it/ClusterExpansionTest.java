@@ -8,8 +8,8 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,18 +45,18 @@ final class ClusterExpansionTest {
       try (TroupeClient troupe = cluster.connect();
           TroupeVolume volume = await(troupe.openVolume("safe"));
           VolumeFileSystem fs = await(troupe.openFileSystem("safe"))) {
-        Eventually.holds(
+        TestConditionPoller.holds(
             "a fourth set has begun",
             LIMIT,
             () -> await(troupe.status()).set(4).filter(s -> !s.begins()).isPresent());
-        Eventually.holds(
+        TestConditionPoller.holds(
             "it gets a file",
             LIMIT,
             () -> await(fs.describe(newFile(volume))).orThrow().contains("set 4 of OSDs"));
 
         fourth.kill();
 
-        Eventually.holds(
+        TestConditionPoller.holds(
             "its files are counted",
             LIMIT,
             () ->

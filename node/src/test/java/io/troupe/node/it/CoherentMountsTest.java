@@ -3,9 +3,9 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Execution(ExecutionMode.SAME_THREAD)
 @LongTest
 final class CoherentMountsTest {
-  private static final int PAIRS = Integer.getInteger("pairs", SuiteLength.of(12, 60));
+  private static final int PAIRS = Integer.getInteger("pairs", TestSizeSelector.of(12, 60));
 
   private final List<Path> mounts = new ArrayList<>();
   private Optional<MultiMountFixture> volume = Optional.empty();
@@ -102,7 +102,7 @@ final class CoherentMountsTest {
   }
 
   @Test
-  @Requires(Prerequisite.ACL)
+  @RequiresTestPrerequisite(TestPrerequisite.ACL)
   void aclChangesTakeEffectImmediately() throws IOException {
     List<Path> in = directory("acl");
     String reads =
@@ -133,14 +133,14 @@ final class CoherentMountsTest {
   }
 
   @Test
-  @Requires(Prerequisite.SQLITE)
+  @RequiresTestPrerequisite(TestPrerequisite.SQLITE)
   void sqliteWorksAcrossFourMounts() throws IOException {
     List<Path> in = directory("sqlite");
     ShellRunner.run(in.getFirst(), "sqlite3 db 'create table t(n integer primary key, x)'");
     String insert =
         "begin immediate; insert into t select coalesce(max(n), 0) + 1, randomblob(3000) from t; commit;";
 
-    int each = SuiteLength.of(6, 25);
+    int each = TestSizeSelector.of(6, 25);
 
     runConcurrently(
         in,
@@ -156,7 +156,7 @@ final class CoherentMountsTest {
   }
 
   @Test
-  @Requires(Prerequisite.SQLITE)
+  @RequiresTestPrerequisite(TestPrerequisite.SQLITE)
   void sqliteWalModeWorksWithinOneMount() throws IOException {
     List<Path> in = directory("wal");
     Path one = in.get(1);
@@ -174,11 +174,11 @@ final class CoherentMountsTest {
   }
 
   @Test
-  @Requires(Prerequisite.GIT)
+  @RequiresTestPrerequisite(TestPrerequisite.GIT)
   void gitIsReadInOneMountWhileAnotherCommits() throws IOException {
     List<Path> in = directory("git");
     String commit = "git add . && git -c user.name=t -c user.email=t@example.org commit -qm n";
-    int commits = SuiteLength.of(4, 12);
+    int commits = TestSizeSelector.of(4, 12);
     ShellRunner.run(in.getFirst(), "git init -q . && echo 0 >n && " + commit);
 
     runConcurrently(

@@ -2,8 +2,8 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +66,7 @@ final class DiskFaultTest {
           .containsPattern("event=damaged file=[0-9a-f-]+:[0-9]+ object=[0-9]+ osd=[0-9a-f-]+");
       Matcher file = Pattern.compile("event=damaged file=[0-9a-f-]+:([0-9]+)").matcher(p.output());
       assertThat(file.find()).isTrue();
-      Eventually.holds(
+      TestConditionPoller.holds(
           "the file's name",
           Duration.ofSeconds(30),
           () -> p.output().contains("event=damaged-file") && p.output().contains("path=\"/f\""));

@@ -3,8 +3,8 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,11 @@ final class ExpiredNodeKeysTest {
   @TempDir Path dir;
 
   @Test
-  @Requires({Prerequisite.FAKETIME, Prerequisite.PYTHON, Prerequisite.ROOT})
+  @RequiresTestPrerequisite({
+    TestPrerequisite.FAKETIME,
+    TestPrerequisite.PYTHON,
+    TestPrerequisite.ROOT
+  })
   void nodesRenewTheirKeysAndServeAllData() throws Exception {
     ReleasedDataTest.unpack("5c46062e/three", dir);
     String expired = Files.readString(dir.resolve("n2/key.pem"));

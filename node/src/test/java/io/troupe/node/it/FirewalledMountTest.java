@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @LongTest
 @RequiresMount
-@Requires({Prerequisite.FUSERMOUNT, Prerequisite.IPROUTE, Prerequisite.NFTABLES})
+@RequiresTestPrerequisite({
+  TestPrerequisite.FUSERMOUNT,
+  TestPrerequisite.IPROUTE,
+  TestPrerequisite.NFTABLES
+})
 final class FirewalledMountTest {
   private static final String UNSHARE = "unshare --net --pid --mount-proc --kill-child";
   private static final long LIMIT_SECONDS = 400;

@@ -1,6 +1,6 @@
 package io.troupe.node.it;
 
-import io.troupe.node.runtime.PortProbe;
+import io.troupe.node.runtime.ListenPortAvailabilityCheck;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -23,7 +23,8 @@ final class FreePortFinder {
   static int find() throws IOException {
     for (int attempt = 0; attempt < COUNT; attempt++) {
       int port = FIRST + NEXT.getAndIncrement() % COUNT;
-      if (PortProbe.isFree(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {
+      if (ListenPortAvailabilityCheck.isFree(
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {
         return port;
       }
     }

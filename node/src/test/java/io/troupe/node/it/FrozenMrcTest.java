@@ -7,8 +7,8 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -55,7 +55,7 @@ final class FrozenMrcTest {
         node.resume();
 
         // This request takes the same connection, so it arrives after the timed-out one.
-        Eventually.holds(
+        TestConditionPoller.holds(
             "the MRC answers", Duration.ofMinutes(1), () -> tryMakeDirectory(home, "/after"));
         assertThat(home.listAll("/").toCompletableFuture().join())
             .extracting(e -> e.name().toString())

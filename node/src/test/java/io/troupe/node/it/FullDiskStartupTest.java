@@ -6,8 +6,8 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.runtime.NodeRuntime;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +66,7 @@ final class FullDiskStartupTest {
       await(home.delete("/many/00001"));
 
       assertFailsWith(Errno.ENOENT, home.stat("/many/00001"));
-      Eventually.holds(
+      TestConditionPoller.holds(
           "growth is refused since the master knows of the disk",
           Duration.ofSeconds(LIMIT_SECONDS),
           () -> isFull(home.makeDirectory("/more" + System.nanoTime())));

@@ -3,7 +3,7 @@ package io.troupe.node.it;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.node.cli.TroupeCommand;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -104,7 +104,7 @@ final class InJvmCommand extends Process {
   }
 
   static boolean canRun(List<String> args) {
-    return !SuiteLength.isFull() && SUBCOMMANDS.contains(args.getFirst());
+    return !TestSizeSelector.isFull() && SUBCOMMANDS.contains(args.getFirst());
   }
 
   static Process start(List<String> args) {

@@ -1,6 +1,6 @@
 package io.troupe.node.it;
 
-import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ final class JvmStartupCache {
   private static void train(Path cache) throws IOException {
     Path dir = Files.createTempDirectory("trained");
     Path mount = Files.createDirectory(dir.resolve("mnt"));
-    boolean mounts = Prerequisite.FUSE_DEVICE.isMet() && Prerequisite.FUSERMOUNT.isMet();
+    boolean mounts = TestPrerequisite.FUSE_DEVICE.isMet() && TestPrerequisite.FUSERMOUNT.isMet();
     String port = Integer.toString(FreePortFinder.find());
     String address = "127.0.0.1:" + port;
     String keys = TroupeProcess.localNodes(dir);

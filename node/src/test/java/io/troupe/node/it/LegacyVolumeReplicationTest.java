@@ -12,8 +12,8 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.runtime.NodeRuntime;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,7 +53,7 @@ final class LegacyVolumeReplicationTest {
           VolumeFileSystem fs = await(troupe.openFileSystem("home"))) {
         SyncedWriteWorkload application = new SyncedWriteWorkload(home);
         application.await(20);
-        Eventually.holds(
+        TestConditionPoller.holds(
             "the protocol is the newest",
             Duration.ofSeconds(60),
             () -> await(troupe.status()).protocol() == ProtocolVersions.NEWEST);

@@ -3,8 +3,8 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests fallocate, ACLs, O_TMPFILE and overlayfs end to end through a mount. */
 @RequiresMount
-@Requires(Prerequisite.PYTHON)
+@RequiresTestPrerequisite(TestPrerequisite.PYTHON)
 @LongTest
 final class LinuxSyscallCompatibilityTest {
   @Test

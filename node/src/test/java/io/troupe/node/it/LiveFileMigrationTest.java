@@ -14,8 +14,8 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -112,7 +112,7 @@ final class LiveFileMigrationTest {
                         status -> copied.accumulateAndGet(status.copiedBytes(), Math::max))
                     .toCompletableFuture();
         List<CompletableFuture<Done>> requests = new ArrayList<>(List.of(move.get()));
-        Eventually.holds(
+        TestConditionPoller.holds(
             "a part is copied",
             LIMIT,
             () -> {
@@ -243,7 +243,7 @@ final class LiveFileMigrationTest {
 
     try (VolumeFileSystem fs = get(troupe.openFileSystem("plain"))) {
       assertThat(get(fs.describe(inode)).orThrow()).contains("of OSDs");
-      Eventually.holds( // the set's master may be changing
+      TestConditionPoller.holds( // the set's master may be changing
           "the set has it",
           Duration.ofSeconds(30),
           () -> get(fs.describe(inode)).orThrow().contains("1 objects"));

@@ -10,8 +10,8 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.login.FakeOpenIdProvider;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,23 +68,24 @@ final class LoginTest {
             .hasToString(ShellRunner.run(dir, "id -u " + USER).strip());
         cluster.startAsOtherUser("home", "lsvol --node " + cluster.head()).close();
 
-        Eventually.holds(
+        TestConditionPoller.holds(
             "its connection ends",
             LIMIT,
             () -> head.output().contains("the key of client user.daemon has expired"));
         assertThatThrownBy(() -> get(home.create("/late"))).hasCauseInstanceOf(FsException.class);
         logIn(cluster, login);
-        Eventually.holds(
+        TestConditionPoller.holds(
             "it goes on with the next key", LIMIT, () -> writesAndReads(home, "/second"));
 
         cluster.runCommand("is revoked", "key revoke user." + USER);
-        Eventually.holds(
+        TestConditionPoller.holds(
             "it is put out",
             LIMIT,
             () -> head.output().contains("the key of client user.daemon was revoked"));
         assertThatThrownBy(() -> get(home.create("/out"))).hasCauseInstanceOf(FsException.class);
         logIn(cluster, login);
-        Eventually.holds("it goes on with another id", LIMIT, () -> writesAndReads(home, "/third"));
+        TestConditionPoller.holds(
+            "it goes on with another id", LIMIT, () -> writesAndReads(home, "/third"));
       }
       assertThat(head.output()).doesNotContain("\tat ", token);
     }

@@ -10,8 +10,8 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -95,7 +95,7 @@ final class LostMajorityTest {
         List.of(node(TEST_JVM, 0), node(TEST_JVM, 1, 0));
     returned.forEach(CompletableFuture::join);
     TroupeProcess survivor = node(OWN_PROCESS, 2).join();
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the lost nodes to stop",
         LIMIT,
         () -> returned.stream().noneMatch(n -> n.join().isAlive()));
@@ -108,7 +108,7 @@ final class LostMajorityTest {
       write(troupe, 2 * FILES);
       assertThat(get(get(troupe.openVolume("v")).stat("/" + 2 * FILES)).inode())
           .isGreaterThan(1L << 38);
-      Eventually.holds(
+      TestConditionPoller.holds(
           "the DIR to decommission the lost nodes",
           LIMIT,
           () ->
@@ -144,7 +144,7 @@ final class LostMajorityTest {
   }
 
   private static void awaitCompleteReplicas(TroupeClient troupe, int replicas) {
-    Eventually.holds(
+    TestConditionPoller.holds(
         replicas + " complete replicas of each group",
         LIMIT,
         () -> {
@@ -198,7 +198,7 @@ final class LostMajorityTest {
 
   private String run(String mark, String... args) {
     TroupeProcess command = start(TEST_JVM, mark, List.of(args));
-    Eventually.holds("the command to end", LIMIT, () -> !command.isAlive());
+    TestConditionPoller.holds("the command to end", LIMIT, () -> !command.isAlive());
     return command.output();
   }
 

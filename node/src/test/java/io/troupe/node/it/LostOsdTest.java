@@ -6,8 +6,8 @@ import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class LostOsdTest {
 
         TroupeProcess other = cluster.osd(TEST_JVM, 3);
         osds.get(1).kill();
-        Eventually.holds(
+        TestConditionPoller.holds(
             "another OSD in its place",
             LIMIT,
             () ->

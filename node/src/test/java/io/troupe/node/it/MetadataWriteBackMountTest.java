@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.fuse.takeover.MountProcessId;
-import io.troupe.testkit.Eventually;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -104,7 +104,7 @@ final class MetadataWriteBackMountTest {
   @Test
   void mountAndMrcAgreeWithALocalFileSystem() throws IOException {
     String exact = "ino,mode,nlink,uid,gid,size,lastModifiedTime,ctime";
-    for (int round = 0; round < SuiteLength.of(3, 8); round++) {
+    for (int round = 0; round < TestSizeSelector.of(3, 8); round++) {
       Path local = outside.resolve("same" + round);
       Path here = mount.resolve("same" + round);
       for (Path in : List.of(local, here)) {
@@ -122,7 +122,7 @@ final class MetadataWriteBackMountTest {
   }
 
   @Test
-  @Requires(Prerequisite.ATTR)
+  @RequiresTestPrerequisite(TestPrerequisite.ATTR)
   void takeoverPreservesUnflushedChanges() throws IOException {
     assumeTrue(
         ShellRunner.attempt(mount, "getfattr -n user." + MountProcessId.ATTRIBUTE + " .").status()
@@ -159,7 +159,7 @@ final class MetadataWriteBackMountTest {
   }
 
   @Test
-  @Requires(Prerequisite.ATTR)
+  @RequiresTestPrerequisite(TestPrerequisite.ATTR)
   void crashNeitherLosesNorDuplicatesChanges() throws IOException {
     assumeTrue(
         ShellRunner.attempt(mount, "getfattr -n user." + MountProcessId.ATTRIBUTE + " .").status()
@@ -184,7 +184,7 @@ final class MetadataWriteBackMountTest {
 
     for (int i = Integer.getInteger("kills", 1); i >= 0; i--) {
       int before = rounds.get();
-      Eventually.holds(
+      TestConditionPoller.holds(
           "the work gets on", LIMIT, () -> rounds.get() > before + 50 || work.isDone());
       if (i > 0) {
         ProcessHandle.of(MountProcessId.of(mount).pid()).orElseThrow().destroyForcibly();
@@ -198,7 +198,7 @@ final class MetadataWriteBackMountTest {
   }
 
   @Test
-  @Requires(Prerequisite.ACL)
+  @RequiresTestPrerequisite(TestPrerequisite.ACL)
   void rootDirectoryAclIsEnforced() {
     String listCommand =
         "cd %s && setpriv --reuid 1234 --regid 1234 --clear-groups ls".formatted(mount);

@@ -9,8 +9,8 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.client.TroupeWatch;
 import io.troupe.gateway.watch.FileChange;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,7 +123,7 @@ final class MountFeaturesTest {
 
       Files.createFile(volume().first().resolve("verb/new"));
 
-      Eventually.holds("it tells", LIMIT, () -> watch.output().contains("\"cursor\""));
+      TestConditionPoller.holds("it tells", LIMIT, () -> watch.output().contains("\"cursor\""));
       assertThat(watch.output())
           .contains("\"kind\":\"created\"", "\"path\":\"" + directory + "/new\"");
     }

@@ -4,8 +4,8 @@ import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,7 +99,8 @@ final class MrcMasterCrashTest {
       assertThat(master).as(outputs()).isNotNegative();
       if (round == 0) {
         mrcs.get(master).crash();
-        Eventually.holds("a crash notice", LIMIT, () -> outputs().contains("event=crash-notice"));
+        TestConditionPoller.holds(
+            "a crash notice", LIMIT, () -> outputs().contains("event=crash-notice"));
       } else {
         mrcs.get(master).kill();
       }
@@ -124,7 +125,8 @@ final class MrcMasterCrashTest {
       mrcs.set(i, mrc(TEST_JVM, i));
     }
 
-    Eventually.holds("the volume", LIMIT, () -> ShellRunner.attempt(mount, "ls").status() == 0);
+    TestConditionPoller.holds(
+        "the volume", LIMIT, () -> ShellRunner.attempt(mount, "ls").status() == 0);
     application.verify();
   }
 }

@@ -4,10 +4,10 @@ import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -52,7 +52,7 @@ final class MultiProcessClusterTest {
   }
 
   @Test
-  @Requires(Prerequisite.ATTR)
+  @RequiresTestPrerequisite(TestPrerequisite.ATTR)
   void survivesTheDeathOfEachProcess() throws IOException {
     int port = FreePortFinder.find();
     String seed = "127.0.0.1:" + port;
@@ -97,19 +97,19 @@ final class MultiProcessClusterTest {
     assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(60));
     ShellRunner.run(mount, "mkdir goes && mv goes on && ls -l on && rmdir on");
     node(TEST_JVM, "osd1", "osd", 0, "--seed", seed);
-    Eventually.holds(
+    TestConditionPoller.holds(
         "all can be read", LIMIT, () -> ShellRunner.attempt(mount, "md5sum -c sums").status() == 0);
 
     // Kill the DIR and MRC node: all synced data survives its restart.
     head.kill();
     node(TEST_JVM, "head", "dir,mrc", port);
-    Eventually.holds(
+    TestConditionPoller.holds(
         "all can be read", LIMIT, () -> ShellRunner.attempt(mount, "md5sum -c sums").status() == 0);
 
     // Kill the gateway: its restart replaces the mount.
     gateway.kill();
     node(OWN_PROCESS, "gw", "gateway", 0, asGateway);
-    Eventually.holds(
+    TestConditionPoller.holds(
         "all can be read", LIMIT, () -> ShellRunner.attempt(mount, "md5sum -c sums").status() == 0);
   }
 
@@ -130,7 +130,7 @@ final class MultiProcessClusterTest {
     running.add(mounted);
 
     initial.kill();
-    Eventually.holds(
+    TestConditionPoller.holds(
         "it has found the other one",
         LIMIT,
         () -> mounted.output().contains("gateway=" + seed + " event=used-instead"));
@@ -169,13 +169,13 @@ final class MultiProcessClusterTest {
       head.kill();
       node(TEST_JVM, "head", "dir,mrc", port, quick);
       ShellRunner.run(mount, "rm late closed");
-      Eventually.holds("one is gone", LIMIT, () -> storedMiB("osd1") < 22);
+      TestConditionPoller.holds("one is gone", LIMIT, () -> storedMiB("osd1") < 22);
 
       ShellRunner.run(dir, "echo 3 > /proc/sys/vm/drop_caches");
       assertThat(early.readAllBytes()).isEqualTo(earlyBytes);
       assertThat(late.readAllBytes()).isEqualTo(lateBytes);
       assertThat(storedMiB("osd1")).isGreaterThanOrEqualTo(14);
     }
-    Eventually.holds("all are gone", LIMIT, () -> storedMiB("osd1") < 7);
+    TestConditionPoller.holds("all are gone", LIMIT, () -> storedMiB("osd1") < 7);
   }
 }

@@ -11,7 +11,7 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -111,14 +111,14 @@ final class MultiTenantClusterFixture implements AutoCloseable {
   /** Runs a subcommand that must print the marker, and returns its output. */
   String output(String mark, String commandLine) throws IOException {
     try (TroupeProcess command = cluster.start(mark, commandLine + " --node " + cluster.head())) {
-      Eventually.holds("it has ended", LIMIT, () -> !command.isAlive());
+      TestConditionPoller.holds("it has ended", LIMIT, () -> !command.isAlive());
       command.terminate();
       return command.output();
     }
   }
 
   static void assertLoggedOnce(TroupeProcess node, String cause) {
-    Eventually.holds(cause, LIMIT, () -> node.output().contains(cause));
+    TestConditionPoller.holds(cause, LIMIT, () -> node.output().contains(cause));
     assertThat(node.output()).containsOnlyOnce(cause).doesNotContain("\tat ");
   }
 

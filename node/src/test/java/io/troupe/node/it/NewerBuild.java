@@ -55,10 +55,10 @@ final class NewerBuild {
         "        Build.class, DirServiceCommand.Beat.class);");
     b.patch(
         ACTORS + "fs/Attributes.java",
-        "    @Added List<Long> trees) {",
+        "    @AddedInLaterRelease List<Long> trees) {",
         """
-            @Added List<Long> trees,
-            @Added String color) {
+            @AddedInLaterRelease List<Long> trees,
+            @AddedInLaterRelease String color) {
           public Attributes(
               long inode, int mode, int nlink, int uid, int gid, int rdev, long sizeBytes,
               int truncateEpoch, FileTime atime, FileTime mtime, FileTime ctime,
@@ -98,8 +98,8 @@ final class NewerBuild {
         """);
     b.patch(
         SHARDING + "directory/ClusterCatalogState.java",
-        "    @Added List<NodeId> draining)",
-        "    @Added List<NodeId> draining,\n    @Added String motto)");
+        "    @AddedInLaterRelease List<NodeId> draining)",
+        "    @AddedInLaterRelease List<NodeId> draining,\n    @AddedInLaterRelease String motto)");
     b.patch(
         SHARDING + "directory/ClusterCatalogState.java",
         "  public ClusterCatalogState {",

@@ -1,6 +1,6 @@
 package io.troupe.node.it;
 
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ enum NodeLaunchMode {
 
   /** Starts {@code troupe ARGS} and returns once a line with the mark was printed. */
   TroupeProcess start(String readyMark, List<String> args) throws IOException {
-    return this == TEST_JVM && !SuiteLength.isFull()
+    return this == TEST_JVM && !TestSizeSelector.isFull()
         ? TroupeProcess.startInJvm(readyMark, args)
         : TroupeProcess.start(readyMark, args);
   }

@@ -10,8 +10,8 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ final class OsdRestartTest {
         AtomicInteger written = new AtomicInteger();
         CompletableFuture<Void> writing =
             CompletableFuture.runAsync(() -> write(file, written), Thread::startVirtualThread);
-        Eventually.holds("some blocks", LIMIT, () -> written.get() > BLOCKS / 2);
+        TestConditionPoller.holds("some blocks", LIMIT, () -> written.get() > BLOCKS / 2);
         osd.kill();
         try (TroupeProcess again = node(TEST_JVM, "osd", "--port", "0", "--seed", address)) {
           writing.get(LIMIT.toSeconds(), TimeUnit.SECONDS);

@@ -3,11 +3,11 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.fuse.takeover.MountProcessId;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * runtime is available to them.
  */
 @RequiresMount
-@Requires(Prerequisite.DPKG)
+@RequiresTestPrerequisite(TestPrerequisite.DPKG)
 @LongTest
 final class PackagesTest {
   /** The jar from an earlier {@code mvn package}. The test is skipped if it is not given. */
@@ -51,14 +51,17 @@ final class PackagesTest {
         Path.of("."),
         "%s TROUPE_CACHE=no %s src/dist/package '%s' '%s'"
             .formatted(
-                JDK, SuiteLength.isFull() ? "" : "TROUPE_RUNTIME=no", JAR, dir.resolve("packages")),
+                JDK,
+                TestSizeSelector.isFull() ? "" : "TROUPE_RUNTIME=no",
+                JAR,
+                dir.resolve("packages")),
         PACKAGING_SECONDS);
   }
 
   /** Returns the command prefix that sets the environment of a package user. */
   private String environment() {
     return "env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin XDG_CONFIG_HOME=%s %s"
-        .formatted(dir.resolve("config"), SuiteLength.isFull() ? "" : JDK + " ");
+        .formatted(dir.resolve("config"), TestSizeSelector.isFull() ? "" : JDK + " ");
   }
 
   @AfterEach
@@ -162,7 +165,7 @@ final class PackagesTest {
     assertThat(ShellRunner.run(dir, "cat mount/a")).isEqualTo("kept");
 
     ShellRunner.run(dir, "umount " + mount);
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the mount process exits", Duration.ofSeconds(30), () -> last.info().command().isEmpty());
   }
 
@@ -182,7 +185,7 @@ final class PackagesTest {
   }
 
   private static void awaitMountProcessExit(String source) {
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the process of the mount ends",
         Duration.ofSeconds(30),
         () ->

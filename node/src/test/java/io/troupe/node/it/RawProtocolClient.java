@@ -14,18 +14,18 @@ import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
-import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.rpc.ClientConnectionContext;
+import io.troupe.gateway.rpc.ClientConnectionDependencies;
 import io.troupe.gateway.rpc.ClientRequestRouter;
 import io.troupe.gateway.rpc.RemoteRpcClient;
 import io.troupe.gateway.rpc.SeedAddresses;
 import io.troupe.node.config.ConfigurationLoader;
-import io.troupe.sharding.LatestClusterView;
+import io.troupe.sharding.LatestClusterViewHolder;
 import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.security.ArteryTlsProvider;
 import io.troupe.sharding.security.LocalNodeKeyLocator;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
@@ -63,11 +63,12 @@ final class RawProtocolClient implements AutoCloseable {
             SpawnProtocol.create(),
             NodeAddresses.SYSTEM,
             ArteryTlsProvider.setup(config, tlsContext));
-    LatestClusterView view = new LatestClusterView();
+    LatestClusterViewHolder view = new LatestClusterViewHolder();
     port =
         new RemoteRpcClient(
             new ClientRequestRouter(
-                new ClientConnectionContext.WithActorSystem(system, system.settings().config()),
+                new ClientConnectionDependencies.WithActorSystem(
+                    system, system.settings().config()),
                 view::get,
                 new SeedAddresses(node)),
             view,
@@ -75,8 +76,8 @@ final class RawProtocolClient implements AutoCloseable {
             LIMIT,
             LIMIT,
             LIMIT);
-    streams = ObjectStreamClient.start(StreamSettings.of(system));
-    Eventually.holds(
+    streams = ObjectStreamClient.start(ObjectStreamSettings.of(system));
+    TestConditionPoller.holds(
         "it knows the cluster",
         LIMIT.multipliedBy(4),
         () -> !get(port.refresh()).services().isEmpty());
@@ -111,7 +112,7 @@ final class RawProtocolClient implements AutoCloseable {
   private static <T> Result<T> retryUntilAnswered(
       Supplier<CompletionStage<Result<T>>> ask, Errno retriedErrno) {
     List<Result<T>> answers = new ArrayList<>();
-    Eventually.holds(
+    TestConditionPoller.holds(
         "it is answered",
         LIMIT.multipliedBy(4),
         () ->

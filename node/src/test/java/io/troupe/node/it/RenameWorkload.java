@@ -2,7 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -76,7 +76,7 @@ final class RenameWorkload {
     try {
       workloadThrottle.atFullSpeed(
           () ->
-              Eventually.holds(
+              TestConditionPoller.holds(
                   more + " rounds",
                   limit,
                   () -> done.get() >= target || completion.isCompletedExceptionally()));

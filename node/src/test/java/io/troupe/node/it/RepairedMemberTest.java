@@ -7,13 +7,13 @@ import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
-import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.GroupMemberStorageLifecycle;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.tool.Repair;
 import io.troupe.lsm.tool.RepairReport;
 import io.troupe.node.runtime.NodeRuntime;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ final class RepairedMemberTest {
     List<NodeRuntime> running = new ArrayList<>();
     try {
       ReleasedDataTest.startThree(dir, Map.of(), running);
-      Eventually.holds(
+      TestConditionPoller.holds(
           "all partitions to have it again",
           LIMIT,
           () -> {
@@ -78,10 +78,11 @@ final class RepairedMemberTest {
     }
 
     try (Store store = Store.open(repaired.resolve("lsm"), StoreOptions.small())) {
-      ReplicationGroupStore groups = ReplicationGroupStore.of(store);
-      assertThat(GroupMemberStorage.names(groups).keySet())
+      ReplicationGroupBackingStore groups = ReplicationGroupBackingStore.of(store);
+      assertThat(GroupMemberStorageLifecycle.names(groups).keySet())
           .hasSize(5)
-          .allSatisfy(group -> assertThat(GroupMemberStorage.member(groups, group)).isPresent());
+          .allSatisfy(
+              group -> assertThat(GroupMemberStorageLifecycle.member(groups, group)).isPresent());
       assertThat(store.losses("group.")).isEmpty();
     }
   }

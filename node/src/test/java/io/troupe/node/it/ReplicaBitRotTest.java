@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -68,9 +68,9 @@ final class ReplicaBitRotTest {
         get(file.write(ByteBuffer.wrap(content), 0));
         file.close();
       }
-      Eventually.holds(
+      TestConditionPoller.holds(
           "three copies", LIMIT, () -> replicasMatch() && storedBytes(0) >= content.length);
-      Eventually.holds(
+      TestConditionPoller.holds(
           "somebody has looked at all copies",
           LIMIT,
           () -> osds.stream().anyMatch(o -> maxScrubbedBytes(o) >= content.length));
@@ -87,7 +87,7 @@ final class ReplicaBitRotTest {
 
         read(readers, content);
       }
-      Eventually.holds("equal copies", LIMIT, this::replicasMatch);
+      TestConditionPoller.holds("equal copies", LIMIT, this::replicasMatch);
       readSegments(0).forEach((segment, bytes) -> assertThat(bytes).isEqualTo(before.get(segment)));
       assertThat(osds).anyMatch(o -> o.output().contains("event=mended file="));
       assertThat(osds).noneMatch(o -> o.output().contains("event=damaged"));
@@ -95,7 +95,7 @@ final class ReplicaBitRotTest {
       damage(1);
       // A check skips a replica that answers late, and says so.
       List<String> reports = new ArrayList<>();
-      Eventually.holds(
+      TestConditionPoller.holds(
           "a check of all replicas",
           LIMIT,
           () -> {
@@ -134,7 +134,7 @@ final class ReplicaBitRotTest {
   /** Reads until an OSD other than the master has served a read, and returns its index. */
   private int readUntilFollowerServes(List<TroupeFile> readers, byte[] content) {
     int[] follower = {-1};
-    Eventually.holds(
+    TestConditionPoller.holds(
         "an OSD reads for another",
         LIMIT,
         () -> {

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +41,7 @@ final class ReplicaSetMasterTransferTest {
       try (TroupeClient troupe = cluster.connect()) {
         TroupeVolume volume = troupe.openVolume("safe").toCompletableFuture().join();
         SyncedWriteWorkload application = new SyncedWriteWorkload(volume);
-        Eventually.holds(
+        TestConditionPoller.holds(
             "each serves one set",
             LIMIT,
             () -> osds.stream().allMatch(o -> currentMasterships(o) == 1));
@@ -59,7 +59,7 @@ final class ReplicaSetMasterTransferTest {
         TroupeProcess back = cluster.osd(TEST_JVM, osds.indexOf(first));
         osds.add(back);
         try {
-          Eventually.holds(
+          TestConditionPoller.holds(
               "the restarted OSD serves a set",
               LIMIT,
               () -> currentMasterships(back) == 1 || application.hasEnded());
@@ -85,11 +85,11 @@ final class ReplicaSetMasterTransferTest {
       }
     }
     long allMib = (long) DELETED_FILES * FILE_MIB;
-    Eventually.holds("the OSD has the files", LIMIT, () -> storedMib() >= allMib);
+    TestConditionPoller.holds("the OSD has the files", LIMIT, () -> storedMib() >= allMib);
     for (int i = 0; i < DELETED_FILES; i++) {
       volume.delete("/deleted" + i).toCompletableFuture().join();
     }
-    Eventually.holds("their space is free", LIMIT, () -> storedMib() < FILE_MIB);
+    TestConditionPoller.holds("their space is free", LIMIT, () -> storedMib() < FILE_MIB);
   }
 
   private long storedMib() {

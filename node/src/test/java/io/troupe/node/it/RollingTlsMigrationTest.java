@@ -3,8 +3,8 @@ package io.troupe.node.it;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,7 +85,7 @@ final class RollingTlsMigrationTest {
   private void awaitProgress(Process writer) throws IOException {
     for (int files = 0; files < 2; files++) {
       Files.deleteIfExists(dir.resolve("done"));
-      Eventually.holds(
+      TestConditionPoller.holds(
           "the writer goes on",
           Duration.ofMinutes(2),
           () -> Files.exists(dir.resolve("done")) || !writer.isAlive());

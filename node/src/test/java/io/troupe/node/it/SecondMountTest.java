@@ -8,8 +8,8 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -105,7 +105,7 @@ final class SecondMountTest {
 
       sleeper.freeze();
       try {
-        Eventually.holds(
+        TestConditionPoller.holds(
             "the cluster gives it up", Duration.ofSeconds(60), () -> hasEvictedClient(cluster));
       } finally {
         sleeper.resume(); // otherwise closing the file would hang

@@ -7,7 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.gateway.client.TroupeClient;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -90,7 +90,7 @@ final class SecuredClusterFixture implements AutoCloseable {
         ConfigFactory.parseMap(
             Map.of(TlsKeyFile.KEY, key.toString(), "troupe.gateway.metadata-timeout", "10s"));
     List<TroupeClient> made = new ArrayList<>();
-    Eventually.holds(
+    TestConditionPoller.holds(
         "connected", Duration.ofMinutes(2), () -> made.add(TroupeClient.connect(head, config)));
     return made.getFirst();
   }

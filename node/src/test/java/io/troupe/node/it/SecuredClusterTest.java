@@ -16,8 +16,8 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.keys.CertificateAuthority;
 import io.troupe.node.keys.ClusterKeyFixture;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,7 +145,7 @@ final class SecuredClusterTest {
 
         Instant killed = Instant.now();
         for (Path file : List.of(key, dir.resolve("osd/key.pem"), dir.resolve("b/key.pem"))) {
-          Eventually.holds(
+          TestConditionPoller.holds(
               file + " is renewed",
               LIMIT,
               () ->

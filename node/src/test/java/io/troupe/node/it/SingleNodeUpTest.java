@@ -3,8 +3,8 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -130,7 +130,7 @@ final class SingleNodeUpTest {
   }
 
   @Test
-  @Requires({Prerequisite.GIT, Prerequisite.SQLITE})
+  @RequiresTestPrerequisite({TestPrerequisite.GIT, TestPrerequisite.SQLITE})
   void supportsGitAndSqlite() throws IOException {
     try (TroupeProcess p = up()) {
       ShellRunner.run(

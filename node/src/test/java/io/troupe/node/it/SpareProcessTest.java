@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.node.cli.TroupeCommand;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the spare process of one mount through a crash, its own death, a remount and the end. */
 @RequiresMount
-@Requires(Prerequisite.ATTR)
+@RequiresTestPrerequisite(TestPrerequisite.ATTR)
 @LongTest
 final class SpareProcessTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
@@ -46,11 +46,11 @@ final class SpareProcessTest {
         awaitExit(killed);
         ProcessHandle spare = awaitSpare(mount);
         String ready = "pid=" + spare.pid() + " event=spare-process-ready";
-        Eventually.holds(
+        TestConditionPoller.holds(
             "the spare is ready", LIMIT, () -> volume.process(mount).output().contains(ready));
         file.write(UTF_8.encode("before "));
         server(mount).destroyForcibly();
-        Eventually.holds("the spare serves", LIMIT, () -> server(mount).equals(spare));
+        TestConditionPoller.holds("the spare serves", LIMIT, () -> server(mount).equals(spare));
 
         try (FileChannel other = FileChannel.open(volume.first().resolve("f"))) {
           assertThat(other.tryLock(0, 1, true)).as("the inherited lock excludes others").isNull();
@@ -77,7 +77,7 @@ final class SpareProcessTest {
 
   private static ProcessHandle awaitSpare(Path mount) throws IOException {
     ProcessHandle server = server(mount);
-    Eventually.holds("a spare runs", LIMIT, () -> spareOf(server).isPresent());
+    TestConditionPoller.holds("a spare runs", LIMIT, () -> spareOf(server).isPresent());
     return spareOf(server).orElseThrow();
   }
 
@@ -91,6 +91,7 @@ final class SpareProcessTest {
   }
 
   private static void awaitExit(ProcessHandle process) {
-    Eventually.holds("the spare has exited", LIMIT, () -> process.info().command().isEmpty());
+    TestConditionPoller.holds(
+        "the spare has exited", LIMIT, () -> process.info().command().isEmpty());
   }
 }

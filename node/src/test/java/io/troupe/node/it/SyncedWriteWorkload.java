@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -105,7 +105,7 @@ final class SyncedWriteWorkload {
     int from = writes.get();
     workloadThrottle.atFullSpeed(
         () ->
-            Eventually.holds(
+            TestConditionPoller.holds(
                 more + " writes", LIMIT, () -> writes.get() >= from + more || hasEnded()));
     assertThat(hasEnded()).as("the application ended").isFalse();
   }

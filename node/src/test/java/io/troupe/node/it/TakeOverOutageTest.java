@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.fuse.takeover.MountProcessId;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A mount that covers its own home directory and configuration dies together with its node. */
 @RequiresMount
-@Requires(Prerequisite.ATTR)
+@RequiresTestPrerequisite(TestPrerequisite.ATTR)
 @LongTest
 @Timeout(600)
 final class TakeOverOutageTest {
@@ -72,7 +72,7 @@ final class TakeOverOutageTest {
       try {
         writer.getOutputStream().write('x');
         writer.getOutputStream().flush();
-        Eventually.holds(
+        TestConditionPoller.holds(
             "the write has returned",
             Duration.ofMinutes(1),
             () -> mount.resolve("f").toFile().length() == 1);
@@ -86,7 +86,7 @@ final class TakeOverOutageTest {
             .isZero();
 
         try (TroupeProcess _ = TroupeProcess.start("Stop with", up)) {
-          Eventually.holds(
+          TestConditionPoller.holds(
               "the mount is served",
               Duration.ofMinutes(3),
               () -> mount.resolve("d").toFile().mkdir());

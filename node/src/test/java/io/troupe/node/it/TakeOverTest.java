@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.node.cli.TroupeCommand;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -41,10 +41,15 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @RequiresMount
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
-@Requires({Prerequisite.ATTR, Prerequisite.FIO, Prerequisite.GIT, Prerequisite.SQLITE})
+@RequiresTestPrerequisite({
+  TestPrerequisite.ATTR,
+  TestPrerequisite.FIO,
+  TestPrerequisite.GIT,
+  TestPrerequisite.SQLITE
+})
 @LongTest
 final class TakeOverTest {
-  private static final int KILLS = Integer.getInteger("kills", SuiteLength.of(1, 2));
+  private static final int KILLS = Integer.getInteger("kills", TestSizeSelector.of(1, 2));
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   /** Shell commands that run in a loop with the counter {@code $n}, and must never fail. */
@@ -95,7 +100,7 @@ final class TakeOverTest {
     MountProcessId before = MountProcessId.of(mount);
     long killed = System.nanoTime();
     assertThat(ProcessHandle.of(before.pid()).orElseThrow().destroyForcibly()).isTrue();
-    Eventually.holds(
+    TestConditionPoller.holds(
         "another process serves", LIMIT, () -> !MountProcessId.of(mount).equals(before));
     return Duration.ofNanos(System.nanoTime() - killed);
   }
@@ -147,7 +152,7 @@ final class TakeOverTest {
       ProcessHandle supervisor = first.children().findAny().orElseThrow();
 
       first.destroyForcibly();
-      Eventually.holds(
+      TestConditionPoller.holds(
           "the next one starts", LIMIT, () -> supervisor.children().findAny().isPresent());
       supervisor.children().forEach(ProcessHandle::destroyForcibly);
 
@@ -196,7 +201,7 @@ final class TakeOverTest {
 
     supervisor.destroyForcibly();
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "another supervisor runs",
         LIMIT,
         () -> server.children().anyMatch(c -> !c.equals(supervisor)));
@@ -221,7 +226,7 @@ final class TakeOverTest {
   private void awaitProgress(Map<String, Process> programs) throws IOException {
     for (Map.Entry<String, Process> p : programs.entrySet()) {
       int before = rounds(p.getKey());
-      Eventually.holds(
+      TestConditionPoller.holds(
           p.getKey() + " gets on",
           LIMIT,
           () -> rounds(p.getKey()) > before || !p.getValue().isAlive());

@@ -3,7 +3,7 @@ package io.troupe.node.it;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -233,7 +233,7 @@ final class TroupeProcess implements AutoCloseable {
    */
   void freeze() {
     signal(19);
-    Eventually.holds("it stands still", Duration.ofSeconds(STOP_SECONDS), this::isFrozen);
+    TestConditionPoller.holds("it stands still", Duration.ofSeconds(STOP_SECONDS), this::isFrozen);
   }
 
   private boolean isFrozen() throws IOException {

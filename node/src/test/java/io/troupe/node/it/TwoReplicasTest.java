@@ -10,8 +10,8 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -77,7 +77,7 @@ final class TwoReplicasTest {
         second.kill();
         write(volume);
         NodeId lost = id(second);
-        Eventually.holds(
+        TestConditionPoller.holds(
             "the OSD to be offline", LIMIT, () -> !get(troupe.status()).isOnline(lost));
         get(troupe.giveUpNode(lost));
         awaitHealthy(troupe, 2);
@@ -104,7 +104,7 @@ final class TwoReplicasTest {
   }
 
   private static void awaitHealthy(TroupeClient troupe, int voters) {
-    Eventually.holds(
+    TestConditionPoller.holds(
         voters + " complete voters in each set",
         LIMIT,
         () -> {

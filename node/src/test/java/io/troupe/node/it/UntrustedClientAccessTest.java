@@ -24,9 +24,9 @@ import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.sharding.NodeAddresses;
-import io.troupe.testkit.Eventually;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -74,7 +74,7 @@ final class UntrustedClientAccessTest {
   }
 
   @Test
-  @Requires(Prerequisite.ACL)
+  @RequiresTestPrerequisite(TestPrerequisite.ACL)
   void aMountShowsItsDirectoryToItsUsers() {
     assertThat(ShellRunner.run(mount, "cat hello")).isEqualTo(MultiTenantClusterFixture.HELLO);
     assertThat(
@@ -284,7 +284,7 @@ final class UntrustedClientAccessTest {
       socket.connect(NodeAddresses.socket(multiTenantClusterFixture.cluster.head()));
       socket.setSoTimeout((int) MultiTenantClusterFixture.LIMIT.toMillis());
       socket.getOutputStream().write("AKKA\1".getBytes(StandardCharsets.US_ASCII));
-      Eventually.holds(
+      TestConditionPoller.holds(
           "it is refused",
           MultiTenantClusterFixture.LIMIT,
           () -> multiTenantClusterFixture.head.output().contains("client team has sent"));
@@ -349,7 +349,7 @@ final class UntrustedClientAccessTest {
 
     ShellRunner.run(mount, ALICE + "mv small/large moved-out");
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "there is room again",
         MultiTenantClusterFixture.LIMIT,
         () -> ShellRunner.attempt(mount, ALICE + "cp small/before small/3").status() == 0);

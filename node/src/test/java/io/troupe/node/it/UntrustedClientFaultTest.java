@@ -15,11 +15,11 @@ import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestPrerequisite;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -50,7 +50,7 @@ final class UntrustedClientFaultTest {
   void sixteenWritersOnFourMountsGetTheirQuotaAndNoMore() throws IOException {
     try (MultiTenantClusterFixture multiTenantClusterFixture = new MultiTenantClusterFixture(dir)) {
       Path key = multiTenantClusterFixture.key("team", "--volume home");
-      int quotaMib = SuiteLength.of(100, 400);
+      int quotaMib = TestSizeSelector.of(100, 400);
       multiTenantClusterFixture.output(
           "has", "quota set home --user 0 --bytes " + quotaMib + "MiB --files 500");
       for (int i = 0; i < 4; i++) {
@@ -100,7 +100,7 @@ final class UntrustedClientFaultTest {
         assertThat(isLocked(other.resolve("open"))).isTrue();
 
         sleeper.freeze();
-        Eventually.holds(
+        TestConditionPoller.holds(
             "it is given up",
             MultiTenantClusterFixture.LIMIT,
             () -> !isLocked(other.resolve("open")));
@@ -149,7 +149,7 @@ final class UntrustedClientFaultTest {
           multiTenantClusterFixture.home.setAttributes(
               "/a/hello", AttributeChange.NONE.withMode(0600)));
 
-      Eventually.holds(
+      TestConditionPoller.holds(
           "it is out",
           Duration.ofMinutes(1),
           () ->
@@ -167,7 +167,7 @@ final class UntrustedClientFaultTest {
   }
 
   @Test
-  @Requires(Prerequisite.FAKETIME)
+  @RequiresTestPrerequisite(TestPrerequisite.FAKETIME)
   void osdWithClockSkewRejectsCapabilities() throws IOException {
     try (MultiTenantClusterFixture multiTenantClusterFixture = new MultiTenantClusterFixture(dir)) {
       Path key = multiTenantClusterFixture.key("team", "--volume home:/a");

@@ -10,9 +10,9 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.TestConditionPoller;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -140,7 +140,8 @@ final class UpgradeTest {
     void await(int more) {
       int target = done.get() + more;
       workloadThrottle.atFullSpeed(
-          () -> Eventually.holds("work", LIMIT, () -> done.get() >= target || end.isDone()));
+          () ->
+              TestConditionPoller.holds("work", LIMIT, () -> done.get() >= target || end.isDone()));
       assertThat(end).isNotCompletedExceptionally();
     }
 
@@ -155,7 +156,7 @@ final class UpgradeTest {
 
   /** Whether the upgrade begins with the oldest node, which is the harder case. */
   static List<Boolean> orders() {
-    return SuiteLength.isFull() ? List.of(true, false) : List.of(true);
+    return TestSizeSelector.isFull() ? List.of(true, false) : List.of(true);
   }
 
   @ParameterizedTest
@@ -195,7 +196,7 @@ final class UpgradeTest {
     gateway.terminate();
     node(Optional.of(newer), "gateway", 0, "gateway");
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the new message", LIMIT, () -> outputs().contains("event=new-message motto=onward"));
     assertThat(outputs()).doesNotContain("SerializationException").doesNotContain("ERROR");
     assertThatThrownBy(() -> node(Optional.empty(), "late", 0, "osd"))

@@ -1,6 +1,6 @@
 package io.troupe.node.it;
 
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.TestSizeSelector;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
@@ -19,7 +19,7 @@ final class WorkloadThrottle {
 
   /** The application calls this between its steps. */
   void step() {
-    if (!SuiteLength.isFull() && !isAwaited && System.nanoTime() - fastUntilNanos > 0) {
+    if (!TestSizeSelector.isFull() && !isAwaited && System.nanoTime() - fastUntilNanos > 0) {
       LockSupport.parkNanos(PAUSE.toNanos());
     }
   }

@@ -3,7 +3,7 @@ package io.troupe.node.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.ByteStreamTransport;
 import io.troupe.actors.security.CertificateSubject;
@@ -11,7 +11,7 @@ import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.sharding.link.DirectPeerLinkPool;
 import io.troupe.sharding.link.PeerLinkCredentials;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -52,7 +52,7 @@ final class EncryptedPeerLinkTest {
 
   @Test
   void deliversAMessage() throws Exception {
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the link opens",
         Duration.ofSeconds(40),
         () -> {
@@ -65,7 +65,7 @@ final class EncryptedPeerLinkTest {
 
   @Test
   void refusesAnUntrustedKeyDespiteTheRightSecret() {
-    var subject = CertificateSubject.newUntrustedClient("laptop", KeyPermissions.ALL);
+    var subject = CertificateSubject.newUntrustedClient("laptop", ClientKeyPermissions.ALL);
     var key = KEYS.authority().issue(subject, Instant.now(), Duration.ofDays(1));
 
     assertThatIOException()

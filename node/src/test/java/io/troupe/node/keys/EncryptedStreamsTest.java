@@ -12,10 +12,10 @@ import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
-import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.sharding.NodeAddresses;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -57,9 +57,9 @@ final class EncryptedStreamsTest {
     CloseHelper.closeAll(open.reversed());
   }
 
-  private static StreamSettings settings(TlsContext tlsContext) {
+  private static ObjectStreamSettings settings(TlsContext tlsContext) {
     Config all = ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty());
-    return StreamSettings.of(all.getConfig("troupe.stream"), tlsContext);
+    return ObjectStreamSettings.of(all.getConfig("troupe.stream"), tlsContext);
   }
 
   private ObjectStreamClient client(TlsContext tlsContext) {
@@ -136,8 +136,9 @@ final class EncryptedStreamsTest {
         .forEach(
             length -> {
               byte[] read = new byte[length];
-              Eventually.holds("written", LIMIT, () -> writes(client, osd, length, length));
-              Eventually.holds(
+              TestConditionPoller.holds(
+                  "written", LIMIT, () -> writes(client, osd, length, length));
+              TestConditionPoller.holds(
                   "read",
                   LIMIT,
                   () -> transfers(client, osd, ObjectRequest.Kind.READ, length, read));
@@ -153,7 +154,7 @@ final class EncryptedStreamsTest {
     StreamEndpoint older = new StreamEndpoint(osd.hostId(), osd.driverDirectory(), osd.udp());
     ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));
 
-    Eventually.holds("written", LIMIT, () -> writes(client, older, 1, 4096));
+    TestConditionPoller.holds("written", LIMIT, () -> writes(client, older, 1, 4096));
   }
 
   @Test
@@ -164,7 +165,7 @@ final class EncryptedStreamsTest {
     StreamEndpoint osd = server.endpoint().withHostId("elsewhere");
     ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));
     byte[] read = new byte[1 << 20];
-    Eventually.holds("written", LIMIT, () -> writes(client, osd, 1, read.length));
+    TestConditionPoller.holds("written", LIMIT, () -> writes(client, osd, 1, read.length));
     long before = server.sendCalls();
 
     for (int i = 0; i < 20; i++) {
@@ -178,13 +179,13 @@ final class EncryptedStreamsTest {
   void tamperedWriteIsRejectedAndClientReconnects() throws IOException {
     StreamEndpoint osd = osd(KEYS.security(SecurityMode.TLS));
     ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));
-    Eventually.holds("connected", LIMIT, () -> writes(client, osd, 0, 1));
+    TestConditionPoller.holds("connected", LIMIT, () -> writes(client, osd, 0, 1));
 
     corruptNext.set(true);
 
     assertThat(writes(client, osd, 1, 65_536)).isFalse();
     assertThat(memory.stored).doesNotContainKey(1L);
-    Eventually.holds("written again", LIMIT, () -> writes(client, osd, 1, 65_536));
+    TestConditionPoller.holds("written again", LIMIT, () -> writes(client, osd, 1, 65_536));
     assertThat(memory.stored.get(1L)).isEqualTo(content(65_536));
   }
 
@@ -203,7 +204,7 @@ final class EncryptedStreamsTest {
     TlsCredentials tlsCredentials = KEYS.client("laptop");
     TlsCredentials foreign = new ClusterKeyFixture().client("stranger");
     ObjectStreamClient member = client(TlsContext.of(SecurityMode.TLS, tlsCredentials));
-    Eventually.holds("written", LIMIT, () -> writes(member, osd, 0, 100));
+    TestConditionPoller.holds("written", LIMIT, () -> writes(member, osd, 0, 100));
 
     ofOsd.revoke(tlsCredentials.subject().orElseThrow());
 

@@ -10,7 +10,7 @@ import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.sharding.security.CertificateRenewer;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -121,12 +121,13 @@ final class KeyFileTest {
     CertificateRenewer certificateRenewer =
         CertificateRenewer.start(tlsContext, file, h -> Optional.of(renewed));
     try (certificateRenewer) {
-      Eventually.holds(
+      TestConditionPoller.holds(
           "it is used", Duration.ofMinutes(1), () -> tlsContext.key().equals(Optional.of(renewed)));
 
       Files.createDirectory(dir.resolve("later"));
 
-      Eventually.holds("it is stored", Duration.ofMinutes(1), () -> file.read().equals(renewed));
+      TestConditionPoller.holds(
+          "it is stored", Duration.ofMinutes(1), () -> file.read().equals(renewed));
     }
   }
 

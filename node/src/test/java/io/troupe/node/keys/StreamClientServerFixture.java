@@ -11,7 +11,7 @@ import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
-import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.node.config.ConfigurationLoader;
 import java.time.Duration;
 import java.util.Map;
@@ -33,8 +33,8 @@ final class StreamClientServerFixture implements AutoCloseable {
                 "request-timeout=30s, silence=30s, send-timeout=30s, connect-timeout="
                     + connectTimeout.toMillis())
             .withFallback(all.getConfig("troupe.stream"));
-    StreamSettings settings =
-        StreamSettings.of(
+    ObjectStreamSettings settings =
+        ObjectStreamSettings.of(
             config,
             mode == SecurityMode.NONE ? TlsContext.NONE : new ClusterKeyFixture().security(mode));
     server = ObjectStreamServer.start(settings, "127.0.0.1", new InMemoryOsd());

@@ -11,8 +11,8 @@ import ch.qos.logback.core.read.ListAppender;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.sharding.NodeAddresses;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LogbackLoggers;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -48,7 +48,7 @@ final class StreamsBehindNatTest {
     StreamClientServerFixture pair = pair(mode);
     StreamEndpoint osd = behindNat(pair, type -> type != HDR_TYPE_RSP_SETUP, _ -> true);
 
-    Eventually.holds("copied", LIMIT, () -> pair.writesAndReads(osd, 1));
+    TestConditionPoller.holds("copied", LIMIT, () -> pair.writesAndReads(osd, 1));
   }
 
   @Test
@@ -69,7 +69,8 @@ final class StreamsBehindNatTest {
   void anOlderClientIsServedWithoutNat() {
     StreamClientServerFixture pair = pair(SecurityMode.NONE);
 
-    Eventually.holds("copied", LIMIT, () -> pair.writesAndReads(older(pair.endpoint()), 1));
+    TestConditionPoller.holds(
+        "copied", LIMIT, () -> pair.writesAndReads(older(pair.endpoint()), 1));
   }
 
   private static StreamEndpoint older(StreamEndpoint osd) {
@@ -81,7 +82,7 @@ final class StreamsBehindNatTest {
     StreamClientServerFixture pair =
         new StreamClientServerFixture(SecurityMode.NONE, Duration.ofSeconds(4));
     open.add(pair);
-    Eventually.holds("warmed up", LIMIT, () -> pair.writesAndReads(pair.endpoint(), 1));
+    TestConditionPoller.holds("warmed up", LIMIT, () -> pair.writesAndReads(pair.endpoint(), 1));
     StreamEndpoint noRequests = behindNat(pair, _ -> false, _ -> true);
     StreamEndpoint noReplies = behindNat(pair, _ -> true, _ -> false);
     StreamEndpoint older = older(behindNat(pair, _ -> true, _ -> true));
@@ -112,7 +113,7 @@ final class StreamsBehindNatTest {
   private static String awaitWarning(List<ILoggingEvent> log, StreamEndpoint osd) {
     String start = "event=osd-unreachable osd=" + osd.udp() + " ";
     List<String> found = new ArrayList<>();
-    Eventually.holds(
+    TestConditionPoller.holds(
         start,
         LIMIT,
         () ->

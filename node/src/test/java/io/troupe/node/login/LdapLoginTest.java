@@ -3,8 +3,8 @@ package io.troupe.node.login;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Requires(Prerequisite.SLAPD)
+@RequiresTestPrerequisite(TestPrerequisite.SLAPD)
 final class LdapLoginTest {
   private static final String WRONG_CREDENTIALS = "wrong user name or password";
   private static final String UNAVAILABLE = "cannot verify logins";

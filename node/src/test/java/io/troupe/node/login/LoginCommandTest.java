@@ -14,8 +14,8 @@ import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.node.cli.TroupeCommand;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.keys.ClusterKeyFixture;
+import io.troupe.node.keys.LoginConnectionString;
 import io.troupe.node.keys.LoginRequestHandler;
-import io.troupe.node.keys.LoginString;
 import io.troupe.sharding.security.LocalNodeKeyLocator;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -169,8 +169,9 @@ final class LoginCommandTest {
 
   @Test
   void sendsNoCredentialToAnotherCluster() {
-    LoginString other =
-        new LoginString(LoginServerFixture.NODE, server.loginString().port(), "0".repeat(64));
+    LoginConnectionString other =
+        new LoginConnectionString(
+            LoginServerFixture.NODE, server.loginString().port(), "0".repeat(64));
 
     assertThat(run("t", "login --token - " + other.encode()))
         .startsWith("1 ")

@@ -3,7 +3,7 @@ package io.troupe.node.login;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.FileId;
@@ -87,7 +87,7 @@ final class LoginKeysTest {
           tlsCredentials
               .subject()
               .flatMap(CertificateSubject::grant)
-              .flatMap(KeyPermissions::users)
+              .flatMap(ClientKeyPermissions::users)
               .orElseThrow()
               .gids();
       assertThat(List.of(-2, -302, -49)).allMatch(gids::reaches);

@@ -15,9 +15,9 @@ import io.troupe.node.keys.CertificateAuthority;
 import io.troupe.node.keys.CertificateAuthorityServer;
 import io.troupe.node.keys.ClusterKeyFixture;
 import io.troupe.node.keys.IssuedKeyRegistry;
+import io.troupe.node.keys.LoginConnectionString;
 import io.troupe.node.keys.LoginKeyIssuer;
 import io.troupe.node.keys.LoginRequestHandler;
-import io.troupe.node.keys.LoginString;
 import io.troupe.sharding.security.CaMessageCodec;
 import io.troupe.sharding.security.CertificateAuthorityClient;
 import java.io.IOException;
@@ -44,7 +44,7 @@ final class LoginServerFixture implements AutoCloseable {
   private final TlsContext tlsContext;
   private final CertificateAuthorityServer loginServer;
   private final CertificateAuthorityServer caServer;
-  private final LoginString loginString;
+  private final LoginConnectionString loginString;
   private volatile Instant now = Instant.now();
 
   LoginServerFixture(String settings) throws IOException {
@@ -92,7 +92,8 @@ final class LoginServerFixture implements AutoCloseable {
             new CaRequestHandler(
                 authority, issuedKeyRegistry, clusterPeers, Duration.ofDays(1), () -> now),
             loginServer.port());
-    loginString = LoginString.decode(asOperator(CaRequestHandler.INVITE_USERS).getFirst());
+    loginString =
+        LoginConnectionString.decode(asOperator(CaRequestHandler.INVITE_USERS).getFirst());
   }
 
   /** Returns a configuration with the given settings under {@code troupe.login}. */
@@ -109,7 +110,7 @@ final class LoginServerFixture implements AutoCloseable {
     }
   }
 
-  LoginString loginString() {
+  LoginConnectionString loginString() {
     return loginString;
   }
 

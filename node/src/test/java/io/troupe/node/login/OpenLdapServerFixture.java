@@ -1,7 +1,7 @@
 package io.troupe.node.login;
 
 import io.troupe.actors.security.PemCodec;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -170,7 +170,7 @@ final class OpenLdapServerFixture implements AutoCloseable {
             "-h",
             "ldap://127.0.0.1:%d ldaps://127.0.0.1:%d".formatted(plainPort, tlsPort));
     try {
-      Eventually.holds("slapd listens", Duration.ofSeconds(30), this::listens);
+      TestConditionPoller.holds("slapd listens", Duration.ofSeconds(30), this::listens);
     } catch (AssertionError e) {
       close();
       throw new AssertionError(Files.readString(log), e);

@@ -16,7 +16,7 @@ import io.troupe.actors.quota.Quota;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.node.config.ConfigurationException;
-import io.troupe.osd.store.Scrubber;
+import io.troupe.osd.store.BackgroundDataScrubber;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -38,7 +38,8 @@ import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 class MetricsServerTest {
-  private static final Scrubber.ScrubStats FOUND = new Scrubber.ScrubStats(1, 2, 3);
+  private static final BackgroundDataScrubber.ScrubStats FOUND =
+      new BackgroundDataScrubber.ScrubStats(1, 2, 3);
 
   private static final NodeId NODE = new NodeId(new UUID(0, 1));
 

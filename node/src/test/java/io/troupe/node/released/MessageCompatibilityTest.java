@@ -2,7 +2,7 @@ package io.troupe.node.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.serialization.KryoRegistrations;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
@@ -59,7 +59,7 @@ class MessageCompatibilityTest {
   }
 
   private static Component part(RecordComponent c) {
-    return new Component(c.getType().getName(), c.isAnnotationPresent(Added.class));
+    return new Component(c.getType().getName(), c.isAnnotationPresent(AddedInLaterRelease.class));
   }
 
   @Test
@@ -84,7 +84,9 @@ class MessageCompatibilityTest {
       List<String> after = now.get(Integer.parseInt(words.getFirst()));
 
       assertThat(after).as("%s in %s", line, recorded).startsWith(before.toArray(String[]::new));
-      assertThat(addedTo(after, before.size() - 1)).as("@Added behind: %s", line).isTrue();
+      assertThat(addedTo(after, before.size() - 1))
+          .as("@AddedInLaterRelease behind: %s", line)
+          .isTrue();
     }
   }
 

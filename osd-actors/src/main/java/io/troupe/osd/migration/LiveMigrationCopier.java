@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 
 /**
  * One attempt to make the target's copy of a file equal to the source's while clients change it. A
- * {@link MigrationCursor} copies the existing objects once, and a {@link MigrationChangeQueue}
+ * {@link MigrationCopyCursor} copies the existing objects once, and a {@link MigrationChangeQueue}
  * forwards the changes.
  *
  * <p>Two rules order the requests. An object has at most one transfer in flight. A truncate is a
@@ -26,7 +26,7 @@ final class LiveMigrationCopier {
   /** The migration that this attempt belongs to. */
   interface Owner {
     /** Sends a request to the target; {@link #onReply} follows. */
-    void ask(MigrationRequest migrationRequest);
+    void ask(OutgoingMigrationRequest migrationRequest);
 
     /** The attempt has come closer to its end. Keeping up with clients does not count. */
     void progressed();
@@ -62,7 +62,7 @@ final class LiveMigrationCopier {
   private final MigrationSafetyRules rules;
   private final long ticket;
   private final MigrationState.Outgoing target;
-  private final MigrationCursor cursor;
+  private final MigrationCopyCursor cursor;
   private final MigrationChangeQueue queue = new MigrationChangeQueue();
 
   /** Transfers in flight, by object. The value is empty for a transfer of the cursor. */
@@ -73,7 +73,7 @@ final class LiveMigrationCopier {
   /** Finished transfers of the cursor that keep their slot until the rate limit frees it. */
   private int pacing;
 
-  private Optional<MigrationRequest> pendingRequest = Optional.empty();
+  private Optional<OutgoingMigrationRequest> pendingRequest = Optional.empty();
   private OptionalLong incarnation = OptionalLong.empty();
   private boolean started;
   private boolean cursorBacksOff;
@@ -102,7 +102,7 @@ final class LiveMigrationCopier {
     this.rules = rules;
     this.ticket = ticket;
     this.target = target;
-    this.cursor = new MigrationCursor(effects);
+    this.cursor = new MigrationCopyCursor(effects);
   }
 
   long ticket() {
@@ -141,7 +141,7 @@ final class LiveMigrationCopier {
     }
   }
 
-  void truncated(MigrationRequest.Truncate truncate) {
+  void truncated(OutgoingMigrationRequest.Truncate truncate) {
     cursor.dropFrom(truncate.firstRemovedObject());
     queue.add(truncate);
     changed();
@@ -165,7 +165,7 @@ final class LiveMigrationCopier {
         started = true;
         cursor.start();
       }
-      Optional<MigrationRequest.Truncate> truncate = queue.nextTruncate();
+      Optional<OutgoingMigrationRequest.Truncate> truncate = queue.nextTruncate();
       if ((truncate.isEmpty() || !rules.isEnabled(MigrationSafetyRules.Rule.TRUNCATE_FIRST))
           && effects.mayRead()) {
         advanceCursor(); // first, or an object that changes constantly would block the cursor
@@ -226,7 +226,7 @@ final class LiveMigrationCopier {
       owner.complete();
     } else if (!hasSynced || (paused && queue.lag() == 0)) {
       syncCoversAll = queue.lag() == 0;
-      ask(new MigrationRequest.Sync(target.to()));
+      ask(new OutgoingMigrationRequest.Sync(target.to()));
     }
   }
 
@@ -234,7 +234,7 @@ final class LiveMigrationCopier {
     return pendingRequest.isEmpty() && !changesBackOff;
   }
 
-  private void ask(MigrationRequest migrationRequest) {
+  private void ask(OutgoingMigrationRequest migrationRequest) {
     pendingRequest = Optional.of(migrationRequest);
     owner.ask(migrationRequest);
   }
@@ -297,7 +297,7 @@ final class LiveMigrationCopier {
   }
 
   void onReply(Result<Long> result) {
-    boolean isSync = pendingRequest.orElseThrow() instanceof MigrationRequest.Sync;
+    boolean isSync = pendingRequest.orElseThrow() instanceof OutgoingMigrationRequest.Sync;
     pendingRequest = Optional.empty();
     switch (result) {
       case Result.Ok<Long> _ when !isSync -> {

@@ -39,7 +39,7 @@ final class MigrationChangeQueue {
   record Change(long object, BitSet blocks) {}
 
   private final Map<Long, BitSet> changed = new LinkedHashMap<>();
-  private final Deque<MigrationRequest.Truncate> truncates = new ArrayDeque<>();
+  private final Deque<OutgoingMigrationRequest.Truncate> truncates = new ArrayDeque<>();
   private long lag;
   private long limit = WINDOW;
   private long goal = WINDOW;
@@ -58,7 +58,7 @@ final class MigrationChangeQueue {
     lag += cost(all);
   }
 
-  void add(MigrationRequest.Truncate truncate) {
+  void add(OutgoingMigrationRequest.Truncate truncate) {
     for (var entries = changed.entrySet().iterator(); entries.hasNext(); ) {
       Map.Entry<Long, BitSet> entry = entries.next();
       if (entry.getKey() >= truncate.firstRemovedObject()) {
@@ -95,7 +95,7 @@ final class MigrationChangeQueue {
     reduceLag(cost(change.blocks()));
   }
 
-  Optional<MigrationRequest.Truncate> nextTruncate() {
+  Optional<OutgoingMigrationRequest.Truncate> nextTruncate() {
     return Optional.ofNullable(truncates.peek());
   }
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MigrationStateMachine {
   /** The effects that the core requests. No method calls back into the core before it returns. */
-  public interface MigrationEffects extends MigrationCursor.ObjectLister {
+  public interface MigrationEffects extends MigrationCopyCursor.ObjectLister {
     /** Commits the migration state; {@link #onStateCommitted} or {@link #notCommitted} follows. */
     void commitState(MigrationState next);
 
@@ -55,7 +55,7 @@ public final class MigrationStateMachine {
     void pace(long ticket, long bytes);
 
     /** Sends a request; {@link #onReply} follows. */
-    void ask(long ticket, MigrationRequest migrationRequest);
+    void ask(long ticket, OutgoingMigrationRequest migrationRequest);
 
     /** Schedules {@link #onTimer}, replacing any earlier timer. */
     void wakeAfter(Duration delay);
@@ -229,7 +229,8 @@ public final class MigrationStateMachine {
         enter(Phase.COPYING);
       }
       current.truncated(
-          new MigrationRequest.Truncate(target().orElseThrow(), epoch, sizeBytes, location));
+          new OutgoingMigrationRequest.Truncate(
+              target().orElseThrow(), epoch, sizeBytes, location));
     }
   }
 
@@ -261,8 +262,8 @@ public final class MigrationStateMachine {
     phase = Phase.DELETING;
     ask(
         effects.migrationState() instanceof MigrationState.Migrated
-            ? new MigrationRequest.Delete(to.get())
-            : new MigrationRequest.Discard(to.get(), effects.migrationState().number()));
+            ? new OutgoingMigrationRequest.Delete(to.get())
+            : new OutgoingMigrationRequest.Discard(to.get(), effects.migrationState().number()));
     return false;
   }
 
@@ -289,7 +290,7 @@ public final class MigrationStateMachine {
         && effects.migrationState() instanceof MigrationState.Outgoing g) {
       mirror = new LiveMigrationCopier(effects, new MirrorOwner(), rules, ++tickets, g);
       enter(Phase.RECEIVING);
-      ask(new MigrationRequest.PrepareTarget(g.to(), g.number(), effects.truncateEpoch()));
+      ask(new OutgoingMigrationRequest.PrepareTarget(g.to(), g.number(), effects.truncateEpoch()));
     } else if (phase == Phase.ENDING) {
       aborting = Optional.empty();
       phase = Phase.IDLE;
@@ -419,7 +420,7 @@ public final class MigrationStateMachine {
 
   private final class MirrorOwner implements LiveMigrationCopier.Owner {
     @Override
-    public void ask(MigrationRequest migrationRequest) {
+    public void ask(OutgoingMigrationRequest migrationRequest) {
       MigrationStateMachine.this.ask(migrationRequest);
     }
 
@@ -473,12 +474,14 @@ public final class MigrationStateMachine {
 
   private void discard() {
     phase = Phase.DISCARDING;
-    ask(new MigrationRequest.Discard(target().orElseThrow(), effects.migrationState().number()));
+    ask(
+        new OutgoingMigrationRequest.Discard(
+            target().orElseThrow(), effects.migrationState().number()));
   }
 
   // ---- replies
 
-  private void ask(MigrationRequest migrationRequest) {
+  private void ask(OutgoingMigrationRequest migrationRequest) {
     if (!ended) {
       pendingTicket = ++tickets;
       effects.ask(pendingTicket, migrationRequest);
@@ -570,7 +573,7 @@ public final class MigrationStateMachine {
     }
     phase = Phase.KEEPING;
     ask(
-        new MigrationRequest.TakeOwnership(
+        new OutgoingMigrationRequest.TakeOwnership(
             migrated.to(),
             migrated.number(),
             effects.truncateEpoch(),
@@ -581,7 +584,7 @@ public final class MigrationStateMachine {
 
   private void notifyMrc() {
     phase = Phase.TELLING;
-    ask(new MigrationRequest.NotifyMrc(target().orElseThrow()));
+    ask(new OutgoingMigrationRequest.NotifyMrc(target().orElseThrow()));
   }
 
   /** Commits that the MRC knows the new location. The file then no longer depends on this OSD. */

@@ -7,14 +7,14 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.file.ReplicasStatus;
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.actors.volume.FileScanPage;
-import io.troupe.actors.volume.ReverseLookupResult;
+import io.troupe.actors.volume.InodeNameLookupResult;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.osd.paths.DamagedFileReporter;
 import io.troupe.osd.paths.InodePathResolver;
@@ -75,7 +75,7 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
     if (volume.isPresent()
         && new InodePathResolver(limited, volume.get()).pathOf(file.inode())
             instanceof Result.Ok<String>(String path)) {
-      return FileNameEncoding.quote(path) + " in volume " + volume.get().name();
+      return FileNameTextEncoding.quote(path) + " in volume " + volume.get().name();
     }
     return "file " + file;
   }
@@ -87,7 +87,7 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
   }
 
   @Override
-  public Result<ReverseLookupResult> findName(
+  public Result<InodeNameLookupResult> findName(
       PartitionId partition, long inode, long directory, long cookie) throws InterruptedException {
     return await(
         () ->

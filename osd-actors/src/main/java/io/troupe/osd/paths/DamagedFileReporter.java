@@ -3,7 +3,7 @@ package io.troupe.osd.paths;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import java.util.ArrayDeque;
@@ -110,7 +110,7 @@ public final class DamagedFileReporter {
               "event=damaged-file file={} volume={} path={}",
               file,
               volume.get().name(),
-              FileNameEncoding.quote(path));
+              FileNameTextEncoding.quote(path));
           return true;
         }
         case Result.Failed<String> f when f.errno() == Errno.ENOENT -> {

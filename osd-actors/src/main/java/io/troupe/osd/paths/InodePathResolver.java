@@ -5,7 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.volume.ReverseLookupResult;
+import io.troupe.actors.volume.InodeNameLookupResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -27,12 +27,12 @@ public final class InodePathResolver {
 
   /** Runs one step of the scan at an MRC. */
   public interface NameLookup {
-    Result<ReverseLookupResult> findName(
+    Result<InodeNameLookupResult> findName(
         PartitionId partition, long inode, long directory, long cookie) throws InterruptedException;
   }
 
-  private static final ReverseLookupResult START =
-      new ReverseLookupResult(Optional.empty(), 0, 0, false);
+  private static final InodeNameLookupResult START =
+      new InodeNameLookupResult(Optional.empty(), 0, 0, false);
 
   private final NameLookup nameLookup;
   private final VolumeRecord volume;
@@ -48,10 +48,10 @@ public final class InodePathResolver {
     long at = inode;
     for (int i = 0; i < MAX_DEPTH && at != FileId.ROOT_INODE; i++) {
       switch (nameOf(at)) {
-        case Result.Failed<ReverseLookupResult> f -> {
+        case Result.Failed<InodeNameLookupResult> f -> {
           return f.as();
         }
-        case Result.Ok<ReverseLookupResult>(ReverseLookupResult found) -> {
+        case Result.Ok<InodeNameLookupResult>(InodeNameLookupResult found) -> {
           path = "/" + found.name().orElseThrow() + path;
           at = found.directory();
         }
@@ -60,15 +60,15 @@ public final class InodePathResolver {
     return Result.ok(at == FileId.ROOT_INODE ? path : "…" + path);
   }
 
-  private Result<ReverseLookupResult> nameOf(long inode) throws InterruptedException {
+  private Result<InodeNameLookupResult> nameOf(long inode) throws InterruptedException {
     for (PartitionId first : partitions(inode)) {
       PartitionId partition = first;
-      ReverseLookupResult at = START;
+      InodeNameLookupResult at = START;
       while (!at.isLast()) {
         long startNanos = System.nanoTime();
-        Result<ReverseLookupResult> answer =
+        Result<InodeNameLookupResult> answer =
             nameLookup.findName(partition, inode, at.directory(), at.cookie());
-        if (!(answer instanceof Result.Ok<ReverseLookupResult>(ReverseLookupResult found))
+        if (!(answer instanceof Result.Ok<InodeNameLookupResult>(InodeNameLookupResult found))
             || found.name().isPresent()) {
           return answer;
         }

@@ -10,8 +10,8 @@ import io.troupe.lsm.pekko.Fenced;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.lsm.pekko.RevisionConflictException;
 import io.troupe.lsm.pekko.WithChanges;
-import io.troupe.osd.store.IndexRecordStore;
 import io.troupe.osd.store.NotReplicaSetMasterException;
+import io.troupe.osd.store.ObjectIndexRecordStore;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The stored state is only the number of commits in the last revision. Each revision replaces
  * the previous one, and the records are written once. Thread-safe.
  */
-final class DurableStateRecordStore implements IndexRecordStore {
+final class DurableStateRecordStore implements ObjectIndexRecordStore {
   private static final long UNKNOWN = -1;
 
   private record Commit(
@@ -43,7 +43,7 @@ final class DurableStateRecordStore implements IndexRecordStore {
       Durability durability,
       CompletableFuture<Long> done) {}
 
-  private final IndexRecordStore stored;
+  private final ObjectIndexRecordStore stored;
   private final DurableStateUpdateStore<Object> plugin;
   private final String persistenceId;
   private final long fence;
@@ -62,7 +62,7 @@ final class DurableStateRecordStore implements IndexRecordStore {
    * @param fence identifies this writer to the route of the id, see {@link Fenced}
    */
   DurableStateRecordStore(
-      IndexRecordStore stored,
+      ObjectIndexRecordStore stored,
       DurableStateUpdateStore<Object> plugin,
       String persistenceId,
       long fence) {

@@ -3,7 +3,7 @@
  * has one durable state. Each revision of that state carries the index records of one or more
  * replicas, and the plugin commits both in one atomic batch. Recovery replays nothing, because a
  * replica reads its records when it starts. Start with {@link
- * io.troupe.osd.persistence.ReplicaPersistence}.
+ * io.troupe.osd.persistence.ObjectIndexPersistenceAdapter}.
  */
 @NullMarked
 package io.troupe.osd.persistence;

@@ -15,10 +15,10 @@ import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
-import io.troupe.actors.volume.LocationUpdateAck;
-import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.migration.MigrationThrottle;
+import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectStoreException;
@@ -132,7 +132,7 @@ public final class MigrationClient {
    * Forwards a read from a client that uses the old location. The reply carries the incarnation
    * that the client knows, because the target has all writes that this OSD acknowledged.
    */
-  private void read(MigrationState.Migrated from, ObjectIoTask task) {
+  private void read(MigrationState.Migrated from, ObjectRequestWithPayload task) {
     if (!task.responder().begin()) {
       return;
     }
@@ -288,16 +288,16 @@ public final class MigrationClient {
 
   /** Sends a migration request. A decommissioned target counts as having no data. */
   CompletionStage<Result<Long>> ask(
-      ReplicaEntity.MigrationContext migrationContext, MigrationRequest migrationRequest) {
+      ReplicaEntity.MigrationContext migrationContext, OutgoingMigrationRequest migrationRequest) {
     OsdId localOsd = migrationContext.osd();
     FileId file = migrationContext.file();
     return switch (migrationRequest) {
-      case MigrationRequest.PrepareTarget q when isInReplayGrace(migrationContext) ->
+      case OutgoingMigrationRequest.PrepareTarget q when isInReplayGrace(migrationContext) ->
           CompletableFuture.completedFuture(
               Result.failed(
                   Errno.EBUSY,
                   "the migration must wait: clients may still resend writes that the OSD lost"));
-      case MigrationRequest.PrepareTarget q ->
+      case OutgoingMigrationRequest.PrepareTarget q ->
           isDecommissioned(q.to())
               ? CompletableFuture.completedFuture(
                   Result.failed(Errno.EIO, "OSD " + q.to() + " was decommissioned"))
@@ -308,15 +308,15 @@ public final class MigrationClient {
                       new ReplicaCommand.Receive(
                           q.number(), q.truncateEpoch(), r, Optional.of(localOsd)),
                   MigrationClient::done);
-      case MigrationRequest.Truncate q ->
+      case OutgoingMigrationRequest.Truncate q ->
           ask(
               q.to(),
               file,
               r -> new ReplicaCommand.Truncate(q.epoch(), q.sizeBytes(), q.location(), r),
               MigrationClient::done);
-      case MigrationRequest.Sync q ->
+      case OutgoingMigrationRequest.Sync q ->
           ask(q.to(), file, r -> new ReplicaCommand.Sync(false, r), DataSyncReply::incarnation);
-      case MigrationRequest.TakeOwnership q ->
+      case OutgoingMigrationRequest.TakeOwnership q ->
           ask(
               q.to(),
               file,
@@ -328,7 +328,7 @@ public final class MigrationClient {
                       q.formerOsdsIncluding(localOsd),
                       r),
               MigrationClient::done);
-      case MigrationRequest.Discard q ->
+      case OutgoingMigrationRequest.Discard q ->
           isDecommissioned(q.to())
               ? CompletableFuture.completedFuture(Result.ok(0L))
               : ask(
@@ -336,11 +336,11 @@ public final class MigrationClient {
                   file,
                   r -> new ReplicaCommand.Discard(q.number(), r, Optional.of(localOsd)),
                   MigrationClient::done);
-      case MigrationRequest.Delete q ->
+      case OutgoingMigrationRequest.Delete q ->
           isDecommissioned(q.to())
               ? CompletableFuture.completedFuture(Result.ok(0L))
               : ask(q.to(), file, ReplicaCommand.Delete::new, MigrationClient::done);
-      case MigrationRequest.NotifyMrc q -> notifyMrc(localOsd, file);
+      case OutgoingMigrationRequest.NotifyMrc q -> notifyMrc(localOsd, file);
     };
   }
 
@@ -365,7 +365,7 @@ public final class MigrationClient {
     if (w.dirViewCache().view().volume(file.volume()).isEmpty()) {
       return checkVolumeRemoved(w.dirViewCache(), file);
     }
-    CompletionStage<Result<LocationUpdateAck>> remoteCall =
+    CompletionStage<Result<FileLocationUpdateAck>> remoteCall =
         w.entities().ask(file, r -> new FileCommand.Moved(localOsd, r), REQUEST_TIMEOUT);
     return remoteCall
         .thenApply(result -> result.map(ack -> ack.isOpen() ? MigrationStateMachine.OPEN : 0L))

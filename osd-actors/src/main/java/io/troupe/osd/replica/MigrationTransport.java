@@ -5,7 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectStoreException;
@@ -63,23 +63,23 @@ interface MigrationTransport {
   }
 
   /**
-   * Starts a transfer. {@link ReplicaRequestScheduler#copyRead} follows the local read, and then
-   * {@link ReplicaRequestScheduler#copied}.
+   * Starts a transfer. {@link PerFileRequestScheduler#copyRead} follows the local read, and then
+   * {@link PerFileRequestScheduler#copied}.
    */
   void copy(ObjectTransfer objectTransfer);
 
   /**
-   * Charges copied bytes to the OSD's rate limit; {@link ReplicaRequestScheduler#paced} follows.
+   * Charges copied bytes to the OSD's rate limit; {@link PerFileRequestScheduler#paced} follows.
    */
   void pace(long ticket, long bytes);
 
-  /** Sends a request; {@link ReplicaRequestScheduler#onMigrationReply} follows. */
-  void ask(long ticket, MigrationRequest migrationRequest);
+  /** Sends a request; {@link PerFileRequestScheduler#onMigrationReply} follows. */
+  void ask(long ticket, OutgoingMigrationRequest migrationRequest);
 
   /** Forwards a request to the OSD that now has the data. */
   void forward(MigrationState.Migrated where, ReplicaRequest request);
 
-  /** Schedules {@link ReplicaRequestScheduler#onMigrationTimer}, replacing any earlier timer. */
+  /** Schedules {@link PerFileRequestScheduler#onMigrationTimer}, replacing any earlier timer. */
   void wakeMoveAfter(Duration delay);
 
   /** The transport of a replica that cannot migrate. */
@@ -94,7 +94,7 @@ interface MigrationTransport {
         public void pace(long ticket, long bytes) {}
 
         @Override
-        public void ask(long ticket, MigrationRequest migrationRequest) {}
+        public void ask(long ticket, OutgoingMigrationRequest migrationRequest) {}
 
         @Override
         public void forward(MigrationState.Migrated where, ReplicaRequest request) {

@@ -68,7 +68,7 @@ final class ReplicaCommitScheduler {
 
   private final FileDataHandle objects;
   private final OsdSettings settings;
-  private final ReplicaRequestScheduler.ReplicaEffects effects;
+  private final PerFileRequestScheduler.ReplicaEffects effects;
   private final ReplicaRequestQueue replicaRequestQueue;
   private final ReplicaMigrationHandler replicaMigrationHandler;
   private final ReplicaWriteHandler replicaWriteHandler;
@@ -105,7 +105,7 @@ final class ReplicaCommitScheduler {
   ReplicaCommitScheduler(
       FileDataHandle objects,
       OsdSettings settings,
-      ReplicaRequestScheduler.ReplicaEffects effects,
+      PerFileRequestScheduler.ReplicaEffects effects,
       ReplicaRequestQueue replicaRequestQueue,
       ReplicaMigrationHandler replicaMigrationHandler,
       ReplicaWriteHandler replicaWriteHandler) {

@@ -10,16 +10,16 @@ import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.ReadRedirectState;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.actors.time.StallExcludingClock;
 import io.troupe.lsm.StoreException;
-import io.troupe.osd.migration.MigrationRequest;
 import io.troupe.osd.migration.MigrationSafetyRules;
+import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -41,7 +41,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor that runs a {@link ReplicaRequestScheduler} on the disk dispatcher. Writes run inside
+ * The actor that runs a {@link PerFileRequestScheduler} on the disk dispatcher. Writes run inside
  * the actor. A small read runs on the same thread once the actor is idle, and larger reads run on
  * other threads.
  */
@@ -104,20 +104,20 @@ public final class ReplicaEntity {
   }
 
   private final ActorContext<ReplicaCommand> context;
-  private final ReplicaRequestScheduler core;
+  private final PerFileRequestScheduler core;
   private final FileDataHandle objects;
   private final Executor disk;
-  private final GroupLeadership leadership;
+  private final GroupLeadershipTerm leadership;
   private final Consumer<ActorRef<ReplicaCommand>> passivate;
   private final Optional<MigrationContext> migrationContext;
   private boolean stopping;
 
   private ReplicaEntity(
       ActorContext<ReplicaCommand> context,
-      ReplicaRequestScheduler core,
+      PerFileRequestScheduler core,
       FileDataHandle objects,
       Executor disk,
-      GroupLeadership leadership,
+      GroupLeadershipTerm leadership,
       Consumer<ActorRef<ReplicaCommand>> passivate,
       Optional<MigrationContext> migrationContext) {
     this.context = context;
@@ -138,7 +138,7 @@ public final class ReplicaEntity {
    * @param migrationContext empty if the file cannot migrate
    */
   public static Behavior<ReplicaCommand> create(
-      ServedObjectStore store,
+      ObjectStoreWithLeadership store,
       FileId file,
       Executor disk,
       Consumer<ActorRef<ReplicaCommand>> passivate,
@@ -163,8 +163,8 @@ public final class ReplicaEntity {
                         .<MigrationTransport>map(
                             p -> new ActorMigrationTransport(context, timers, disk, p))
                         .orElse(MigrationTransport.NONE);
-                ReplicaRequestScheduler core =
-                    new ReplicaRequestScheduler(
+                PerFileRequestScheduler core =
+                    new PerFileRequestScheduler(
                         objects,
                         store.settings(),
                         effects,
@@ -211,8 +211,8 @@ public final class ReplicaEntity {
 
   private Behavior<ReplicaCommand> receive(ReplicaCommand command) {
     boolean isRequest =
-        command instanceof ObjectIoTask
-            || command instanceof ObjectBatchTask
+        command instanceof ObjectRequestWithPayload
+            || command instanceof SmallIoBatchRequest
             || !(command instanceof ReplicaCommand.Local);
     if (isRequest && !leadership.serves()) {
       refuse(command, Errno.EREMCHG, NOT_MASTER_MESSAGE);
@@ -222,8 +222,8 @@ public final class ReplicaEntity {
       return Behaviors.same();
     }
     switch (command) {
-      case ObjectIoTask t -> core.submit(new ReplicaRequest.ObjectIo(t));
-      case ObjectBatchTask b ->
+      case ObjectRequestWithPayload t -> core.submit(new ReplicaRequest.ObjectIo(t));
+      case SmallIoBatchRequest b ->
           disk.execute(
               new SmallFileBatchExecutor(objects, b, leadership::serves, this::onDisk)::run);
       case ReplicaCommand.Sync s ->
@@ -318,11 +318,11 @@ public final class ReplicaEntity {
 
   /** Fails a command, if it expects a reply. */
   public static void refuse(ReplicaCommand command, Errno why, String detail) {
-    if (command instanceof ObjectBatchTask b) {
+    if (command instanceof SmallIoBatchRequest b) {
       refuse(b.carrier(), why, detail);
       return;
     }
-    if (command instanceof ObjectIoTask t) {
+    if (command instanceof ObjectRequestWithPayload t) {
       t.responder().failed(why, detail);
       return;
     }
@@ -352,13 +352,13 @@ public final class ReplicaEntity {
       ActorContext<ReplicaCommand> context,
       TimerScheduler<ReplicaCommand> timers,
       Executor disk,
-      GroupLeadership leadership,
-      ServedObjectStore.ReadRedirector redirector,
+      GroupLeadershipTerm leadership,
+      ObjectStoreWithLeadership.ReadRedirector redirector,
       Consumer<ActorRef<ReplicaCommand>> passivate)
-      implements ReplicaRequestScheduler.ReplicaEffects {
+      implements PerFileRequestScheduler.ReplicaEffects {
     @Override
     public boolean tryRedirect(
-        ObjectReadPlan range, ReadRedirectState reader, ObjectResponder answer) {
+        ObjectReadPlan range, ReadRedirectRequestFields reader, ObjectResponder answer) {
       Optional<ReadRedirect> redirectTarget = redirector.redirect(range, reader);
       if (redirectTarget.isEmpty()) {
         return false;
@@ -495,7 +495,7 @@ public final class ReplicaEntity {
     }
 
     @Override
-    public void ask(long ticket, MigrationRequest migrationRequest) {
+    public void ask(long ticket, OutgoingMigrationRequest migrationRequest) {
       var unused =
           migrationContext
               .migrationClient()

@@ -9,9 +9,9 @@ import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.osd.migration.MigrationRequest;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
+import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.FileDataReader;
 import io.troupe.osd.store.MigrationBlockReader;
@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a {@link ReplicaRequestScheduler} that migrates the file's data to or from another
+ * The part of a {@link PerFileRequestScheduler} that migrates the file's data to or from another
  * OSD. It applies the decisions of {@link MigrationStateMachine} to the file's objects.
  */
 final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEffects {
@@ -205,7 +205,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
   }
 
   @Override
-  public void ask(long ticket, MigrationRequest migrationRequest) {
+  public void ask(long ticket, OutgoingMigrationRequest migrationRequest) {
     migrationTransport.ask(ticket, migrationRequest);
   }
 

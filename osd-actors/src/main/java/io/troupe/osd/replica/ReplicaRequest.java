@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** A request to a {@link ReplicaRequestScheduler}. Each gets exactly one reply. */
+/** A request to a {@link PerFileRequestScheduler}. Each gets exactly one reply. */
 sealed interface ReplicaRequest {
   void refuse(Errno errno, String detail);
 
@@ -36,7 +36,7 @@ sealed interface ReplicaRequest {
   }
 
   /** A read or a write. */
-  record ObjectIo(ObjectIoTask task) implements ReplicaRequest {
+  record ObjectIo(ObjectRequestWithPayload task) implements ReplicaRequest {
     @Override
     public void refuse(Errno errno, String detail) {
       task.responder().failed(errno, detail);

@@ -4,8 +4,8 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.stream.AppendOffsetAllocator;
-import io.troupe.actors.stream.FilePositionCodec;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectStoreException;
 import java.lang.foreign.MemorySegment;
@@ -45,7 +45,7 @@ final class ReplicaWriteHandler {
    *
    * @param isFull the index accepts no further objects
    */
-  void write(ObjectIoTask task, boolean isFull) {
+  void write(ObjectRequestWithPayload task, boolean isFull) {
     if (!task.responder().begin()) {
       return; // the client has seen the request fail, or has retried it
     }
@@ -100,11 +100,12 @@ final class ReplicaWriteHandler {
   }
 
   private static SyncedSizeAndMtime syncedEnd(ObjectRequest r, FileTime mtime) {
-    long end = FilePositionCodec.of(r.object(), r.offsetInObject() + r.lengthBytes());
+    long end = PackedFileOffsetCodec.of(r.object(), r.offsetInObject() + r.lengthBytes());
     return new SyncedSizeAndMtime(r.truncateEpoch(), end, mtime);
   }
 
-  private long writeNow(ObjectIoTask task, boolean appended) throws ObjectStoreException {
+  private long writeNow(ObjectRequestWithPayload task, boolean appended)
+      throws ObjectStoreException {
     ObjectRequest r = task.request();
     put(r, r.offsetInObject(), task.payload());
     return writeSequenceTracker.written(r.object(), r.offsetInObject(), r.lengthBytes(), appended);
@@ -148,7 +149,7 @@ final class ReplicaWriteHandler {
 
   /** Replies to a replay that is refused or already applied. */
   private void replyToReplay(
-      ObjectIoTask task, WriteSequenceTracker.ReplayDecision replayDecision) {
+      ObjectRequestWithPayload task, WriteSequenceTracker.ReplayDecision replayDecision) {
     if (replayDecision instanceof WriteSequenceTracker.ReplayDecision.Refused(String why)) {
       task.responder().failed(Errno.EEXIST, why);
     } else {
@@ -161,7 +162,8 @@ final class ReplicaWriteHandler {
    * Writes the missing parts, whatever their truncate epoch: ranges truncated since are already
    * excluded.
    */
-  private void applyReplay(ObjectIoTask task, List<WriteSequenceTracker.MissingPart> missing)
+  private void applyReplay(
+      ObjectRequestWithPayload task, List<WriteSequenceTracker.MissingPart> missing)
       throws ObjectStoreException {
     ObjectRequest r = task.request();
     for (WriteSequenceTracker.MissingPart p : missing) {
@@ -183,7 +185,8 @@ final class ReplicaWriteHandler {
     return tail;
   }
 
-  private void append(ObjectIoTask task, ObjectRequest.Append a) throws ObjectStoreException {
+  private void append(ObjectRequestWithPayload task, ObjectRequest.Append a)
+      throws ObjectStoreException {
     ObjectRequest r = task.request();
     long[] rank = {0};
     long place =

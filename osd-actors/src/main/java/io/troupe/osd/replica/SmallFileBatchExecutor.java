@@ -49,7 +49,7 @@ final class SmallFileBatchExecutor {
   }
 
   private final FileDataHandle root;
-  private final ObjectBatchTask task;
+  private final SmallIoBatchRequest task;
   private final BooleanSupplier serves;
   private final Scheduler disk;
   private final List<Optional<SmallIoBatchCodec.MemberResult>> outcomes = new ArrayList<>();
@@ -62,7 +62,7 @@ final class SmallFileBatchExecutor {
    * @param disk continues after the commit
    */
   SmallFileBatchExecutor(
-      FileDataHandle root, ObjectBatchTask task, BooleanSupplier serves, Scheduler disk) {
+      FileDataHandle root, SmallIoBatchRequest task, BooleanSupplier serves, Scheduler disk) {
     this.root = root;
     this.task = task;
     this.serves = serves;
@@ -71,7 +71,7 @@ final class SmallFileBatchExecutor {
 
   /** Executes the batch and eventually replies, unless the client has already given up. */
   void run() {
-    ObjectIoTask carrier = task.carrier();
+    ObjectRequestWithPayload carrier = task.carrier();
     if (!carrier.responder().begin()) {
       return;
     }

@@ -1,8 +1,8 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.stream.FilePositionCodec;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.osd.store.WriteSequencer;
+import io.troupe.actors.stream.PackedFileOffsetCodec;
+import io.troupe.osd.store.WriteSequenceNumberGenerator;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -131,7 +131,7 @@ final class WriteSequenceTracker {
   }
 
   private final Set<ReplaySafetyRule> rules;
-  private final WriteSequencer writeSequencer;
+  private final WriteSequenceNumberGenerator writeSequencer;
   private final long openedAt;
   private final long incarnation;
 
@@ -147,10 +147,10 @@ final class WriteSequenceTracker {
   /** The positions of writes up to this rank are unknown. */
   private long unknownUpTo;
 
-  /** Disjoint ranges, keyed by their starting {@link FilePositionCodec}. */
+  /** Disjoint ranges, keyed by their starting {@link PackedFileOffsetCodec}. */
   private final NavigableMap<Long, WrittenRange> ranges = new TreeMap<>();
 
-  /** The number of ranges reserved from the budget of the {@link WriteSequencer}. */
+  /** The number of ranges reserved from the budget of the {@link WriteSequenceNumberGenerator}. */
   private int reservedRanges;
 
   /** Whether the positions of the newest writes were discarded. */
@@ -175,7 +175,10 @@ final class WriteSequenceTracker {
    * @param isLast no later commit can have happened
    */
   WriteSequenceTracker(
-      Optional<byte[]> note, long incarnation, boolean isLast, WriteSequencer writeSequencer) {
+      Optional<byte[]> note,
+      long incarnation,
+      boolean isLast,
+      WriteSequenceNumberGenerator writeSequencer) {
     this(note, incarnation, isLast, writeSequencer, EnumSet.allOf(ReplaySafetyRule.class));
   }
 
@@ -183,7 +186,7 @@ final class WriteSequenceTracker {
       Optional<byte[]> note,
       long incarnation,
       boolean isLast,
-      WriteSequencer writeSequencer,
+      WriteSequenceNumberGenerator writeSequencer,
       Set<ReplaySafetyRule> rules) {
     this.rules = rules;
     this.writeSequencer = writeSequencer;
@@ -294,7 +297,7 @@ final class WriteSequenceTracker {
    */
   long written(long object, int offset, int lengthBytes, boolean appended) {
     last = writeSequencer.next();
-    long begin = FilePositionCodec.of(object, offset);
+    long begin = PackedFileOffsetCodec.of(object, offset);
     put(
         begin,
         new WrittenRange(
@@ -308,7 +311,7 @@ final class WriteSequenceTracker {
       return;
     }
     last = writeSequencer.next();
-    long begin = FilePositionCodec.ofOffset(sizeBytes, objectSizeBytes);
+    long begin = PackedFileOffsetCodec.ofOffset(sizeBytes, objectSizeBytes);
     put(begin, new WrittenRange(Long.MAX_VALUE, last, ChangeKind.CUT));
     recordTruncate(begin, last);
   }
@@ -351,7 +354,7 @@ final class WriteSequenceTracker {
     if (w.applied() >= first || spans.stream().anyMatch(s -> s.has(w.applied()))) {
       return new ReplayDecision.AlreadyApplied();
     }
-    long begin = FilePositionCodec.of(object, offset);
+    long begin = PackedFileOffsetCodec.of(object, offset);
     // Appends beyond a later truncate do not conflict with this write.
     long end = Math.min(begin + lengthBytes, lowestTruncateSince(w.order()));
     if (end <= begin) {
@@ -408,7 +411,7 @@ final class WriteSequenceTracker {
   long replayed(ObjectRequest.Rewrite w, long object, List<MissingPart> parts) {
     hasReplayed = true;
     for (MissingPart p : parts) {
-      long begin = FilePositionCodec.of(object, p.offset());
+      long begin = PackedFileOffsetCodec.of(object, p.offset());
       long rank =
           rules.contains(ReplaySafetyRule.FIRST_TIME_COUNTS) ? w.order() : writeSequencer.next();
       put(

@@ -7,7 +7,7 @@ import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.Versioned;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.osd.store.IndexRecordStore;
+import io.troupe.osd.store.ObjectIndexRecordStore;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -19,8 +19,8 @@ import java.util.function.UnaryOperator;
  * @param damaged receives the failure, and returns the one that the reader gets
  */
 record CorruptionReportingRecordStore(
-    IndexRecordStore indexRecordStore, UnaryOperator<StoreException> damaged)
-    implements IndexRecordStore {
+    ObjectIndexRecordStore indexRecordStore, UnaryOperator<StoreException> damaged)
+    implements ObjectIndexRecordStore {
   private StoreException reported(StoreException e) {
     return e.kind() == StoreException.Kind.CORRUPT ? damaged.apply(e) : e;
   }

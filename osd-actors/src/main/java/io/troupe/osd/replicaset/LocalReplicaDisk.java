@@ -1,7 +1,7 @@
 package io.troupe.osd.replicaset;
 
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.osd.replicaset.StorageHealthMonitor.Operation;
+import io.troupe.osd.replicaset.ReplicaDiskHealthMonitor.Operation;
 import io.troupe.osd.store.SegmentDisk;
 import io.troupe.osd.store.SegmentFileHandle;
 import java.io.IOException;
@@ -34,7 +34,7 @@ public final class LocalReplicaDisk implements SegmentDisk {
   }
 
   private final SegmentDisk disk;
-  private final StorageHealthMonitor health = new StorageHealthMonitor();
+  private final ReplicaDiskHealthMonitor health = new ReplicaDiskHealthMonitor();
   private final AtomicLong incarnation;
 
   /** Guards changes of the directory, and is held while they wait for the disk. */
@@ -63,7 +63,7 @@ public final class LocalReplicaDisk implements SegmentDisk {
     return incarnation.get();
   }
 
-  StorageHealthMonitor health() {
+  ReplicaDiskHealthMonitor health() {
     return health;
   }
 

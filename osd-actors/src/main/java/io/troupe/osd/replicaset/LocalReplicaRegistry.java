@@ -8,12 +8,12 @@ import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
-import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.GroupMemberStorageLifecycle;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.osd.replica.OsdSettings;
+import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.DirectorySegmentDisk;
-import io.troupe.osd.store.Scrubber;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.io.IOException;
@@ -47,14 +47,15 @@ final class LocalReplicaRegistry {
 
   /** One membership in a set. */
   private final class SetMembership {
-    final ReadOnlyReplicaRecords records;
-    final ReplicaSetClient others;
+    final ReadOnlyReplicaIndex records;
+    final PeerSegmentClient others;
     final ReplicaMaintenanceWorker worker;
-    volatile @Nullable ReplicaSetMember member;
+    volatile @Nullable LocalReplicaMaintainer member;
     private boolean hasEnded;
 
-    SetMembership(int set, ReplicationGroupHandle group, ReplicaSetClient others) {
-      this.records = new ReadOnlyReplicaRecords(set, ReplicationGroupStore.of(store), group.id());
+    SetMembership(int set, ReplicationGroupHandle group, PeerSegmentClient others) {
+      this.records =
+          new ReadOnlyReplicaIndex(set, ReplicationGroupBackingStore.of(store), group.id());
       this.others = others;
       this.worker =
           new ReplicaMaintenanceWorker(
@@ -62,28 +63,29 @@ final class LocalReplicaRegistry {
               group,
               this::open,
               () -> storesBlocks(set),
-              new IndexTableScrubber(store, set, settings.scrubInterval(), System.nanoTime()),
+              new ObjectIndexSstableScrubber(
+                  store, set, settings.scrubInterval(), System.nanoTime()),
               scrubber);
     }
 
-    synchronized ReplicaSetMember open() throws IOException {
+    synchronized LocalReplicaMaintainer open() throws IOException {
       int set = records.set();
       if (hasEnded) {
         throw new IOException("this node has left replica set " + set);
       }
-      ReplicaSetMember opened = member;
+      LocalReplicaMaintainer opened = member;
       if (opened == null) {
         String membership =
-            GroupMemberStorage.member(records.store(), records.group())
+            GroupMemberStorageLifecycle.member(records.store(), records.group())
                 .map(GroupMemberId::value)
                 .orElse("");
         opened =
-            new ReplicaSetMember(
-                new ReplicaSetMember.Id(OsdId.ofSet(set), dirViewCache.self(), membership),
+            new LocalReplicaMaintainer(
+                new LocalReplicaMaintainer.Id(OsdId.ofSet(set), dirViewCache.self(), membership),
                 copy(set),
                 records,
                 others,
-                new ReplicaSetMember.Limits(
+                new LocalReplicaMaintainer.Limits(
                     settings.reserveBytes(), OBJECTS_PER_STEP, RECENT_OBJECTS),
                 pace,
                 System::nanoTime);
@@ -102,7 +104,7 @@ final class LocalReplicaRegistry {
   private final Store store;
   private final ClusterViewCache dirViewCache;
   private final OsdSettings settings;
-  private final Scrubber scrubber;
+  private final BackgroundDataScrubber scrubber;
   private final ReadLoadBalancer readBalancer;
   private final RecoveryThrottle pace;
   private final Map<Integer, LocalReplicaDisk> copies = new ConcurrentHashMap<>();
@@ -118,7 +120,7 @@ final class LocalReplicaRegistry {
       Store store,
       ClusterViewCache dirViewCache,
       OsdSettings settings,
-      Scrubber scrubber,
+      BackgroundDataScrubber scrubber,
       ReadLoadBalancer readBalancer,
       RecoveryThrottle pace) {
     this.directory = directory;
@@ -149,7 +151,7 @@ final class LocalReplicaRegistry {
         set, s -> new LocalReplicaDisk(disk, ThreadLocalRandom.current().nextLong()));
   }
 
-  void join(int set, ReplicationGroupHandle group, ReplicaSetClient others) {
+  void join(int set, ReplicationGroupHandle group, PeerSegmentClient others) {
     if (joined.containsKey(set)) { // under a new membership, which must not inherit any progress
       end(set);
       copies.remove(set);
@@ -184,17 +186,17 @@ final class LocalReplicaRegistry {
         .orElseThrow(() -> new IOException("this node has not joined replica set " + set));
   }
 
-  ReplicaSetMember member(int set) throws IOException {
+  LocalReplicaMaintainer member(int set) throws IOException {
     return membership(set).open();
   }
 
   boolean isStalled(int set) {
     LocalReplicaDisk copy = copies.get(set);
     return copy != null
-        && copy.health().state(System.nanoTime()) == StorageHealthMonitor.State.STALLED;
+        && copy.health().state(System.nanoTime()) == ReplicaDiskHealthMonitor.State.STALLED;
   }
 
-  /** See {@link StorageHealthMonitor#fault}; asked with each heartbeat. */
+  /** See {@link ReplicaDiskHealthMonitor#fault}; asked with each heartbeat. */
   synchronized Optional<String> fault() {
     long now = System.nanoTime();
     if (now - faultAt > FAULT_NANOS) {
@@ -235,7 +237,7 @@ final class LocalReplicaRegistry {
     @Override
     public ReplicaStatusReport report() throws IOException {
       SetMembership membership = joined.get(set);
-      ReplicaSetMember member = membership == null ? null : membership.member;
+      LocalReplicaMaintainer member = membership == null ? null : membership.member;
       if (member != null) {
         return member.report();
       }
@@ -244,7 +246,7 @@ final class LocalReplicaRegistry {
           ReplicaWatermark.of(copy, copy.incarnation()),
           true,
           ReplicaStatusReport.Progress.to(0),
-          StorageHealthMonitor.State.SLOW,
+          ReplicaDiskHealthMonitor.State.SLOW,
           false);
     }
 

@@ -1,7 +1,7 @@
 package io.troupe.osd.replicaset;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.stream.ReadRedirectState;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -93,7 +93,7 @@ public final class ReadLoadBalancer {
    * @return empty to read locally
    */
   Optional<RedirectTarget> choose(
-      ReadRedirectState reader, int bytes, Supplier<List<NodeId>> candidates, long now) {
+      ReadRedirectRequestFields reader, int bytes, Supplier<List<NodeId>> candidates, long now) {
     boolean isShared = isShared(reader.client(), now);
     return !isEnabled || (reader.about() == 0 && !isShared)
         ? Optional.empty()
@@ -101,11 +101,15 @@ public final class ReadLoadBalancer {
   }
 
   private synchronized Optional<RedirectTarget> choose(
-      ReadRedirectState reader, int bytes, boolean isShared, List<NodeId> candidates, long now) {
+      ReadRedirectRequestFields reader,
+      int bytes,
+      boolean isShared,
+      List<NodeId> candidates,
+      long now) {
     List<NodeId> others = candidates.stream().filter(m -> !isBackedOff(m, now)).toList();
     Optional<RedirectTarget> choice =
         others.stream()
-            .filter(m -> reader.about() == ReadRedirectState.number(m))
+            .filter(m -> reader.about() == ReadRedirectRequestFields.number(m))
             .map(m -> new RedirectTarget(m, UNLIMITED_LOAD))
             .findFirst();
     if (choice.isEmpty() && isShared) {
@@ -134,7 +138,7 @@ public final class ReadLoadBalancer {
   }
 
   private boolean isBackedOff(NodeId member, long now) {
-    Long until = backoffUntil.get(ReadRedirectState.number(member));
+    Long until = backoffUntil.get(ReadRedirectRequestFields.number(member));
     return until != null && now - until < 0;
   }
 

@@ -3,7 +3,7 @@ package io.troupe.osd.replicaset;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
-import io.troupe.osd.store.RecoverySource;
+import io.troupe.osd.store.RecoverySourcePeer;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Comparator;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /** The members from which this one fetches blocks. Thread-safe. */
 final class RecoverySourceSelector {
-  private final ReplicaSetClient replicaSetClient;
+  private final PeerSegmentClient replicaSetClient;
 
   /** The latest report of each peer. It only affects the order of the peers and the throttling. */
   private final Map<NodeId, ReplicaStatusReport> reports = new ConcurrentHashMap<>();
@@ -27,8 +27,8 @@ final class RecoverySourceSelector {
   private final Set<NodeId> queriesInFlight = ConcurrentHashMap.newKeySet();
 
   private record RemotePeer(
-      ReplicaSetClient replicaSetClient, NodeId node, boolean isLost, boolean isOnline)
-      implements RecoverySource {
+      PeerSegmentClient replicaSetClient, NodeId node, boolean isLost, boolean isOnline)
+      implements RecoverySourcePeer {
     @Override
     public CompletionStage<Void> read(int segment, long offset, MemorySegment into) {
       return ReplicatedSegmentFile.startOrFail(
@@ -46,7 +46,7 @@ final class RecoverySourceSelector {
           .report(node)
           .handle(
               (report, silence) -> {
-                throw silence == null && report.health() != StorageHealthMonitor.State.FAILING
+                throw silence == null && report.health() != ReplicaDiskHealthMonitor.State.FAILING
                     ? error
                     : new FsException(Errno.EBUSY, "the disk of OSD " + node + " is failing");
               });
@@ -67,7 +67,7 @@ final class RecoverySourceSelector {
    * A member that the master knows, and this node's view of the DIR does not. It has just left, or
    * the view is stale. It counts as lost, which leaves the decision to the master.
    */
-  private record UnlistedPeer(NodeId node) implements RecoverySource {
+  private record UnlistedPeer(NodeId node) implements RecoverySourcePeer {
     @Override
     public boolean isLost() {
       return true;
@@ -91,14 +91,14 @@ final class RecoverySourceSelector {
     }
   }
 
-  RecoverySourceSelector(ReplicaSetClient replicaSetClient) {
+  RecoverySourceSelector(PeerSegmentClient replicaSetClient) {
     this.replicaSetClient = replicaSetClient;
   }
 
   /** The members that the DIR lists, followed by any others that the master knows. */
-  List<RecoverySource> list(Set<NodeId> knownToMaster) {
-    List<RecoverySource> listed = listed();
-    Stream<RecoverySource> unlisted =
+  List<RecoverySourcePeer> list(Set<NodeId> knownToMaster) {
+    List<RecoverySourcePeer> listed = listed();
+    Stream<RecoverySourcePeer> unlisted =
         knownToMaster.stream()
             .filter(
                 node ->
@@ -108,18 +108,19 @@ final class RecoverySourceSelector {
   }
 
   /** Reachable, healthy and more complete members come first. */
-  private List<RecoverySource> listed() {
+  private List<RecoverySourcePeer> listed() {
     Map<NodeId, Long> rank = new HashMap<>();
     reports.forEach(
         (node, r) ->
             rank.put(
-                node, r.health() == StorageHealthMonitor.State.OK ? r.progress().examinedTo() : 0));
+                node,
+                r.health() == ReplicaDiskHealthMonitor.State.OK ? r.progress().examinedTo() : 0));
     return replicaSetClient.peers().stream()
         .sorted(
-            Comparator.comparing(ReplicaSetClient.Member::isReachable)
+            Comparator.comparing(PeerSegmentClient.Member::isReachable)
                 .thenComparing(m -> rank.getOrDefault(m.node(), -1L))
                 .reversed())
-        .<RecoverySource>map(
+        .<RecoverySourcePeer>map(
             m -> new RemotePeer(replicaSetClient, m.node(), m.isLost(), m.isReachable()))
         .toList();
   }
@@ -127,7 +128,7 @@ final class RecoverySourceSelector {
   /** Asks for new reports, without waiting for them. */
   void refresh() {
     List<NodeId> nodes =
-        replicaSetClient.peers().stream().map(ReplicaSetClient.Member::node).toList();
+        replicaSetClient.peers().stream().map(PeerSegmentClient.Member::node).toList();
     reports.keySet().retainAll(nodes);
     for (NodeId node : nodes) {
       if (queriesInFlight.add(node)) {

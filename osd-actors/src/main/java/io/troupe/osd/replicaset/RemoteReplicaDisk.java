@@ -13,13 +13,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The segments of a {@link LegacyMemberHealer}. Its notes exist only in the master's memory. */
+/**
+ * The segments of an {@link OldReleaseReplicaHealer}. Its notes exist only in the master's memory.
+ */
 final class RemoteReplicaDisk implements SegmentDisk {
-  private final ReplicaSetClient replicaSetClient;
+  private final PeerSegmentClient replicaSetClient;
   private final NodeId node;
   private final Map<String, byte[]> notes = new ConcurrentHashMap<>();
 
-  RemoteReplicaDisk(ReplicaSetClient replicaSetClient, NodeId node) {
+  RemoteReplicaDisk(PeerSegmentClient replicaSetClient, NodeId node) {
     this.replicaSetClient = replicaSetClient;
     this.node = node;
   }

@@ -158,10 +158,10 @@ final class ReplicaCompletenessTracker {
    *
    * @param others all members but the master
    */
-  synchronized boolean isComplete(NodeId node, List<ReplicaSetClient.Member> others) {
+  synchronized boolean isComplete(NodeId node, List<PeerSegmentClient.Member> others) {
     MemberProgress member = members.get(node);
     if (member == null
-        || member.report.health() == StorageHealthMonitor.State.INDEX_DAMAGED
+        || member.report.health() == ReplicaDiskHealthMonitor.State.INDEX_DAMAGED
         || member.open.stream().anyMatch(sync -> sync.hasQuorum)
         || (member.isSilent
             && others.stream().anyMatch(m -> m.isReachable() && m.node().equals(node)))) {

@@ -1,11 +1,11 @@
 package io.troupe.osd.replicaset;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.osd.store.BlockRepair;
-import io.troupe.osd.store.RecoverySource;
+import io.troupe.osd.store.RecoverySourcePeer;
 import io.troupe.osd.store.ReferencedBlockIndex;
+import io.troupe.osd.store.ReplicaBlockRepairer;
+import io.troupe.osd.store.ReplicaHealingCheckpoint;
 import io.troupe.osd.store.ReplicaRepairContext;
-import io.troupe.osd.store.ReplicaSetCheckpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -27,9 +27,10 @@ import org.slf4j.LoggerFactory;
  * Keeps one copy of a set complete, from the copy's own index.
  *
  * <p>A <em>pass</em> covers the locations from the watermark to the master's latest {@link
- * ReplicaSetCheckpoint}. Each referenced block in that range must have been received and synced;
- * otherwise it is verified, and fetched if necessary. The watermark then advances. A pass looks
- * only at the {@link RecentlyChangedObjects}, unless the process has just started or is far behind.
+ * ReplicaHealingCheckpoint}. Each referenced block in that range must have been received and
+ * synced; otherwise it is verified, and fetched if necessary. The watermark then advances. A pass
+ * looks only at the {@link RecentlyChangedObjects}, unless the process has just started or is far
+ * behind.
  *
  * <p>It has no thread or clock. One thread calls {@link #step}, and any may read the progress.
  */
@@ -141,7 +142,7 @@ final class ReplicaHealer {
     ReplicaWatermark seen = readState();
     try {
       // Read before the recent objects, which then include all that the checkpoint covers.
-      Optional<ReplicaSetCheckpoint> checkpoint = index.checkpoint();
+      Optional<ReplicaHealingCheckpoint> checkpoint = index.checkpoint();
       Burst retried = retry(maxBytes, now);
       if (pass == null && checkpoint.isPresent()) {
         begin(checkpoint.get().settled());
@@ -172,7 +173,7 @@ final class ReplicaHealer {
   }
 
   /** The current state of the awaited peers that are still members. */
-  private Stream<RecoverySource> awaitedPeers() {
+  private Stream<RecoverySourcePeer> awaitedPeers() {
     Set<NodeId> awaited = awaited();
     return stored.role().peers().stream()
         .filter(recoverySource -> awaited.contains(recoverySource.node()));
@@ -259,7 +260,7 @@ final class ReplicaHealer {
     }
     Pass scan = new Pass(note.getLong(), Optional.empty());
     // After a power failure the index may not have reached that checkpoint again.
-    if (scan.below <= index.checkpoint().map(ReplicaSetCheckpoint::settled).orElse(0L)) {
+    if (scan.below <= index.checkpoint().map(ReplicaHealingCheckpoint::settled).orElse(0L)) {
       scannedBytes = note.getLong();
       scan.next = new byte[note.remaining()];
       note.get(scan.next);
@@ -289,7 +290,7 @@ final class ReplicaHealer {
             ? load(current.keys.get().stream().skip(current.done))
             : index.scan(current.next, objectsPerBurst);
     Examined examined = examine(objects, examinedTo, current.below, maxBytes);
-    for (BlockRepair.Outcome outcome : examined.outcomes()) {
+    for (ReplicaBlockRepairer.Outcome outcome : examined.outcomes()) {
       remember(outcome);
       current.done++;
       current.next = outcome.object().successor();
@@ -315,17 +316,17 @@ final class ReplicaHealer {
   }
 
   /** The outcomes of as many objects as fit into a burst. */
-  private record Examined(List<BlockRepair.Outcome> outcomes, long bytes) {}
+  private record Examined(List<ReplicaBlockRepairer.Outcome> outcomes, long bytes) {}
 
   private Examined examine(
       List<ReferencedBlockIndex.Entry> objects, long from, long below, long maxBytes)
       throws IOException {
     long incarnation = local.incarnation();
-    try (BlockRepair repair = new BlockRepair(stored, completeTo)) {
+    try (ReplicaBlockRepairer repair = new ReplicaBlockRepairer(stored, completeTo)) {
       for (int i = 0; i < objects.size() && repair.bytes() < maxBytes; i++) {
         repair.add(objects.get(i), from, below, local::isDurable);
       }
-      List<BlockRepair.Outcome> outcomes = repair.finish(true);
+      List<ReplicaBlockRepairer.Outcome> outcomes = repair.finish(true);
       if (incarnation != local.incarnation()) {
         throw new IOException("a sync failed while blocks were verified");
       }
@@ -334,8 +335,8 @@ final class ReplicaHealer {
   }
 
   /** A block that no member has is lost, and keeps no copy from being complete. */
-  private void remember(BlockRepair.Outcome outcome) {
-    List<NodeId> peers = outcome.unreachable().stream().map(RecoverySource::node).toList();
+  private void remember(ReplicaBlockRepairer.Outcome outcome) {
+    List<NodeId> peers = outcome.unreachable().stream().map(RecoverySourcePeer::node).toList();
     if (peers.isEmpty()) {
       return;
     }
@@ -353,16 +354,16 @@ final class ReplicaHealer {
     if (isResolved()) {
       return Burst.IDLE;
     }
-    List<RecoverySource> members =
+    List<RecoverySourcePeer> members =
         stored.role().peers().stream()
             .filter(recoverySource -> skipped.contains(recoverySource.node()))
             .toList();
-    skipped.retainAll(members.stream().map(RecoverySource::node).toList());
+    skipped.retainAll(members.stream().map(RecoverySourcePeer::node).toList());
     if (members.stream().anyMatch(recoverySource -> !recoverySource.isLost())) {
       restartAt(completeTo);
     }
     boolean isDue = retriedAt.isEmpty() || now - retriedAt.getAsLong() >= PROBE_NANOS;
-    if (!isDue && !isResolving && awaitedPeers().noneMatch(RecoverySource::isOnline)) {
+    if (!isDue && !isResolving && awaitedPeers().noneMatch(RecoverySourcePeer::isOnline)) {
       return Burst.IDLE;
     }
     retriedAt = OptionalLong.of(now);
@@ -373,7 +374,7 @@ final class ReplicaHealer {
             completeTo,
             pass == null ? examinedTo : pass.below,
             isResolving ? maxBytes : Math.min(maxBytes, PROBE_BYTES));
-    for (BlockRepair.Outcome outcome : examined.outcomes()) {
+    for (ReplicaBlockRepairer.Outcome outcome : examined.outcomes()) {
       unresolved.remove(ByteBuffer.wrap(outcome.object().key()));
       remember(outcome);
     }

@@ -2,7 +2,7 @@ package io.troupe.osd.replicaset;
 
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.StoreException;
-import io.troupe.osd.store.Scrubber;
+import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.io.IOException;
 import java.time.Duration;
@@ -58,25 +58,25 @@ final class ReplicaMaintenanceWorker {
 
   /** Opens the member, which can fail as long as its disk does. */
   interface MemberSupplier {
-    ReplicaSetMember member() throws IOException;
+    LocalReplicaMaintainer member() throws IOException;
   }
 
   private final int set;
   private final ReplicationGroupHandle group;
   private final MemberSupplier memberSupplier;
   private final BooleanSupplier storesBlocks;
-  private final IndexTableScrubber tables;
-  private final Scrubber scrubber;
+  private final ObjectIndexSstableScrubber tables;
+  private final BackgroundDataScrubber scrubber;
   private final CountDownLatch stopping = new CountDownLatch(1);
-  private @Nullable ReplicaSetMember member;
+  private @Nullable LocalReplicaMaintainer member;
 
   ReplicaMaintenanceWorker(
       int set,
       ReplicationGroupHandle group,
       MemberSupplier memberSupplier,
       BooleanSupplier storesBlocks,
-      IndexTableScrubber tables,
-      Scrubber scrubber) {
+      ObjectIndexSstableScrubber tables,
+      BackgroundDataScrubber scrubber) {
     this.set = set;
     this.group = group;
     this.memberSupplier = memberSupplier;
@@ -94,9 +94,9 @@ final class ReplicaMaintenanceWorker {
     stopping.countDown();
   }
 
-  private ReplicaSetMember member() throws IOException {
+  private LocalReplicaMaintainer member() throws IOException {
     if (member == null) {
-      ReplicaSetMember opened = memberSupplier.member();
+      LocalReplicaMaintainer opened = memberSupplier.member();
       group.observe(opened::applying);
       scrubber.add(opened.stored());
       member = opened;

@@ -11,22 +11,22 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.ReadRedirectState;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
-import io.troupe.lsm.group.GroupMemberStorage;
+import io.troupe.lsm.group.GroupMemberStorageLifecycle;
 import io.troupe.lsm.group.GroupRanges;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.replicated.GroupMemberId;
-import io.troupe.osd.persistence.ReplicaPersistence;
+import io.troupe.osd.persistence.ObjectIndexPersistenceAdapter;
+import io.troupe.osd.replica.ObjectStoreWithLeadership;
 import io.troupe.osd.replica.OsdSettings;
-import io.troupe.osd.replica.ServedObjectStore;
+import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStore;
-import io.troupe.osd.store.Scrubber;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
-import io.troupe.sharding.group.DamagedMemberTracker;
+import io.troupe.sharding.group.DamagedGroupMemberTracker;
 import io.troupe.sharding.group.GroupMembershipReconciler;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.io.IOException;
@@ -78,7 +78,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
 
   private final Path directory;
   private final Store records;
-  private final ReplicaPersistence journal;
+  private final ObjectIndexPersistenceAdapter journal;
   private final ClusterViewCache dirViewCache;
   private final Entities entities;
   private final ObjectStreamClient streams;
@@ -87,7 +87,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   /** Runs tasks that may wait for disks or other members. */
   private final Executor blocking;
 
-  private final Scrubber scrubber;
+  private final BackgroundDataScrubber scrubber;
   private final ReadLoadBalancer sharing;
   private final LocalReplicaRegistry members;
 
@@ -119,13 +119,13 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   public ReplicaSetHost(
       Path directory,
       Store records,
-      ReplicaPersistence journal,
+      ObjectIndexPersistenceAdapter journal,
       ClusterViewCache dirViewCache,
       Entities entities,
       ObjectStreamClient streams,
       OsdSettings settings,
       Executor blocking,
-      Scrubber scrubber,
+      BackgroundDataScrubber scrubber,
       ReadLoadBalancer sharing,
       RecoveryThrottle pace) {
     this.directory = directory;
@@ -181,11 +181,11 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   }
 
   /** Returns the set's object store if this node may answer for the set now. */
-  public Optional<ServedObjectStore> servedStore(int set) {
+  public Optional<ObjectStoreWithLeadership> servedStore(int set) {
     return serving(set)
         .map(
             master ->
-                new ServedObjectStore(
+                new ObjectStoreWithLeadership(
                     master::open,
                     settings,
                     master.leadership(),
@@ -198,14 +198,14 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   }
 
   private Optional<ReadRedirect> redirect(
-      ReplicaSetMaster master, ObjectReadPlan range, ReadRedirectState reader) {
-    if (reader.step() == ReadRedirectState.Step.ASKS) {
+      ReplicaSetMaster master, ObjectReadPlan range, ReadRedirectRequestFields reader) {
+    if (reader.step() == ReadRedirectRequestFields.Step.ASKS) {
       return master.redirect(range, reader, sharing);
     }
     if (reader.about() != 0) {
       sharing.redirectFailed(reader.about(), System.nanoTime());
     }
-    if (reader.step() == ReadRedirectState.Step.DOUBTS) {
+    if (reader.step() == ReadRedirectRequestFields.Step.DOUBTS) {
       master.verifyReplicas(range, blocking);
     }
     return Optional.empty();
@@ -214,13 +214,15 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   // ---- membership
 
   @Override
-  public DamagedMemberTracker.Kind kind() {
-    return DamagedMemberTracker.Kind.SETS;
+  public DamagedGroupMemberTracker.Kind kind() {
+    return DamagedGroupMemberTracker.Kind.SETS;
   }
 
   @Override
   public Collection<PartitionId> localGroups() {
-    return GroupMemberStorage.names(ReplicationGroupStore.of(records)).values().stream()
+    return GroupMemberStorageLifecycle.names(ReplicationGroupBackingStore.of(records))
+        .values()
+        .stream()
         .filter(name -> !name.isEmpty() && name.indexOf('/') > 0)
         .map(PartitionId::of)
         .filter(id -> OsdSet.ofLog(id) != 0)
@@ -252,7 +254,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   public void joined(PartitionId id, ReplicationGroupHandle group) {
     int set = OsdSet.ofLog(id);
     members.join(
-        set, group, new StreamReplicaSetClient(set, group, dirViewCache, entities, streams));
+        set, group, new StreamPeerSegmentClient(set, group, dirViewCache, entities, streams));
     groups.put(set, group);
     group.backfillProgress((node, member) -> recoveredPercent(set, node, member));
     group.bytes(() -> serving(set).map(ReplicaSetMaster::bytes).orElse(0L));
@@ -391,7 +393,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
               records,
               journal,
               members.member(set),
-              new StreamReplicaSetClient(set, group, dirViewCache, entities, streams),
+              new StreamPeerSegmentClient(set, group, dirViewCache, entities, streams),
               new ObjectStore.Sizes(
                   settings.segmentBytes(),
                   settings.reserveBytes(),

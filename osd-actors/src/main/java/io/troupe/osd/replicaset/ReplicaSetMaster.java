@@ -6,22 +6,22 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.ReadRedirectState;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.replicated.GroupMemberId;
-import io.troupe.osd.persistence.ReplicaPersistence;
+import io.troupe.osd.persistence.ObjectIndexPersistenceAdapter;
+import io.troupe.osd.replica.ObjectStoreWithLeadership;
 import io.troupe.osd.replica.ReplicaEntity;
-import io.troupe.osd.replica.ServedObjectStore;
+import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.FileDataHandle;
-import io.troupe.osd.store.IndexRecordStore;
+import io.troupe.osd.store.ObjectIndexRecordStore;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.ObjectStoreException;
-import io.troupe.osd.store.Scrubber;
-import io.troupe.osd.store.WriteSequencer;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.osd.store.WriteSequenceNumberGenerator;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -74,13 +74,13 @@ final class ReplicaSetMaster {
   private static final String MASTER_NOTE = "server";
 
   private final int set;
-  private final GroupLeadership leadership;
-  private final ReplicatedMetadataFiles notes;
+  private final GroupLeadershipTerm leadership;
+  private final ReplicatedStoreSidecarFiles notes;
   private final byte[] masterToken;
   private final ObjectStore store;
   private final ReplicatedDisk disk;
-  private final Scrubber scrubber;
-  private final ReplicaSetMonitor monitor;
+  private final BackgroundDataScrubber scrubber;
+  private final ReplicaSetHealingCoordinator monitor;
   private final ReplicationGroupHandle group;
 
   /** Sends a message to the entity of a file. */
@@ -117,25 +117,25 @@ final class ReplicaSetMaster {
       int set,
       ReplicationGroupHandle group,
       Store records,
-      ReplicaPersistence journal,
-      ReplicaSetMember member,
-      ReplicaSetClient replicaSetClient,
+      ObjectIndexPersistenceAdapter journal,
+      LocalReplicaMaintainer member,
+      PeerSegmentClient replicaSetClient,
       ObjectStore.Sizes sizes,
       BiConsumer<FileId, ReplicaCommand.Local> entities,
       Consumer<IOException> onDiskFailure,
       Runnable onDeposed,
-      Scrubber scrubber)
+      BackgroundDataScrubber scrubber)
       throws IOException {
     this.set = set;
     this.group = group;
     this.onDeposed = onDeposed;
     this.entities = entities;
-    this.leadership = GroupLeadership.inCurrentEpoch(group);
+    this.leadership = GroupLeadershipTerm.inCurrentEpoch(group);
     this.masterToken =
         ByteBuffer.allocate(Long.BYTES).putLong(0, new SecureRandom().nextLong()).array();
-    IndexRecordStore all =
+    ObjectIndexRecordStore all =
         journal.ofSet(set, new ReplicatedRecordStore(set, records, group, leadership));
-    this.notes = new ReplicatedMetadataFiles(member.watched(all, () -> false));
+    this.notes = new ReplicatedStoreSidecarFiles(member.watched(all, () -> false));
     ReplicatedDisk copied =
         new ReplicatedDisk(
             member, replicaSetClient, notes, PAUSE, () -> !leadership.hasEnded(), onDiskFailure);
@@ -146,7 +146,7 @@ final class ReplicaSetMaster {
     } catch (StoreException e) {
       throw new IOException("set " + set + " cannot be opened: " + e.getMessage(), e);
     }
-    this.monitor = new ReplicaSetMonitor(copied, store);
+    this.monitor = new ReplicaSetHealingCoordinator(copied, store);
     this.scrubber = scrubber;
     scrubber.add(store);
     this.monitorThread =
@@ -169,7 +169,7 @@ final class ReplicaSetMaster {
     return closing.getCount() > 0 && !leadership.hasEnded();
   }
 
-  /** See {@link WriteSequencer#enableReplayWhen}. */
+  /** See {@link WriteSequenceNumberGenerator#enableReplayWhen}. */
   void enableReplayWhen(BooleanSupplier isSupported) {
     store.sequencer().enableReplayWhen(isSupported);
   }
@@ -179,7 +179,7 @@ final class ReplicaSetMaster {
     store.stageSyncsWhen(isFormatKnown);
   }
 
-  GroupLeadership leadership() {
+  GroupLeadershipTerm leadership() {
     return leadership;
   }
 
@@ -205,9 +205,9 @@ final class ReplicaSetMaster {
     return store.open(file);
   }
 
-  /** See {@link ServedObjectStore.ReadRedirector}. */
+  /** See {@link ObjectStoreWithLeadership.ReadRedirector}. */
   Optional<ReadRedirect> redirect(
-      ObjectReadPlan range, ReadRedirectState reader, ReadLoadBalancer sharing) {
+      ObjectReadPlan range, ReadRedirectRequestFields reader, ReadLoadBalancer sharing) {
     Optional<List<ReadRedirect.BlockRun>> runs = range.segmentRuns();
     if (runs.isEmpty()) {
       return Optional.empty();

@@ -23,7 +23,7 @@ public record ReplicaStatusReport(
     ReplicaWatermark state,
     boolean healsItself,
     Progress progress,
-    StorageHealthMonitor.State health,
+    ReplicaDiskHealthMonitor.State health,
     boolean isBusy) {
   private static final byte VERSION = 1;
 
@@ -44,7 +44,7 @@ public record ReplicaStatusReport(
   /** The report of a member that runs an older release. */
   public static ReplicaStatusReport ofOldRelease(ReplicaWatermark state) {
     return new ReplicaStatusReport(
-        state, false, Progress.to(state.completeTo()), StorageHealthMonitor.State.OK, false);
+        state, false, Progress.to(state.completeTo()), ReplicaDiskHealthMonitor.State.OK, false);
   }
 
   ReplicaStatusReport with(Progress other) {
@@ -70,7 +70,7 @@ public record ReplicaStatusReport(
 
   @SuppressWarnings("EnumOrdinal") // part of the format
   private static ReplicaStatusReport decode(ReplicaWatermark state, ByteBuffer in) {
-    StorageHealthMonitor.State health = StorageHealthMonitor.State.values()[in.get()];
+    ReplicaDiskHealthMonitor.State health = ReplicaDiskHealthMonitor.State.values()[in.get()];
     boolean isBusy = in.get() != 0;
     long completeTo = in.getLong();
     long examinedTo = in.getLong();

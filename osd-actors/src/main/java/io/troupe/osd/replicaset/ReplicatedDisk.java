@@ -3,8 +3,8 @@ package io.troupe.osd.replicaset;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ReplicaScrubResult;
-import io.troupe.osd.store.IndexRecordStore;
 import io.troupe.osd.store.NotReplicaSetMasterException;
+import io.troupe.osd.store.ObjectIndexRecordStore;
 import io.troupe.osd.store.ReplicaRepairContext;
 import io.troupe.osd.store.SegmentDisk;
 import io.troupe.osd.store.SegmentFileHandle;
@@ -25,24 +25,24 @@ public final class ReplicatedDisk implements SegmentDisk {
   private static final int BUFFERS =
       3 * ReplicationFlowControl.MAX_WRITES_IN_FLIGHT + UnsyncedBlockResender.WINDOW;
 
-  /** Outlasts the backoff for an unresponsive member; see {@link StreamReplicaSetClient}. */
+  /** Outlasts the backoff for an unresponsive member; see {@link StreamPeerSegmentClient}. */
   private static final int MAX_PAUSES = 12;
 
   private static final long BACKOFF_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final SegmentDisk local;
-  private final ReplicaSetClient replicaSetClient;
+  private final PeerSegmentClient replicaSetClient;
   private final NoteStore noteStore;
   private final ReplicationBufferPool replicationBufferPool = new ReplicationBufferPool(BUFFERS);
   private final ReplicationFlowControl flowControl = new ReplicationFlowControl();
-  private final ReplicaSetMember member;
+  private final LocalReplicaMaintainer member;
   private final ReplicaCompletenessTracker completeness;
   private final UnsyncedBlockResender resender;
 
   /** Consecutive syncs that failed because members did not answer. */
   private final AtomicInteger syncsWithoutQuorum = new AtomicInteger();
 
-  private volatile Optional<ReplicaSetMonitor> monitor = Optional.empty();
+  private volatile Optional<ReplicaSetHealingCoordinator> monitor = Optional.empty();
 
   private final Duration pause;
   private final BooleanSupplier serves;
@@ -71,8 +71,8 @@ public final class ReplicatedDisk implements SegmentDisk {
    *     over
    */
   public ReplicatedDisk(
-      ReplicaSetMember member,
-      ReplicaSetClient replicaSetClient,
+      LocalReplicaMaintainer member,
+      PeerSegmentClient replicaSetClient,
       NoteStore noteStore,
       Duration pause,
       BooleanSupplier serves,
@@ -124,7 +124,7 @@ public final class ReplicatedDisk implements SegmentDisk {
     return new ReplicatedSegmentFile(id, file, this);
   }
 
-  ReplicaSetClient replicaSetClient() {
+  PeerSegmentClient replicaSetClient() {
     return replicaSetClient;
   }
 
@@ -152,7 +152,7 @@ public final class ReplicatedDisk implements SegmentDisk {
     return completeness;
   }
 
-  ReplicaSetMember member() {
+  LocalReplicaMaintainer member() {
     return member;
   }
 
@@ -168,21 +168,21 @@ public final class ReplicatedDisk implements SegmentDisk {
     return serves.getAsBoolean();
   }
 
-  void monitoredBy(ReplicaSetMonitor by) {
+  void monitoredBy(ReplicaSetHealingCoordinator by) {
     monitor = Optional.of(by);
   }
 
   /** Wraps the master's records, so that clients retry a damaged one while a member may have it. */
-  public IndexRecordStore watched(IndexRecordStore indexRecordStore) {
+  public ObjectIndexRecordStore watched(ObjectIndexRecordStore indexRecordStore) {
     return member.watched(
         indexRecordStore, () -> replicaSetClient.members().stream().anyMatch(this::mayHaveIndex));
   }
 
-  private boolean mayHaveIndex(ReplicaSetClient.Member other) {
+  private boolean mayHaveIndex(PeerSegmentClient.Member other) {
     return !other.isLost()
         && completeness
             .report(other.node())
-            .filter(report -> report.health() == StorageHealthMonitor.State.INDEX_DAMAGED)
+            .filter(report -> report.health() == ReplicaDiskHealthMonitor.State.INDEX_DAMAGED)
             .isEmpty();
   }
 
@@ -217,7 +217,7 @@ public final class ReplicatedDisk implements SegmentDisk {
   public List<NodeId> membersHolding(long below) {
     return replicaSetClient.members().stream()
         .filter(m -> m.isReachable() && holds(m.node(), below))
-        .map(ReplicaSetClient.Member::node)
+        .map(PeerSegmentClient.Member::node)
         .toList();
   }
 

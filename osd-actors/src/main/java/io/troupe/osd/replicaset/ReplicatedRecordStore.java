@@ -12,9 +12,9 @@ import io.troupe.lsm.Versioned;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.ReplicationGroupSettings;
-import io.troupe.osd.store.IndexRecordStore;
 import io.troupe.osd.store.NotReplicaSetMasterException;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.osd.store.ObjectIndexRecordStore;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +26,8 @@ import java.util.concurrent.CompletionStage;
  * The master's access to a set's index records. Reads use the local store, and commits go through
  * the set's replicated log.
  */
-final class ReplicatedRecordStore implements IndexRecordStore, RetryingLogProposal.ReplicatedLog {
+final class ReplicatedRecordStore
+    implements ObjectIndexRecordStore, RetryingLogProposal.ReplicatedLog {
   /**
    * Leaves space in a proposal for overhead such as index names, and for one more file's changes.
    */
@@ -44,15 +45,15 @@ final class ReplicatedRecordStore implements IndexRecordStore, RetryingLogPropos
           "osd.cut",
           "osd.deleted",
           "osd.store",
-          ReplicatedMetadataFiles.INDEX);
+          ReplicatedStoreSidecarFiles.INDEX);
 
   private final int set;
   private final Store store;
   private final ReplicationGroupHandle group;
-  private final GroupLeadership leadership;
+  private final GroupLeadershipTerm leadership;
 
   ReplicatedRecordStore(
-      int set, Store store, ReplicationGroupHandle group, GroupLeadership leadership) {
+      int set, Store store, ReplicationGroupHandle group, GroupLeadershipTerm leadership) {
     this.set = set;
     this.store = store;
     this.group = group;

@@ -58,10 +58,10 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
   /** Set before a deletion or a change of master. Write errors are then no disk fault. */
   private volatile boolean isClosed;
 
-  private UnsyncedWriteTracker unsynced = new UnsyncedWriteTracker();
+  private UnsyncedSegmentWriteTracker unsynced = new UnsyncedSegmentWriteTracker();
 
   /** Small unsynced writes that have not been sent yet. */
-  private @Nullable CoalescedWrite coalescedWrite;
+  private @Nullable ReplicationWriteCoalescer coalescedWrite;
 
   ReplicatedSegmentFile(int id, SegmentFileHandle local, ReplicatedDisk disk) {
     this.id = id;
@@ -74,15 +74,15 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
     return local.name();
   }
 
-  private static List<NodeId> nodes(List<ReplicaSetClient.Member> members) {
-    return members.stream().map(ReplicaSetClient.Member::node).toList();
+  private static List<NodeId> nodes(List<PeerSegmentClient.Member> members) {
+    return members.stream().map(PeerSegmentClient.Member::node).toList();
   }
 
   @Override
   public void write(long offset, ByteBuffer from) throws IOException {
     disk.requireServing();
     List<OutgoingWrite> messages = new ArrayList<>(2);
-    UnsyncedWriteTracker unsyncedWriteTracker;
+    UnsyncedSegmentWriteTracker unsyncedWriteTracker;
     try {
       unsyncedWriteTracker = beginWrite(offset, MemorySegment.ofBuffer(from), messages);
     } finally {
@@ -101,7 +101,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
 
   /**
    * A write for the other members. It must be sent even after a failure, because its {@link
-   * UnsyncedWriteTracker} expects a result for each member.
+   * UnsyncedSegmentWriteTracker} expects a result for each member.
    *
    * @param copy buffers the data with a given reference count
    * @param drop releases the data if it is sent to no member
@@ -110,15 +110,15 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
       long offset,
       IntFunction<ReplicationBufferPool.SharedBuffer> copy,
       Runnable drop,
-      UnsyncedWriteTracker unsyncedWriteTracker,
+      UnsyncedSegmentWriteTracker unsyncedWriteTracker,
       List<NodeId> members) {}
 
   /** Registers a write, and adds the messages to send before the local write. */
-  private synchronized UnsyncedWriteTracker beginWrite(
+  private synchronized UnsyncedSegmentWriteTracker beginWrite(
       long offset, MemorySegment bytes, List<OutgoingWrite> messages) {
     if (coalescedWrite == null || !coalescedWrite.add(offset, bytes)) {
       seal(messages);
-      coalescedWrite = CoalescedWrite.begin(disk.buffers(), offset, bytes).orElse(null);
+      coalescedWrite = ReplicationWriteCoalescer.begin(disk.buffers(), offset, bytes).orElse(null);
       if (coalescedWrite == null) {
         messages.add(message(offset, users -> disk.buffers().copy(bytes, users), () -> {}));
       }
@@ -138,7 +138,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
 
   /** Ends the current coalesced write and adds its message. */
   private synchronized void seal(List<OutgoingWrite> messages) {
-    CoalescedWrite all = coalescedWrite;
+    ReplicationWriteCoalescer all = coalescedWrite;
     if (all != null) {
       messages.add(message(all.offset(), all::copy, all::drop));
       coalescedWrite = null;
@@ -155,7 +155,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
    * @param then runs for each member once it has its result
    */
   private void send(OutgoingWrite outgoingWrite, Consumer<NodeId> then) {
-    UnsyncedWriteTracker unsyncedWriteTracker = outgoingWrite.unsyncedWriteTracker();
+    UnsyncedSegmentWriteTracker unsyncedWriteTracker = outgoingWrite.unsyncedWriteTracker();
     List<NodeId> ready = new ArrayList<>(outgoingWrite.members().size());
     for (NodeId m : outgoingWrite.members()) {
       if (disk.flowControl().tryAcquire(m)) {
@@ -221,7 +221,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
     return disk.replicaSetClient().members().stream().map(this::copyOf).toList();
   }
 
-  private RemoteReplica copyOf(ReplicaSetClient.Member m) {
+  private RemoteReplica copyOf(PeerSegmentClient.Member m) {
     return (offset, into) -> {
       // Asked first: a member that completes during the read may still have returned a hole.
       boolean isComplete = disk.holds(m.node(), location(offset + into.remaining()));
@@ -235,7 +235,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
     return disk.hasLocally(location(offset + length));
   }
 
-  private void readCopy(ReplicaSetClient.Member m, long offset, ByteBuffer into)
+  private void readCopy(PeerSegmentClient.Member m, long offset, ByteBuffer into)
       throws IOException {
     try {
       await(disk.replicaSetClient().read(m.node(), id, offset, MemorySegment.ofBuffer(into)));
@@ -277,7 +277,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
   @Override
   public void force() throws IOException {
     List<OutgoingWrite> messages = new ArrayList<>(1);
-    UnsyncedWriteTracker taken = takeUnsynced(messages);
+    UnsyncedSegmentWriteTracker taken = takeUnsynced(messages);
     messages.forEach(this::send);
     if (taken.isEmpty()) {
       return;
@@ -310,7 +310,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
   private boolean isMajorityNow(SyncQuorumTracker syncQuorumTracker) throws IOException {
     int view = disk.replicaSetClient().view();
     syncQuorumTracker.updateMembers(disk.replicaSetClient().members());
-    if (view != ReplicaSetClient.UNKNOWN_VIEW && view == disk.replicaSetClient().view()) {
+    if (view != PeerSegmentClient.UNKNOWN_VIEW && view == disk.replicaSetClient().view()) {
       return syncQuorumTracker.isMajority();
     }
     disk.requireServing();
@@ -322,7 +322,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
    * Waits for a majority. During a membership change it also waits briefly for all remaining
    * members, because a leaving one may have the only other copy.
    */
-  private void awaitMajority(UnsyncedWriteTracker taken, SyncQuorumTracker syncQuorumTracker)
+  private void awaitMajority(UnsyncedSegmentWriteTracker taken, SyncQuorumTracker syncQuorumTracker)
       throws IOException {
     long startedAt = disk.member().now();
     int attempts = 0;
@@ -377,21 +377,21 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
     }
   }
 
-  private synchronized UnsyncedWriteTracker takeUnsynced(List<OutgoingWrite> messages) {
+  private synchronized UnsyncedSegmentWriteTracker takeUnsynced(List<OutgoingWrite> messages) {
     seal(messages);
-    UnsyncedWriteTracker taken = unsynced;
-    unsynced = new UnsyncedWriteTracker();
+    UnsyncedSegmentWriteTracker taken = unsynced;
+    unsynced = new UnsyncedSegmentWriteTracker();
     return taken;
   }
 
-  private synchronized void putBack(UnsyncedWriteTracker taken) {
+  private synchronized void putBack(UnsyncedSegmentWriteTracker taken) {
     unsynced.addAll(taken);
   }
 
   /** Syncs a member. Even a late reply shows whether the member has all writes. */
   private void syncMember(
       NodeId member,
-      UnsyncedWriteTracker taken,
+      UnsyncedSegmentWriteTracker taken,
       SyncQuorumTracker syncQuorumTracker,
       ReplicaCompletenessTracker.SegmentSync sync) {
     var unused =
@@ -421,7 +421,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
 
   /** Sends the blocks of this sync again to a member that missed some, and syncs them there. */
   private void resend(
-      NodeId member, UnsyncedWriteTracker taken, SyncQuorumTracker syncQuorumTracker) {
+      NodeId member, UnsyncedSegmentWriteTracker taken, SyncQuorumTracker syncQuorumTracker) {
     try {
       syncQuorumTracker.recordReply(
           member, disk.resender().resendTo(member, id, local, taken.written(), syncQuorumTracker));

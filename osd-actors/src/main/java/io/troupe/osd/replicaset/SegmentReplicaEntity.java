@@ -9,12 +9,12 @@ import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.ReadRedirectState;
-import io.troupe.osd.replica.ObjectIoTask;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
+import io.troupe.osd.replica.ObjectRequestWithPayload;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.replica.ThreadLocalReadBuffer;
-import io.troupe.osd.store.FreeSpaceGuard;
 import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.osd.store.SegmentFileHandle;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -59,7 +59,7 @@ final class SegmentReplicaEntity {
 
   /** The entity's access to this node's member of the set. */
   interface MemberCallbacks {
-    /** See {@link ReplicaSetMember#report}. */
+    /** See {@link LocalReplicaMaintainer#report}. */
     ReplicaStatusReport report() throws IOException;
 
     /** Records a write or a client read, so that background work yields the disk. */
@@ -85,7 +85,7 @@ final class SegmentReplicaEntity {
   private final MemberCallbacks memberCallbacks;
 
   /** Protects the reserve. The master limits client writes, but backfill needs space too. */
-  private final FreeSpaceGuard space;
+  private final OsdDiskReserveGuard space;
 
   /** If it changes between a write and its sync, the master must repeat the write. */
   private long incarnation;
@@ -110,7 +110,7 @@ final class SegmentReplicaEntity {
       Executor syncing,
       Executor reading,
       MemberCallbacks memberCallbacks,
-      FreeSpaceGuard space) {
+      OsdDiskReserveGuard space) {
     this.context = context;
     this.disk = disk;
     this.id = id;
@@ -129,7 +129,7 @@ final class SegmentReplicaEntity {
    *
    * @param syncing threads for longer disk waits
    * @param reading threads for redirected reads
-   * @param reserveBytes see {@link FreeSpaceGuard}
+   * @param reserveBytes see {@link OsdDiskReserveGuard}
    */
   static Behavior<ReplicaCommand> create(
       LocalReplicaDisk disk,
@@ -141,7 +141,7 @@ final class SegmentReplicaEntity {
     return Behaviors.setup(
         context -> {
           try {
-            FreeSpaceGuard space = new FreeSpaceGuard(disk, reserveBytes);
+            OsdDiskReserveGuard space = new OsdDiskReserveGuard(disk, reserveBytes);
             SegmentFileHandle file = disk.has(id) ? disk.open(id) : null;
             SegmentReplicaEntity entity =
                 new SegmentReplicaEntity(
@@ -178,26 +178,27 @@ final class SegmentReplicaEntity {
           command, Errno.EBUSY, "this OSD's membership of the replica set has ended");
       return Behaviors.stopped();
     }
-    if (command instanceof ObjectIoTask t
+    if (command instanceof ObjectRequestWithPayload t
         && id == CONTROL_SEGMENT
         && t.request().referral().isEmpty()) {
       syncing.execute(() -> handleControlRequest(t));
       return Behaviors.same();
     }
     if (file == null
-        && (command instanceof ObjectIoTask || !(command instanceof ReplicaCommand.Local))) {
+        && (command instanceof ObjectRequestWithPayload
+            || !(command instanceof ReplicaCommand.Local))) {
       try {
         file = open(command).orElse(null);
       } catch (IOException e) {
         return notOpened(context, id, command, e);
       }
     }
-    if (command instanceof ObjectIoTask t && t.request().referral().isPresent()) {
+    if (command instanceof ObjectRequestWithPayload t && t.request().referral().isPresent()) {
       readForClient(t, t.request().referral().get());
       return Behaviors.same();
     }
     switch (command) {
-      case ObjectIoTask t -> transfer(t);
+      case ObjectRequestWithPayload t -> transfer(t);
       case ReplicaCommand.Sync s -> {
         next.add(s.replyTo());
         sync();
@@ -239,7 +240,7 @@ final class SegmentReplicaEntity {
   private Optional<SegmentFileHandle> open(ReplicaCommand command) throws IOException {
     boolean creates =
         command instanceof ReplicaCommand.Sync
-            || (command instanceof ObjectIoTask t
+            || (command instanceof ObjectRequestWithPayload t
                 && t.request().kind() == ObjectRequest.Kind.WRITE
                 && t.request().referral().isEmpty());
     return creates || disk.has(id) ? Optional.of(disk.openOrCreate(id)) : Optional.empty();
@@ -249,7 +250,7 @@ final class SegmentReplicaEntity {
    * Serves a report or a watermark update. The update may use the reserve, so that a full member
    * stays complete.
    */
-  private void handleControlRequest(ObjectIoTask task) {
+  private void handleControlRequest(ObjectRequestWithPayload task) {
     if (!task.responder().begin()) {
       return;
     }
@@ -312,7 +313,7 @@ final class SegmentReplicaEntity {
    * Serves a redirected read. The client verifies the checksums and falls back to the master, so
    * the read may use the page cache and run outside the entity.
    */
-  private void readForClient(ObjectIoTask task, ReadRedirectState reader) {
+  private void readForClient(ObjectRequestWithPayload task, ReadRedirectRequestFields reader) {
     ObjectRequest r = task.request();
     SegmentFileHandle openFile = file;
     if (openFile == null || r.kind() != ObjectRequest.Kind.READ) {
@@ -341,7 +342,7 @@ final class SegmentReplicaEntity {
         });
   }
 
-  private void transfer(ObjectIoTask task) {
+  private void transfer(ObjectRequestWithPayload task) {
     if (!task.responder().begin()) {
       return;
     }

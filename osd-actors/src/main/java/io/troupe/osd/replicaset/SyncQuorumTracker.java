@@ -28,22 +28,22 @@ final class SyncQuorumTracker {
     FULL
   }
 
-  private List<ReplicaSetClient.Member> members;
+  private List<PeerSegmentClient.Member> members;
   private final Map<NodeId, SyncReply> replies = new HashMap<>();
   private @Nullable CompletableFuture<?> resendReply;
 
-  SyncQuorumTracker(List<ReplicaSetClient.Member> members) {
+  SyncQuorumTracker(List<PeerSegmentClient.Member> members) {
     this.members = members;
     members.forEach(m -> replies.put(m.node(), SyncReply.NOTHING));
   }
 
-  synchronized void updateMembers(List<ReplicaSetClient.Member> others) {
+  synchronized void updateMembers(List<PeerSegmentClient.Member> others) {
     members = others;
     others.forEach(m -> replies.putIfAbsent(m.node(), SyncReply.LACKS));
   }
 
   synchronized List<NodeId> others() {
-    return members.stream().map(ReplicaSetClient.Member::node).toList();
+    return members.stream().map(PeerSegmentClient.Member::node).toList();
   }
 
   synchronized void recordReply(NodeId member, boolean has) {
@@ -72,9 +72,9 @@ final class SyncQuorumTracker {
   /** Returns the voters that need a resend, the reachable ones first. */
   synchronized List<NodeId> lacking() {
     return members.stream()
-        .filter(ReplicaSetClient.Member::isVoter)
+        .filter(PeerSegmentClient.Member::isVoter)
         .sorted(Comparator.comparing(m -> !m.isReachable()))
-        .map(ReplicaSetClient.Member::node)
+        .map(PeerSegmentClient.Member::node)
         .filter(m -> replies.get(m) == SyncReply.LACKS || replies.get(m) == SyncReply.FULL)
         .toList();
   }
@@ -89,7 +89,7 @@ final class SyncQuorumTracker {
   }
 
   private boolean isMajority(Set<SyncReply> counted) {
-    long voters = 1 + members.stream().filter(ReplicaSetClient.Member::isVoter).count();
+    long voters = 1 + members.stream().filter(PeerSegmentClient.Member::isVoter).count();
     long have =
         1
             + members.stream()

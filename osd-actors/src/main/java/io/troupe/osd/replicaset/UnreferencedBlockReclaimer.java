@@ -2,8 +2,8 @@ package io.troupe.osd.replicaset;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.osd.store.ReferencedBlockIndex;
+import io.troupe.osd.store.ReplicaHealingCheckpoint;
 import io.troupe.osd.store.ReplicaRepairContext;
-import io.troupe.osd.store.ReplicaSetCheckpoint;
 import io.troupe.osd.store.SegmentDisk;
 import io.troupe.osd.store.SegmentFileHandle;
 import java.io.IOException;
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Frees the blocks of one copy that its index does not refer to: those that were deleted while the
  * member was unreachable, and those that a master never committed. It touches only locations below
- * a {@link ReplicaSetCheckpoint} that was read before the scan began, because no later commit can
- * refer to them. It has no thread or clock, and is not thread-safe.
+ * a {@link ReplicaHealingCheckpoint} that was read before the scan began, because no later commit
+ * can refer to them. It has no thread or clock, and is not thread-safe.
  */
 final class UnreferencedBlockReclaimer {
   /** Catches single requests to free blocks that were lost. */
@@ -41,14 +41,14 @@ final class UnreferencedBlockReclaimer {
   private static final int HOLES_PER_STEP = 256;
 
   private static final class Round {
-    final ReplicaSetCheckpoint checkpoint;
+    final ReplicaHealingCheckpoint checkpoint;
     final Set<Integer> segments;
     final TreeMap<Integer, BitSet> referenced = new TreeMap<>();
     final Map<Integer, Long> counts = new HashMap<>();
     Optional<byte[]> next = Optional.of(new byte[0]);
     int nextBlock;
 
-    Round(ReplicaSetCheckpoint checkpoint, Set<Integer> segments) {
+    Round(ReplicaHealingCheckpoint checkpoint, Set<Integer> segments) {
       this.checkpoint = checkpoint;
       this.segments = segments;
     }
@@ -76,7 +76,7 @@ final class UnreferencedBlockReclaimer {
   private final Map<Integer, Long> clean = new HashMap<>();
 
   private @Nullable Round round;
-  private Optional<ReplicaSetCheckpoint> last = Optional.empty();
+  private Optional<ReplicaHealingCheckpoint> last = Optional.empty();
   private boolean hasLeftovers;
   private long startedAt;
   private long endedAt;
@@ -99,7 +99,7 @@ final class UnreferencedBlockReclaimer {
   boolean step(long now) throws IOException {
     Round current = round;
     if (current == null) {
-      Optional<ReplicaSetCheckpoint> due = index.checkpoint().filter(c -> isDue(c, now));
+      Optional<ReplicaHealingCheckpoint> due = index.checkpoint().filter(c -> isDue(c, now));
       if (due.isPresent()) {
         begin(due.get());
         startedAt = now;
@@ -118,7 +118,7 @@ final class UnreferencedBlockReclaimer {
     return true;
   }
 
-  private boolean isDue(ReplicaSetCheckpoint checkpoint, long now) {
+  private boolean isDue(ReplicaHealingCheckpoint checkpoint, long now) {
     if (last.isEmpty()) {
       return true;
     }
@@ -131,7 +131,7 @@ final class UnreferencedBlockReclaimer {
         && now - endedAt >= Math.max(INTERVAL.toNanos(), PERIODIC_PAUSE * elapsed);
   }
 
-  private void begin(ReplicaSetCheckpoint checkpoint) throws IOException {
+  private void begin(ReplicaHealingCheckpoint checkpoint) throws IOException {
     int first = Math.max(1, index.firstReclaimableSegment());
     Set<Integer> segments = new TreeSet<>(disk.list());
     segments.removeIf(id -> id < first || id > LongRangeSet.segment(checkpoint.settled()));

@@ -22,14 +22,14 @@ final class UnsyncedBlockResender {
 
   private static final int BLOCK = ReplicatedSegmentFile.BLOCK;
 
-  private final ReplicaSetClient replicaSetClient;
+  private final PeerSegmentClient replicaSetClient;
   private final ReplicationBufferPool replicationBufferPool;
   private final Queue<CompletionStage<Long>> inFlight = new ArrayDeque<>();
   private final Set<Long> incarnations = new HashSet<>();
   private MemorySegment memory = MemorySegment.NULL;
 
   UnsyncedBlockResender(
-      ReplicaSetClient replicaSetClient, ReplicationBufferPool replicationBufferPool) {
+      PeerSegmentClient replicaSetClient, ReplicationBufferPool replicationBufferPool) {
     this.replicaSetClient = replicaSetClient;
     this.replicationBufferPool = replicationBufferPool;
   }

@@ -3,7 +3,7 @@
  * runs an ordinary {@link io.troupe.osd.store.ObjectStore}, whose records go through the log and
  * whose disk writes to all members ({@link io.troupe.osd.replicaset.ReplicatedDisk}). A block has
  * the same segment and offset on every member. Each member keeps its own replica complete: start at
- * {@link io.troupe.osd.replicaset.ReplicaSetMember}.
+ * {@link io.troupe.osd.replicaset.LocalReplicaMaintainer}.
  */
 @NullMarked
 package io.troupe.osd.replicaset;

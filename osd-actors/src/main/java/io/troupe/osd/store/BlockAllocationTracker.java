@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Tracks how many blocks a store has allocated, and which may still enter its index. Thread-safe.
  */
 public final class BlockAllocationTracker {
-  private final SegmentAllocator segmentAllocator;
+  private final SegmentBlockAllocator segmentAllocator;
   private final ReferencedBlockIndex index;
 
   /** For each file with uncommitted changes, a location at or below all of its new blocks. */
@@ -18,7 +18,7 @@ public final class BlockAllocationTracker {
   private volatile long uncountedBytes;
 
   BlockAllocationTracker(
-      SegmentAllocator segmentAllocator, ReferencedBlockIndex index, long uncountedBytes) {
+      SegmentBlockAllocator segmentAllocator, ReferencedBlockIndex index, long uncountedBytes) {
     this.segmentAllocator = segmentAllocator;
     this.index = index;
     this.uncountedBytes = uncountedBytes;
@@ -42,7 +42,7 @@ public final class BlockAllocationTracker {
     return segmentAllocator.end();
   }
 
-  /** See {@link ReplicaSetCheckpoint#settled}. */
+  /** See {@link ReplicaHealingCheckpoint#settled}. */
   public long settled() {
     long settled = end(); // read first: a file that is pinned afterwards allocates above it
     for (long location : uncommitted.values()) {
@@ -67,7 +67,7 @@ public final class BlockAllocationTracker {
   }
 
   /** Commits a checkpoint, even on a full disk. */
-  public CompletionStage<Long> publish(ReplicaSetCheckpoint checkpoint) {
+  public CompletionStage<Long> publish(ReplicaHealingCheckpoint checkpoint) {
     return index.commit(checkpoint);
   }
 }

@@ -251,9 +251,9 @@ record ChecksummedBlockIo(ObjectStore store, FileId file) {
    * @return the extent, which covers only a prefix if the data does not fit contiguously
    * @throws ObjectStoreException ENOSPC or EIO; nothing is allocated then
    */
-  SegmentAllocator.Extent append(MemorySegment data) throws ObjectStoreException {
+  SegmentBlockAllocator.Extent append(MemorySegment data) throws ObjectStoreException {
     store.recordActivity();
-    SegmentAllocator.Extent e = store.segments().allocate((int) (data.byteSize() / BLOCK));
+    SegmentBlockAllocator.Extent e = store.segments().allocate((int) (data.byteSize() / BLOCK));
     try {
       e.segment().write(e.firstBlock(), data.asSlice(0, (long) e.blocks() * BLOCK));
       return e;

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileDataHandle {
   /** How many former owners of a file's data are recorded. */
-  public static final int MAX_FORMER_OSDS = FileIndexRecord.MAX_FORMER_OSDS;
+  public static final int MAX_FORMER_OSDS = OsdFileLifecycleRecord.MAX_FORMER_OSDS;
 
   /** The commit in flight, with the state to apply when it completes. */
   private sealed interface Commit {
@@ -46,11 +46,11 @@ public final class FileDataHandle {
     record Sync() implements Commit {}
 
     /** Truncate or delete. */
-    record Truncate(PurgeProgress purgeProgress, FileIndexRecord after) implements Commit {}
+    record Truncate(PurgeProgress purgeProgress, OsdFileLifecycleRecord after) implements Commit {}
 
     record Purge(PurgeProgress purgeProgress) implements Commit {}
 
-    record UpdateMigrationState(FileIndexRecord after) implements Commit {}
+    record UpdateMigrationState(OsdFileLifecycleRecord after) implements Commit {}
   }
 
   /**
@@ -67,10 +67,10 @@ public final class FileDataHandle {
   private final ChecksummedBlockIo checksummedBlockIo;
   private final DirtyBlockMapTracker maps;
   private final InlineDataPolicy inlineDataPolicy;
-  private final BlockWriter writer;
+  private final ObjectBlockWriter writer;
   private final FileDataReader fileDataReader;
   private final long incarnation;
-  private FileIndexRecord record;
+  private OsdFileLifecycleRecord record;
 
   /** The object below which {@link #purge} continues. */
   private long purgeCursor = Long.MAX_VALUE;
@@ -89,24 +89,31 @@ public final class FileDataHandle {
   private long takenBelow;
 
   FileDataHandle(
-      ObjectStore store, FileId file, FileIndexRecord record, ObjectIndex.LastCommit lastCommit) {
+      ObjectStore store,
+      FileId file,
+      OsdFileLifecycleRecord record,
+      ObjectIndex.LastCommit lastCommit) {
     this.lastCommit = lastCommit;
     this.hasCommitRecord = lastCommit.commitRecord().isPresent();
     this.syncedEnd =
-        lastCommit.commitRecord().map(FileCommitRecord::syncedEnd).orElse(SyncedSizeAndMtime.NONE);
+        lastCommit
+            .commitRecord()
+            .map(FileLastSyncRecord::syncedEnd)
+            .orElse(SyncedSizeAndMtime.NONE);
     this.store = store;
     this.file = file;
     this.checksummedBlockIo = new ChecksummedBlockIo(store, file);
     this.maps =
         new DirtyBlockMapTracker(file, store.blockMaps(), object -> load(this.record, object));
     this.inlineDataPolicy = new InlineDataPolicy(store.inlineBudget());
-    this.writer = new BlockWriter(store, checksummedBlockIo, maps, inlineDataPolicy);
+    this.writer = new ObjectBlockWriter(store, checksummedBlockIo, maps, inlineDataPolicy);
     this.fileDataReader = new FileDataReader(this, store, file, maps);
     this.record = record;
     this.incarnation = store.incarnations().of(file);
   }
 
-  private BlockMap load(FileIndexRecord fileRecord, long object) throws ObjectStoreException {
+  private BlockMap load(OsdFileLifecycleRecord fileRecord, long object)
+      throws ObjectStoreException {
     Optional<BlockMap> found = store.index().load(file, fileRecord, object);
     if (found.isEmpty()) {
       return BlockMap.create(fileRecord.truncateEpoch());
@@ -122,7 +129,7 @@ public final class FileDataHandle {
 
   /**
    * Returns the incarnation. Unsynced writes survive while it stays the same; see {@link
-   * FileIncarnationTracker}.
+   * UnsyncedDataLossTracker}.
    */
   public long incarnation() {
     return incarnation;
@@ -136,13 +143,13 @@ public final class FileDataHandle {
   }
 
   /** Returns the source of write sequence numbers, which all files share. */
-  public WriteSequencer sequencer() {
+  public WriteSequenceNumberGenerator sequencer() {
     return store.sequencer();
   }
 
   /** Returns the state that the previous owner stored with its last commit. */
   public Optional<byte[]> commitRecord() {
-    return lastCommit.commitRecord().map(FileCommitRecord::ownerState);
+    return lastCommit.commitRecord().map(FileLastSyncRecord::ownerState);
   }
 
   /** Returns the synced end, including writes whose commit is pending. */
@@ -169,7 +176,7 @@ public final class FileDataHandle {
     ownerStateSupplier = now;
   }
 
-  private void commitRecord(FileIndexUpdate change, FileIndexRecord after) {
+  private void commitRecord(PerFileObjectIndexUpdate change, OsdFileLifecycleRecord after) {
     if (after.isDeleted()) {
       if (hasCommitRecord) {
         change.inlineDeletes().add(ObjectIndex.COMMIT_RECORD_OBJECT);
@@ -180,7 +187,7 @@ public final class FileDataHandle {
           .inlinePuts()
           .put(
               ObjectIndex.COMMIT_RECORD_OBJECT,
-              new FileCommitRecord(syncedEnd, ownerStateSupplier.get()).encode());
+              new FileLastSyncRecord(syncedEnd, ownerStateSupplier.get()).encode());
     }
   }
 
@@ -239,9 +246,9 @@ public final class FileDataHandle {
     return fileDataReader;
   }
 
-  /** Runs a {@link FileIntegrityCheck}. Any thread may call it. */
+  /** Runs a {@link FileScrubber}. Any thread may call it. */
   public ReplicaExtents check(long first) throws ObjectStoreException {
-    return new FileIntegrityCheck(store, file).from(first);
+    return new FileScrubber(store, file).from(first);
   }
 
   /**
@@ -275,7 +282,7 @@ public final class FileDataHandle {
             () -> files.stream().map(f -> f.sync(Durability.SYNC).toCompletableFuture()).toList());
   }
 
-  FileIndexRecord record() {
+  OsdFileLifecycleRecord record() {
     return record;
   }
 
@@ -386,7 +393,7 @@ public final class FileDataHandle {
     // Replaced blocks may be freed only if no index that can survive a power loss references them.
     Durability possible = maps.hasReplaced() ? Durability.SYNC : durability;
     inFlight = new Commit.Sync();
-    FileIndexUpdate change = FileIndexUpdate.of(file, Optional.empty());
+    PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.empty());
     Set<Integer> segments = takeUnsaved(change, record);
     if (durability != Durability.SYNC
         && change.puts().size() > InlineDataPolicy.Limits.WITH_STAGING.perSync()) {
@@ -397,7 +404,7 @@ public final class FileDataHandle {
   }
 
   /** Adds all writes since the last commit, and returns the segments to force. */
-  private Set<Integer> takeUnsaved(FileIndexUpdate change, FileIndexRecord after) {
+  private Set<Integer> takeUnsaved(PerFileObjectIndexUpdate change, OsdFileLifecycleRecord after) {
     takenBelow = store.allocations().end();
     maps.beginCommit()
         .forEach(
@@ -451,11 +458,11 @@ public final class FileDataHandle {
     int objectSize = location.striping().objectSizeBytes();
     long lastObject = sizeBytes == 0 ? -1 : (sizeBytes - 1) / objectSize;
     int keptInLast = sizeBytes == 0 ? 0 : (int) (sizeBytes - lastObject * objectSize);
-    FileIndexRecord before =
+    OsdFileLifecycleRecord before =
         record.mayMissTruncates() && epoch - 1 > record.truncateEpoch()
             ? record.missingTruncates()
             : record;
-    FileIndexRecord after =
+    OsdFileLifecycleRecord after =
         store.losses().truncated(before.truncated(epoch, lastObject + 1), lastObject + 1);
     BlockExtentList freed = maps.replacedBlocks();
     Map<Long, BlockMap> changed = new HashMap<>(maps.dirty());
@@ -492,13 +499,16 @@ public final class FileDataHandle {
    * @param freed the blocks that these objects no longer use
    */
   private CompletionStage<Void> commitRemoval(
-      FileIndexRecord after, long lastObject, Map<Long, BlockMap> changed, BlockExtentList freed)
+      OsdFileLifecycleRecord after,
+      long lastObject,
+      Map<Long, BlockMap> changed,
+      BlockExtentList freed)
       throws ObjectStoreException {
-    FileIndexUpdate puts = FileIndexUpdate.of(file, Optional.empty());
+    PerFileObjectIndexUpdate puts = PerFileObjectIndexUpdate.of(file, Optional.empty());
     PurgeProgress purgeProgress =
         collectTruncated(after, Long.MAX_VALUE, changed.keySet(), puts, freed);
-    FileIndexRecord last = purgeProgress.isLast() ? after.purged() : after;
-    FileIndexUpdate change = puts.with(record, last);
+    OsdFileLifecycleRecord last = purgeProgress.isLast() ? after.purged() : after;
+    PerFileObjectIndexUpdate change = puts.with(record, last);
     Set<Integer> segments = new HashSet<>();
     changed.forEach(
         (object, map) -> {
@@ -523,10 +533,10 @@ public final class FileDataHandle {
 
   /** Adds the deletion of one batch of truncated objects to a change. */
   private PurgeProgress collectTruncated(
-      FileIndexRecord truncated,
+      OsdFileLifecycleRecord truncated,
       long below,
       Set<Long> unsaved,
-      FileIndexUpdate change,
+      PerFileObjectIndexUpdate change,
       BlockExtentList freed)
       throws ObjectStoreException {
     List<ObjectIndex.IndexedObject> found =
@@ -556,7 +566,7 @@ public final class FileDataHandle {
   public CompletionStage<Void> purge() throws ObjectStoreException {
     requireNoCommit();
     BlockExtentList freed = new BlockExtentList();
-    FileIndexUpdate deletes = FileIndexUpdate.of(file, Optional.empty());
+    PerFileObjectIndexUpdate deletes = PerFileObjectIndexUpdate.of(file, Optional.empty());
     PurgeProgress purgeProgress =
         collectTruncated(record, purgeCursor, maps.dirty().keySet(), deletes, freed);
     if (!purgeProgress.isLast()) {
@@ -567,7 +577,7 @@ public final class FileDataHandle {
       return CompletableFuture.failedFuture(writer.damage().get());
     }
     inFlight = new Commit.Purge(purgeProgress);
-    FileIndexUpdate change = deletes.with(record, record.purged());
+    PerFileObjectIndexUpdate change = deletes.with(record, record.purged());
     Set<Integer> segments = takeUnsaved(change, record.purged());
     return store.groupCommitter().submit(segments, change, true, Durability.SYNC);
   }
@@ -584,10 +594,10 @@ public final class FileDataHandle {
   /** Starts a commit that renews the tombstone. */
   public CompletionStage<Void> renewTombstone() {
     requireNoCommit();
-    FileIndexRecord renewed = record.withDeletionTime(store.now());
+    OsdFileLifecycleRecord renewed = record.withDeletionTime(store.now());
     inFlight =
         new Commit.Truncate(new PurgeProgress(new BlockExtentList(), purgeCursor, false), renewed);
-    FileIndexUpdate change = FileIndexUpdate.of(file, Optional.of(renewed));
+    PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.of(renewed));
     return store.groupCommitter().submit(Set.of(), change, true, Durability.INTERVAL);
   }
 
@@ -602,9 +612,10 @@ public final class FileDataHandle {
   public CompletionStage<Void> commitMigrationState(
       MigrationState next, List<MigrationSourceOsd> formerOsds) {
     requireNoCommit();
-    FileIndexRecord after = record.withMigrationState(next, formerOsds);
+    OsdFileLifecycleRecord after = record.withMigrationState(next, formerOsds);
     inFlight = new Commit.UpdateMigrationState(after);
-    FileIndexUpdate change = FileIndexUpdate.of(file, Optional.empty()).with(record, after);
+    PerFileObjectIndexUpdate change =
+        PerFileObjectIndexUpdate.of(file, Optional.empty()).with(record, after);
     return store.groupCommitter().submit(Set.of(), change, true, Durability.SYNC);
   }
 
@@ -634,8 +645,8 @@ public final class FileDataHandle {
   public CompletionStage<Void> receive(MigrationState.Incoming from, int truncateEpoch)
       throws ObjectStoreException {
     requireNoCommit();
-    FileIndexRecord after =
-        store.losses().truncated(FileIndexRecord.incoming(from, truncateEpoch), 0);
+    OsdFileLifecycleRecord after =
+        store.losses().truncated(OsdFileLifecycleRecord.incoming(from, truncateEpoch), 0);
     return commitRemoval(after, -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
   }
 
@@ -662,7 +673,7 @@ public final class FileDataHandle {
         saved();
         store.allocations().committedBelow(this, takenBelow);
       }
-      case Commit.Truncate(PurgeProgress purgeProgress, FileIndexRecord after) -> {
+      case Commit.Truncate(PurgeProgress purgeProgress, OsdFileLifecycleRecord after) -> {
         maps.forget();
         inlineDataPolicy.forget();
         writer.forgetDamage();
@@ -682,7 +693,7 @@ public final class FileDataHandle {
           record = record.purged();
         }
       }
-      case Commit.UpdateMigrationState(FileIndexRecord after) ->
+      case Commit.UpdateMigrationState(OsdFileLifecycleRecord after) ->
           record = record.withMigrationState(after.migrationState(), after.formerOsds());
     }
     unpinIfClean();

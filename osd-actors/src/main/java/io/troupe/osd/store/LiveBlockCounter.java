@@ -24,8 +24,8 @@ final class LiveBlockCounter implements Runnable {
   /** A few milliseconds of work, because other tasks share the thread. */
   private static final int OBJECTS_PER_STEP = 1000;
 
-  private final SegmentAllocator segmentAllocator;
-  private final ObjectStoreIdentity objectStoreIdentity;
+  private final SegmentBlockAllocator segmentAllocator;
+  private final ObjectStoreIdentityVerifier objectStoreIdentity;
   private final int firstReclaimable;
   private final Executor background;
   private final Cursor objects;
@@ -44,8 +44,8 @@ final class LiveBlockCounter implements Runnable {
    */
   LiveBlockCounter(
       ObjectIndex index,
-      SegmentAllocator segmentAllocator,
-      ObjectStoreIdentity objectStoreIdentity,
+      SegmentBlockAllocator segmentAllocator,
+      ObjectStoreIdentityVerifier objectStoreIdentity,
       int firstReclaimable,
       Executor background) {
     this.segmentAllocator = segmentAllocator;

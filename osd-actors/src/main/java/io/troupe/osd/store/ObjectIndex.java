@@ -18,15 +18,15 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The durable index of block maps and file records. {@link ObjectIndexKeys} defines the keys, and
- * {@link BlockMap}, {@link InlineBlockCodec} and {@link FileIndexRecord} the values. A file's
- * {@link FileCommitRecord} is stored as the inline record of the pseudo-object {@link
+ * {@link BlockMap}, {@link InlineBlockCodec} and {@link OsdFileLifecycleRecord} the values. A
+ * file's {@link FileLastSyncRecord} is stored as the inline record of the pseudo-object {@link
  * #COMMIT_RECORD_OBJECT}. Thread-safe.
  */
 final class ObjectIndex {
   /** No file has such an object. */
   static final long COMMIT_RECORD_OBJECT = -1;
 
-  private final IndexRecordStore indexRecordStore;
+  private final ObjectIndexRecordStore indexRecordStore;
   private final Index objects;
   private final Index inline;
   private final Index files;
@@ -38,7 +38,7 @@ final class ObjectIndex {
   private final Index pendingWork;
 
   private final Index deleted;
-  private final IndexLossHistory indexLossHistory;
+  private final ObjectIndexLossHistory indexLossHistory;
   private final DiskFaultReporter faults;
 
   /**
@@ -48,8 +48,8 @@ final class ObjectIndex {
   private final AtomicLong puts = new AtomicLong();
 
   ObjectIndex(
-      IndexRecordStore indexRecordStore,
-      IndexLossHistory indexLossHistory,
+      ObjectIndexRecordStore indexRecordStore,
+      ObjectIndexLossHistory indexLossHistory,
       DiskFaultReporter faults) {
     this.indexRecordStore = indexRecordStore;
     this.objects = indexRecordStore.index(ReferencedBlockIndex.OBJECTS);
@@ -65,7 +65,7 @@ final class ObjectIndex {
   record IndexedObject(long object, BlockMap map) {}
 
   /** Whether the index has no object and no file record. */
-  static boolean isEmpty(IndexRecordStore indexRecordStore) {
+  static boolean isEmpty(ObjectIndexRecordStore indexRecordStore) {
     for (String name : List.of("osd.object", "osd.file")) {
       try (Cursor c = indexRecordStore.cursor(indexRecordStore.index(name), KeyRange.all())) {
         if (c.next()) {
@@ -77,7 +77,7 @@ final class ObjectIndex {
   }
 
   /** Scans all objects for the highest inodes. */
-  static InodeHighWaterMarks files(IndexRecordStore indexRecordStore) {
+  static InodeHighWaterMarks files(ObjectIndexRecordStore indexRecordStore) {
     InodeHighWaterMarks marks = new InodeHighWaterMarks();
     try (Cursor c = indexRecordStore.cursor(indexRecordStore.index("osd.object"), KeyRange.all())) {
       while (c.next()) {
@@ -89,7 +89,7 @@ final class ObjectIndex {
   }
 
   /** Returns a file's record, without the claims that a later loss has invalidated. */
-  FileIndexRecord file(FileId file) throws ObjectStoreException {
+  OsdFileLifecycleRecord file(FileId file) throws ObjectStoreException {
     try {
       byte[] key = ObjectIndexKeys.file(file);
       Optional<Versioned> found =
@@ -97,13 +97,15 @@ final class ObjectIndex {
               indexRecordStore.getVersioned(files, key),
               indexRecordStore.getVersioned(pendingWork, key));
       if (found.isEmpty()) {
-        TombstoneBitmap neighbours = tombstonesOf(file);
+        DeletedFileBitmap neighbours = tombstonesOf(file);
         if (neighbours.has(file)) {
-          return FileIndexRecord.fromTombstone(neighbours.lastSecond());
+          return OsdFileLifecycleRecord.fromTombstone(neighbours.lastSecond());
         }
       }
-      FileIndexRecord r =
-          found.map(f -> FileIndexRecord.decode(f.value())).orElse(FileIndexRecord.NEW);
+      OsdFileLifecycleRecord r =
+          found
+              .map(f -> OsdFileLifecycleRecord.decode(f.value()))
+              .orElse(OsdFileLifecycleRecord.NEW);
       if (indexLossHistory.isEmpty()
           || indexLossHistory.allPrecede(found.map(Versioned::sequence).orElse(0L))) {
         return r;
@@ -120,14 +122,14 @@ final class ObjectIndex {
    *
    * @param isLast the index cannot have lost a later one
    */
-  record LastCommit(Optional<FileCommitRecord> commitRecord, boolean isLast) {}
+  record LastCommit(Optional<FileLastSyncRecord> commitRecord, boolean isLast) {}
 
   LastCommit commitRecord(FileId file) throws ObjectStoreException {
     try {
       Optional<Versioned> found =
           indexRecordStore.getVersioned(inline, ObjectIndexKeys.object(file, COMMIT_RECORD_OBJECT));
       return new LastCommit(
-          found.map(Versioned::value).map(FileCommitRecord::decode),
+          found.map(Versioned::value).map(FileLastSyncRecord::decode),
           indexLossHistory.isEmpty()
               || indexLossHistory.allPrecede(found.map(Versioned::sequence).orElse(0L)));
     } catch (StoreException e) {
@@ -148,7 +150,7 @@ final class ObjectIndex {
    * @param record the file's record
    * @throws ObjectStoreException EIO if the index cannot be read
    */
-  Optional<BlockMap> load(FileId file, FileIndexRecord record, long object)
+  Optional<BlockMap> load(FileId file, OsdFileLifecycleRecord record, long object)
       throws ObjectStoreException {
     try {
       byte[] key = ObjectIndexKeys.object(file, object);
@@ -288,7 +290,7 @@ final class ObjectIndex {
   boolean needsRecords() {
     try (Cursor records = pendingWorkFrom(new byte[0])) {
       while (records.next()) {
-        if (FileIndexRecord.decode(records.value()).migrationState().isNeeded()) {
+        if (OsdFileLifecycleRecord.decode(records.value()).migrationState().isNeeded()) {
           return true;
         }
       }
@@ -296,14 +298,14 @@ final class ObjectIndex {
     return false;
   }
 
-  private TombstoneBitmap tombstonesOf(FileId file) {
+  private DeletedFileBitmap tombstonesOf(FileId file) {
     return indexRecordStore
         .get(deleted, ObjectIndexKeys.tombstoneGroup(file))
-        .map(TombstoneBitmap::decode)
-        .orElseGet(TombstoneBitmap::none);
+        .map(DeletedFileBitmap::decode)
+        .orElseGet(DeletedFileBitmap::none);
   }
 
-  /** Returns a snapshot cursor over the {@link TombstoneBitmap} records from a key on. */
+  /** Returns a snapshot cursor over the {@link DeletedFileBitmap} records from a key on. */
   Cursor tombstonesFrom(byte[] key) {
     return indexRecordStore.cursor(deleted, KeyRange.from(key));
   }
@@ -315,11 +317,11 @@ final class ObjectIndex {
    */
   CompletionStage<Long> compactTombstones(Map<FileId, Long> seconds) {
     WriteBatch batch = new WriteBatch();
-    Map<FileId, TombstoneBitmap> changed = new HashMap<>();
+    Map<FileId, DeletedFileBitmap> changed = new HashMap<>();
     seconds.forEach(
         (file, second) -> {
           changed.compute(
-              TombstoneBitmap.firstInGroup(file),
+              DeletedFileBitmap.firstInGroup(file),
               (first, known) -> (known == null ? tombstonesOf(file) : known).plus(file, second));
           batch.delete(files, ObjectIndexKeys.file(file));
         });
@@ -334,7 +336,8 @@ final class ObjectIndex {
     return indexRecordStore.commit(batch.reclaiming(), Durability.INTERVAL);
   }
 
-  private void put(WriteBatch batch, byte[] key, FileIndexRecord record, boolean endsPendingWork) {
+  private void put(
+      WriteBatch batch, byte[] key, OsdFileLifecycleRecord record, boolean endsPendingWork) {
     byte[] value = record.encode();
     batch.put(files, key, value);
     if (record.hasPendingWork()) {
@@ -357,16 +360,16 @@ final class ObjectIndex {
    *
    * @param reclaims the changes free more space than they use, so a full disk must accept them
    * @param durability the guarantee on completion
-   * @return see {@link IndexRecordStore#commit}
+   * @return see {@link ObjectIndexRecordStore#commit}
    */
   CompletionStage<Long> commit(
-      List<FileIndexUpdate> changes, boolean reclaims, Durability durability) {
+      List<PerFileObjectIndexUpdate> changes, boolean reclaims, Durability durability) {
     WriteBatch batch = new WriteBatch();
-    for (FileIndexUpdate c : changes) {
+    for (PerFileObjectIndexUpdate c : changes) {
       c.puts().forEach((o, v) -> batch.put(objects, ObjectIndexKeys.object(c.file(), o), v));
       c.inlinePuts().forEach((o, v) -> batch.put(inline, ObjectIndexKeys.object(c.file(), o), v));
       c.inlineDeletes().forEach(o -> batch.delete(inline, ObjectIndexKeys.object(c.file(), o)));
-      for (FileIndexUpdate.StagedBlock b : c.staged()) {
+      for (PerFileObjectIndexUpdate.StagedBlock b : c.staged()) {
         byte[] key = ObjectIndexKeys.block(ObjectIndexKeys.object(c.file(), b.object()), b.block());
         b.value().ifPresentOrElse(v -> batch.put(inline, key, v), () -> batch.delete(inline, key));
       }

@@ -38,12 +38,12 @@ final class ObjectIndexKeys {
   }
 
   /**
-   * Returns the key of the {@link TombstoneBitmap} record that covers a file. Inode numbers may be
-   * negative.
+   * Returns the key of the {@link DeletedFileBitmap} record that covers a file. Inode numbers may
+   * be negative.
    */
   static byte[] tombstoneGroup(FileId f) {
     return start(f, 0)
-        .putLong(16, Math.floorDiv(f.inode(), TombstoneBitmap.INODES_PER_RECORD))
+        .putLong(16, Math.floorDiv(f.inode(), DeletedFileBitmap.INODES_PER_RECORD))
         .array();
   }
 

@@ -46,28 +46,28 @@ public final class ObjectStore implements AutoCloseable {
   private final SegmentDisk disk;
   private final InstantSource clock;
   private final DiskFaultReporter faults;
-  private final ObjectStoreIdentity objectStoreIdentity;
-  private final IndexLossHistory indexLossHistory;
+  private final ObjectStoreIdentityVerifier objectStoreIdentity;
+  private final ObjectIndexLossHistory indexLossHistory;
   private final ObjectIndex index;
-  private final FreeSpaceGuard space;
-  private final SegmentAllocator segmentAllocator;
-  private final GroupCommitter groupCommitter;
+  private final OsdDiskReserveGuard space;
+  private final SegmentBlockAllocator segmentAllocator;
+  private final ObjectStoreGroupCommitter groupCommitter;
   private final BlockMapCache blockMaps;
   private final InlineDataPolicy.Budget inlineBudget;
-  private final FileIncarnationTracker fileIncarnationTracker =
-      new FileIncarnationTracker(MAX_LOSSES_REMEMBERED);
-  private final WriteSequencer writeSequencer;
+  private final UnsyncedDataLossTracker fileIncarnationTracker =
+      new UnsyncedDataLossTracker(MAX_LOSSES_REMEMBERED);
+  private final WriteSequenceNumberGenerator writeSequencer;
   private final Optional<LiveBlockCounter> liveBlockCounter;
-  private final TombstoneSweeper tombstoneSweeper;
+  private final FileTombstoneSweeper tombstoneSweeper;
   private final LongAdder activityCount = new LongAdder();
   private final BlockAllocationTracker blockAllocationTracker;
   private final ReplicaRepairContext copy;
   private final Executor background;
   private final List<ExecutorService> threads = new ArrayList<>();
 
-  private final InlineDataDetector inlineDetector;
-  private final BackgroundFileCounter files;
-  private final OpenFileTracker openFileTracker = new OpenFileTracker();
+  private final InlineOrMigratingDataDetector inlineDetector;
+  private final DrainRemainingFileCounter files;
+  private final ObjectStoreOpenFiles openFileTracker = new ObjectStoreOpenFiles();
 
   /**
    * Opens the store on any disk and records.
@@ -79,8 +79,8 @@ public final class ObjectStore implements AutoCloseable {
    */
   ObjectStore(
       OsdId osd,
-      IndexRecordStore indexRecordStore,
-      List<ObjectStoreIdentity.LostKeyRange> found,
+      ObjectIndexRecordStore indexRecordStore,
+      List<ObjectStoreIdentityVerifier.LostKeyRange> found,
       SegmentDisk disk,
       Sizes sizes,
       InstantSource clock,
@@ -92,8 +92,8 @@ public final class ObjectStore implements AutoCloseable {
 
   private ObjectStore(
       OsdId osd,
-      IndexRecordStore indexRecordStore,
-      List<ObjectStoreIdentity.LostKeyRange> found,
+      ObjectIndexRecordStore indexRecordStore,
+      List<ObjectStoreIdentityVerifier.LostKeyRange> found,
       SegmentDisk disk,
       Sizes sizes,
       InstantSource clock,
@@ -107,21 +107,22 @@ public final class ObjectStore implements AutoCloseable {
     this.clock = clock;
     this.background = background;
     this.faults = new DiskFaultReporter(disk.name(), this::now);
-    this.objectStoreIdentity = ObjectStoreIdentity.establish(indexRecordStore, disk, found);
+    this.objectStoreIdentity = ObjectStoreIdentityVerifier.establish(indexRecordStore, disk, found);
     this.indexLossHistory = objectStoreIdentity.losses();
     this.index = new ObjectIndex(indexRecordStore, indexLossHistory, faults);
     ReferencedBlockIndex blocks = new ReferencedBlockIndex(indexRecordStore);
-    Optional<ReplicaSetCheckpoint> inherited =
+    Optional<ReplicaHealingCheckpoint> inherited =
         objectStoreIdentity.needsFileScan() ? Optional.empty() : blocks.checkpoint();
-    this.space = new FreeSpaceGuard(disk, sizes.maxReserveBytes());
+    this.space = new OsdDiskReserveGuard(disk, sizes.maxReserveBytes());
     this.segmentAllocator =
-        new SegmentAllocator(disk, objectStoreIdentity, sizes, space, background);
-    this.groupCommitter = new GroupCommitter(segmentAllocator, index, faults, syncing, deleting);
+        new SegmentBlockAllocator(disk, objectStoreIdentity, sizes, space, background);
+    this.groupCommitter =
+        new ObjectStoreGroupCommitter(segmentAllocator, index, faults, syncing, deleting);
     this.blockMaps = new BlockMapCache(sizes.blockMapCacheBytes());
     this.inlineBudget = new InlineDataPolicy.Budget(sizes.inlineBlocks());
     OptionalLong stopped;
     try {
-      this.writeSequencer = WriteSequencer.begin(disk, clock);
+      this.writeSequencer = WriteSequenceNumberGenerator.begin(disk, clock);
       // last, so that a failed start keeps the marker for the next one
       stopped = new CleanShutdownMarker(disk).take();
     } catch (IOException | RuntimeException e) {
@@ -151,11 +152,11 @@ public final class ObjectStore implements AutoCloseable {
                     objectStoreIdentity,
                     indexLossHistory.firstReclaimableSegment(),
                     background));
-    this.inlineDetector = new InlineDataDetector(index, segmentAllocator);
-    this.tombstoneSweeper = new TombstoneSweeper(this, background);
+    this.inlineDetector = new InlineOrMigratingDataDetector(index, segmentAllocator);
+    this.tombstoneSweeper = new FileTombstoneSweeper(this, background);
     this.blockAllocationTracker =
         new BlockAllocationTracker(
-            segmentAllocator, blocks, inherited.map(ReplicaSetCheckpoint::bytes).orElse(0L));
+            segmentAllocator, blocks, inherited.map(ReplicaHealingCheckpoint::bytes).orElse(0L));
     this.copy =
         disk.memberCopy()
             .orElse(
@@ -168,7 +169,7 @@ public final class ObjectStore implements AutoCloseable {
                     blockAllocationTracker::bytes,
                     faults));
     liveBlockCounter.ifPresent(background::execute);
-    this.files = new BackgroundFileCounter(index, background);
+    this.files = new DrainRemainingFileCounter(index, background);
   }
 
   /**
@@ -202,7 +203,7 @@ public final class ObjectStore implements AutoCloseable {
 
   /** Whether the LSM store has any object or file record. */
   public static boolean hasEntriesIn(Store index) {
-    return !ObjectIndex.isEmpty(IndexRecordStore.of(index));
+    return !ObjectIndex.isEmpty(ObjectIndexRecordStore.of(index));
   }
 
   /**
@@ -213,7 +214,7 @@ public final class ObjectStore implements AutoCloseable {
    */
   public static ObjectStore open(Path directory, Store index, OsdId osd, Sizes sizes)
       throws IOException {
-    return open(directory, index, IndexRecordStore.of(index), osd, sizes);
+    return open(directory, index, ObjectIndexRecordStore.of(index), osd, sizes);
   }
 
   /**
@@ -222,7 +223,7 @@ public final class ObjectStore implements AutoCloseable {
    * @param indexRecordStore reads from the given LSM store, and commits to it
    */
   public static ObjectStore open(
-      Path directory, Store index, IndexRecordStore indexRecordStore, OsdId osd, Sizes sizes)
+      Path directory, Store index, ObjectIndexRecordStore indexRecordStore, OsdId osd, Sizes sizes)
       throws IOException {
     List<Loss> discarded = index.losses("osd.");
     ObjectStore store =
@@ -244,15 +245,15 @@ public final class ObjectStore implements AutoCloseable {
    * @throws IOException if the disk fails, or the records cannot be used
    */
   public static ObjectStore open(
-      OsdId osd, IndexRecordStore indexRecordStore, SegmentDisk disk, Sizes sizes)
+      OsdId osd, ObjectIndexRecordStore indexRecordStore, SegmentDisk disk, Sizes sizes)
       throws IOException {
     return open(osd, indexRecordStore, List.of(), disk, sizes);
   }
 
   private static ObjectStore open(
       OsdId osd,
-      IndexRecordStore indexRecordStore,
-      List<ObjectStoreIdentity.LostKeyRange> found,
+      ObjectIndexRecordStore indexRecordStore,
+      List<ObjectStoreIdentityVerifier.LostKeyRange> found,
       SegmentDisk disk,
       Sizes sizes)
       throws IOException {
@@ -383,8 +384,8 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /**
-   * Blocks opens of a file until the future completes or {@link GroupCommitter#unlockFile} is
-   * called.
+   * Blocks opens of a file until the future completes or {@link
+   * ObjectStoreGroupCommitter#unlockFile} is called.
    *
    * @return false if the file is open or has a commit in flight
    */
@@ -428,11 +429,11 @@ public final class ObjectStore implements AutoCloseable {
     return osd;
   }
 
-  SegmentAllocator segments() {
+  SegmentBlockAllocator segments() {
     return segmentAllocator;
   }
 
-  GroupCommitter groupCommitter() {
+  ObjectStoreGroupCommitter groupCommitter() {
     return groupCommitter;
   }
 
@@ -444,7 +445,7 @@ public final class ObjectStore implements AutoCloseable {
     return faults;
   }
 
-  IndexLossHistory losses() {
+  ObjectIndexLossHistory losses() {
     return indexLossHistory;
   }
 
@@ -456,19 +457,19 @@ public final class ObjectStore implements AutoCloseable {
     return inlineBudget;
   }
 
-  OpenFileTracker openFiles() {
+  ObjectStoreOpenFiles openFiles() {
     return openFileTracker;
   }
 
-  TombstoneSweeper tombstoneSweeper() {
+  FileTombstoneSweeper tombstoneSweeper() {
     return tombstoneSweeper;
   }
 
-  FreeSpaceGuard space() {
+  OsdDiskReserveGuard space() {
     return space;
   }
 
-  FileIncarnationTracker incarnations() {
+  UnsyncedDataLossTracker incarnations() {
     return fileIncarnationTracker;
   }
 
@@ -529,7 +530,7 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /** Returns the source of write sequence numbers. */
-  public WriteSequencer sequencer() {
+  public WriteSequenceNumberGenerator sequencer() {
     return writeSequencer;
   }
 

@@ -51,11 +51,11 @@ public final class ReferencedBlockIndex {
     }
   }
 
-  private final IndexRecordStore indexRecordStore;
+  private final ObjectIndexRecordStore indexRecordStore;
   private final Index objects;
   private final Index store;
 
-  public ReferencedBlockIndex(IndexRecordStore indexRecordStore) {
+  public ReferencedBlockIndex(ObjectIndexRecordStore indexRecordStore) {
     this.indexRecordStore = indexRecordStore;
     this.objects = indexRecordStore.index(OBJECTS);
     this.store = indexRecordStore.index("osd.store");
@@ -81,18 +81,20 @@ public final class ReferencedBlockIndex {
   }
 
   /** Empty until a master of this release has served the set. */
-  public Optional<ReplicaSetCheckpoint> checkpoint() {
-    return indexRecordStore.get(store, ReplicaSetCheckpoint.KEY).map(ReplicaSetCheckpoint::decode);
+  public Optional<ReplicaHealingCheckpoint> checkpoint() {
+    return indexRecordStore
+        .get(store, ReplicaHealingCheckpoint.KEY)
+        .map(ReplicaHealingCheckpoint::decode);
   }
 
-  CompletionStage<Long> commit(ReplicaSetCheckpoint checkpoint) {
+  CompletionStage<Long> commit(ReplicaHealingCheckpoint checkpoint) {
     return indexRecordStore.commit(
-        new WriteBatch().put(store, ReplicaSetCheckpoint.KEY, checkpoint.encode()).reclaiming(),
+        new WriteBatch().put(store, ReplicaHealingCheckpoint.KEY, checkpoint.encode()).reclaiming(),
         Durability.SYNC);
   }
 
   /** Segments with lower numbers may hold data that the index has lost, and must be kept whole. */
   public int firstReclaimableSegment() {
-    return ObjectStoreIdentity.lossesIn(indexRecordStore).firstReclaimableSegment();
+    return ObjectStoreIdentityVerifier.lossesIn(indexRecordStore).firstReclaimableSegment();
   }
 }

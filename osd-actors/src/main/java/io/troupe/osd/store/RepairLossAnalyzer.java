@@ -1,7 +1,7 @@
 package io.troupe.osd.store;
 
 import io.troupe.lsm.tool.Loss;
-import io.troupe.osd.store.IndexLossRecord.Kind;
+import io.troupe.osd.store.ObjectIndexLossRecord.Kind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -15,8 +15,8 @@ import java.util.Optional;
 final class RepairLossAnalyzer {
   private RepairLossAnalyzer() {}
 
-  static List<ObjectStoreIdentity.LostKeyRange> affectedRanges(List<Loss> discarded) {
-    List<ObjectStoreIdentity.LostKeyRange> lost = new ArrayList<>();
+  static List<ObjectStoreIdentityVerifier.LostKeyRange> affectedRanges(List<Loss> discarded) {
+    List<ObjectStoreIdentityVerifier.LostKeyRange> lost = new ArrayList<>();
     for (Loss l : discarded) {
       if (l.index() < 0) { // such as log batches, which held both records of a truncate
         lost.add(lost(l.from(), l.through(), Kind.ROLLED_BACK, l.file()));
@@ -41,9 +41,9 @@ final class RepairLossAnalyzer {
     return lost;
   }
 
-  private static ObjectStoreIdentity.LostKeyRange lost(
+  private static ObjectStoreIdentityVerifier.LostKeyRange lost(
       Optional<byte[]> from, Optional<byte[]> through, Kind kind, String file) {
-    return new ObjectStoreIdentity.LostKeyRange(
+    return new ObjectStoreIdentityVerifier.LostKeyRange(
         from.orElse(new byte[0]),
         through.orElse(new byte[0]),
         kind,

@@ -20,7 +20,7 @@ public final class ReplicaRepairContext {
     long storedBytes();
 
     /** The other copies, the best source first. */
-    default List<RecoverySource> peers() {
+    default List<RecoverySourcePeer> peers() {
       return List.of();
     }
 
@@ -37,7 +37,7 @@ public final class ReplicaRepairContext {
 
   private final OsdId osd;
   private final SegmentDisk disk;
-  private final FreeSpaceGuard space;
+  private final OsdDiskReserveGuard space;
   private final ReplicaRole role;
   private final DiskFaultReporter faults;
   private final ReferencedBlockIndex index;
@@ -52,9 +52,9 @@ public final class ReplicaRepairContext {
    */
   public ReplicaRepairContext(
       OsdId osd,
-      IndexRecordStore indexRecordStore,
+      ObjectIndexRecordStore indexRecordStore,
       SegmentDisk disk,
-      FreeSpaceGuard space,
+      OsdDiskReserveGuard space,
       int objectsPerStep,
       ReplicaRole role) {
     this(
@@ -69,9 +69,9 @@ public final class ReplicaRepairContext {
 
   ReplicaRepairContext(
       OsdId osd,
-      IndexRecordStore indexRecordStore,
+      ObjectIndexRecordStore indexRecordStore,
       SegmentDisk disk,
-      FreeSpaceGuard space,
+      OsdDiskReserveGuard space,
       int objectsPerStep,
       ReplicaRole role,
       DiskFaultReporter faults) {
@@ -82,20 +82,20 @@ public final class ReplicaRepairContext {
     this.faults = faults;
     this.objectsPerStep = objectsPerStep;
     this.index = new ReferencedBlockIndex(indexRecordStore);
-    this.objects = new ObjectIndex(indexRecordStore, IndexLossHistory.NONE, faults);
+    this.objects = new ObjectIndex(indexRecordStore, ObjectIndexLossHistory.NONE, faults);
   }
 
   /** Verifies and repairs a range of a file's objects. The copy must have been complete. */
   public ReplicaScrubResult check(FileId file, long from, long below) throws IOException {
-    ScrubReader reader = new ScrubReader(this, () -> true);
+    ObjectScrubber reader = new ObjectScrubber(this, () -> true);
     long repaired = 0;
     long unchecked = 0;
     for (Optional<byte[]> next = Optional.of(ObjectIndexKeys.object(file, from));
         next.isPresent(); ) {
-      ScrubReader.BatchResult batchResult =
+      ObjectScrubber.BatchResult batchResult =
           reader.read(
               next.get(),
-              FileIntegrityCheck.BYTES_PER_STEP,
+              FileScrubber.BYTES_PER_STEP,
               Long.MAX_VALUE,
               Long.MAX_VALUE,
               key ->
@@ -128,7 +128,7 @@ public final class ReplicaRepairContext {
     return disk;
   }
 
-  FreeSpaceGuard space() {
+  OsdDiskReserveGuard space() {
     return space;
   }
 

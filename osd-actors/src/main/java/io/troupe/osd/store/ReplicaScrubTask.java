@@ -30,7 +30,7 @@ final class ReplicaScrubTask {
 
   private final ReplicaRepairContext copy;
   private final SegmentDisk disk;
-  private final ScrubReader reader;
+  private final ObjectScrubber reader;
   private final ScrubScheduler core;
   private long savedAt;
 
@@ -51,7 +51,7 @@ final class ReplicaScrubTask {
   ReplicaScrubTask(ReplicaRepairContext copy, Duration interval, long now) throws IOException {
     this.copy = copy;
     this.disk = copy.disk();
-    this.reader = new ScrubReader(copy, () -> !ended);
+    this.reader = new ObjectScrubber(copy, () -> !ended);
     this.core =
         new ScrubScheduler(
             interval, disk.readNote(ScrubProgress.NAME).flatMap(ScrubProgress::decode), now);
@@ -96,7 +96,7 @@ final class ReplicaScrubTask {
           }
         }
         case ScrubScheduler.ScrubAction.Read(byte[] from) -> {
-          ScrubReader.BatchResult batchResult = reader.read(from, BYTES_PER_STEP, key -> true);
+          ObjectScrubber.BatchResult batchResult = reader.read(from, BYTES_PER_STEP, key -> true);
           if (!ended) {
             read.accept(batchResult.bytes());
             read(batchResult, now);
@@ -120,7 +120,8 @@ final class ReplicaScrubTask {
   }
 
   private void retry(byte[] object) throws IOException {
-    ScrubReader.BatchResult batchResult = reader.read(object, 1, key -> Arrays.equals(key, object));
+    ObjectScrubber.BatchResult batchResult =
+        reader.read(object, 1, key -> Arrays.equals(key, object));
     if (!ended) {
       batchResult.damaged().forEach(reader::report);
       batchResult.damaged().forEach(d -> core.addDamaged(d.key()));
@@ -136,15 +137,16 @@ final class ReplicaScrubTask {
     }
   }
 
-  private void read(ScrubReader.BatchResult batchResult, long now) {
+  private void read(ObjectScrubber.BatchResult batchResult, long now) {
     batchResult.undecided().forEach(this::queueRetry);
-    for (ScrubReader.DamagedObject d : batchResult.damaged()) {
+    for (ObjectScrubber.DamagedObject d : batchResult.damaged()) {
       if (core.progress().damaged().size() < ScrubScheduler.MAX_DAMAGED) {
         // otherwise the whole disk has failed
         reader.report(d);
       }
     }
-    List<byte[]> keys = batchResult.damaged().stream().map(ScrubReader.DamagedObject::key).toList();
+    List<byte[]> keys =
+        batchResult.damaged().stream().map(ObjectScrubber.DamagedObject::key).toList();
     core.read(batchResult.next(), batchResult.bytes(), keys, now);
     if (batchResult.next().isEmpty() && core.progress().bytes() > 0) {
       LOG.info(

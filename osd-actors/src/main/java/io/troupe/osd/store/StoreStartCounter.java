@@ -28,7 +28,7 @@ record StoreStartCounter(SegmentDisk disk) {
   private static final long SAFETY_MARGIN_MINUTES = TimeUnit.DAYS.toMinutes(7);
 
   /** Leaves numbers for a million more starts, however wrong the clock is. */
-  private static final long MAX_MINUTE = WriteSequencer.MAX_STARTS - (1 << 20);
+  private static final long MAX_MINUTE = WriteSequenceNumberGenerator.MAX_STARTS - (1 << 20);
 
   private static final String NOTE = "starts";
   private static final int BYTES = 12;

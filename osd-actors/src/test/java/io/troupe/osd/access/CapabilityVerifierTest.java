@@ -2,8 +2,8 @@ package io.troupe.osd.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.FileCapabilityToken;
-import io.troupe.actors.access.KeyPermissions;
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -33,7 +33,7 @@ final class CapabilityVerifierTest {
   private static final byte[] SECRET = new byte[32];
   private static final CertificateSubject LIMITED =
       CertificateSubject.newUntrustedClient(
-          "pc", new KeyPermissions(false, Optional.empty(), Optional.empty(), false));
+          "pc", new ClientKeyPermissions(false, Optional.empty(), Optional.empty(), false));
 
   private final List<String> logged = new ArrayList<>();
   private Instant now = Instant.ofEpochSecond(1_000_000);
@@ -194,7 +194,8 @@ final class CapabilityVerifierTest {
 
   @Test
   void unrestrictedKeyNeedsNoCapabilityButCannotActAsOsd() {
-    CertificateSubject full = CertificateSubject.newUntrustedClient("operator", KeyPermissions.ALL);
+    CertificateSubject full =
+        CertificateSubject.newUntrustedClient("operator", ClientKeyPermissions.ALL);
 
     assertThat(admits(full, request(ObjectRequest.Kind.WRITE, FILE, 1))).isTrue();
     assertThat(admits(full, request(ObjectRequest.Kind.WRITE, FILE, ObjectRequest.COPIES)))

@@ -9,7 +9,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.FileScanPage;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -104,7 +104,7 @@ final class OsdDrainerTest {
   }
 
   private void awaitEmpty() {
-    Eventually.holds(
+    TestConditionPoller.holds(
         "it is empty",
         TIMEOUT,
         () -> {
@@ -156,7 +156,7 @@ final class OsdDrainerTest {
           recheck.complete(Thread.currentThread());
           stopped.join();
         };
-    Eventually.holds(
+    TestConditionPoller.holds(
         "a recheck begins",
         TIMEOUT,
         () -> {
@@ -198,7 +198,7 @@ final class OsdDrainerTest {
     fakeMrcClient.refused.put(1L, Result.ok(new ReplicasStatus(1, 0, 5))); // keeps the round busy
     fakeMrcClient.files.add(1L);
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "the drain is no longer finished",
         TIMEOUT,
         () -> {
@@ -214,7 +214,7 @@ final class OsdDrainerTest {
     files(3);
     fakeMrcClient.refused.put(2L, Result.failed(Errno.EIO, "a block is damaged"));
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "one file stays",
         TIMEOUT,
         () -> {
@@ -236,7 +236,7 @@ final class OsdDrainerTest {
     }
     OsdDrainer impatient = new OsdDrainer(fakeMrcClient, 2);
 
-    Eventually.holds(
+    TestConditionPoller.holds(
         "all others are gone",
         TIMEOUT,
         () -> {
@@ -253,7 +253,7 @@ final class OsdDrainerTest {
   /** The delay gives pending deletions time to finish. */
   @Test
   void orphanedDataIsReportedAfterADelay() {
-    Eventually.holds(
+    TestConditionPoller.holds(
         "no file is here",
         TIMEOUT,
         () -> {

@@ -15,10 +15,10 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.volume.ReverseLookupResult;
+import io.troupe.actors.volume.InodeNameLookupResult;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LogbackLoggers;
+import io.troupe.testkit.TestConditionPoller;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -61,10 +61,11 @@ final class DamagedFileReporterTest {
     }
 
     @Override
-    public Result<ReverseLookupResult> findName(
+    public Result<InodeNameLookupResult> findName(
         PartitionId p, long inode, long directory, long cookie) {
       return Result.ok(
-          new ReverseLookupResult(Optional.of(Name.of("f" + inode)), FileId.ROOT_INODE, 1, false));
+          new InodeNameLookupResult(
+              Optional.of(Name.of("f" + inode)), FileId.ROOT_INODE, 1, false));
     }
   }
 
@@ -99,7 +100,7 @@ final class DamagedFileReporterTest {
   }
 
   private void assertReported(int inode) {
-    Eventually.holds(
+    TestConditionPoller.holds(
         "file " + inode + " is told by name",
         TIMEOUT,
         () -> lines.stream().anyMatch(l -> l.endsWith("path=\"/f" + inode + "\"")));

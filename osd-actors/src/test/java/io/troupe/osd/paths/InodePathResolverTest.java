@@ -12,7 +12,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.volume.ReverseLookupResult;
+import io.troupe.actors.volume.InodeNameLookupResult;
 import io.troupe.actors.volume.VolumePolicy;
 import java.util.Collections;
 import java.util.List;
@@ -53,12 +53,12 @@ final class InodePathResolverTest {
       Map.of(DIRECTORY, FileId.ROOT_INODE, BELOW, DIRECTORY);
 
   /** Examines one name per call. An entry's cookie is its position in the list. */
-  private static Result<ReverseLookupResult> find(
+  private static Result<InodeNameLookupResult> find(
       PartitionId partition, long inode, long directory, long cookie) {
     if (directory == 0
         && PARENTS.containsKey(inode)
         && PartitionId.numberOf(inode) == partition.number()) {
-      return Result.ok(new ReverseLookupResult(Optional.empty(), PARENTS.get(inode), 0, false));
+      return Result.ok(new InodeNameLookupResult(Optional.empty(), PARENTS.get(inode), 0, false));
     }
     for (int i = 0; i < ENTRIES.size(); i++) {
       Entry e = ENTRIES.get(i);
@@ -66,10 +66,10 @@ final class InodePathResolverTest {
           e.directory() > directory || (e.directory() == directory && i + 1 > cookie);
       if (PartitionId.numberOf(e.directory()) == partition.number() && isAfterCursor) {
         Optional<Name> name = Optional.of(Name.of(e.name())).filter(n -> e.inode() == inode);
-        return Result.ok(new ReverseLookupResult(name, e.directory(), i + 1, false));
+        return Result.ok(new InodeNameLookupResult(name, e.directory(), i + 1, false));
       }
     }
-    return Result.ok(new ReverseLookupResult(Optional.empty(), directory, cookie, true));
+    return Result.ok(new InodeNameLookupResult(Optional.empty(), directory, cookie, true));
   }
 
   @Test

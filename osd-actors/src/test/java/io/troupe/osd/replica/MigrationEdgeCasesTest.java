@@ -11,12 +11,12 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.stream.FilePositionCodec;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.migration.MigrationRequest;
+import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
+import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
@@ -73,13 +73,13 @@ final class MigrationEdgeCasesTest {
 
     @Override
     public void ask(
-        SimMigrationOsd asking, int life, long ticket, MigrationRequest migrationRequest) {
+        SimMigrationOsd asking, int life, long ticket, OutgoingMigrationRequest migrationRequest) {
       Consumer<Result<Long>> answer =
           result -> asking.deliver(life, core -> core.onMigrationReply(ticket, result));
       Runnable sent =
           () -> osd(migrationRequest.to()).submit(asking.requestFor(migrationRequest, answer));
       switch (migrationRequest) {
-        case MigrationRequest.Sync q -> {
+        case OutgoingMigrationRequest.Sync q -> {
           if (isBusy) {
             isBusy = false;
             answer.accept(Result.failed(Errno.EBUSY, "another one is about to serve"));
@@ -89,7 +89,7 @@ final class MigrationEdgeCasesTest {
             sent.run();
           }
         }
-        case MigrationRequest.NotifyMrc q ->
+        case OutgoingMigrationRequest.NotifyMrc q ->
             answer.accept(Result.ok(isOpen ? MigrationStateMachine.OPEN : 0L));
         default -> sent.run();
       }
@@ -108,7 +108,7 @@ final class MigrationEdgeCasesTest {
         osd(objectTransfer.to())
             .submit(
                 new ReplicaRequest.ObjectIo(
-                    new ObjectIoTask(r, part, new RecordingResponder(results))));
+                    new ObjectRequestWithPayload(r, part, new RecordingResponder(results))));
       }
       assertThat(results).hasSameSizeAs(parts);
       sender.deliver(
@@ -175,7 +175,8 @@ final class MigrationEdgeCasesTest {
     List<Result<Long>> results = new ArrayList<>();
     osd.submit(
         new ReplicaRequest.ObjectIo(
-            new ObjectIoTask(r, MemorySegment.ofArray(data), new RecordingResponder(results))));
+            new ObjectRequestWithPayload(
+                r, MemorySegment.ofArray(data), new RecordingResponder(results))));
     run();
     return ((Result.Ok<Long>) results.getLast()).value();
   }
@@ -255,7 +256,7 @@ final class MigrationEdgeCasesTest {
     for (ObjectRequest.Kind kind : ObjectRequest.Kind.values()) {
       to.submit(
           new ReplicaRequest.ObjectIo(
-              new ObjectIoTask(
+              new ObjectRequestWithPayload(
                   new ObjectRequest(kind, FILE, 0, 0, 1, 0, 1),
                   MemorySegment.ofArray(new byte[1]),
                   new RecordingResponder(answers))));
@@ -303,7 +304,7 @@ final class MigrationEdgeCasesTest {
     ObjectRequest r = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 1, 0, 1);
     from.submit(
         new ReplicaRequest.ObjectIo(
-            new ObjectIoTask(
+            new ObjectRequestWithPayload(
                 r, MemorySegment.ofArray(new byte[] {9}), new RecordingResponder(written))));
     run();
     assertThat(written).isEmpty();
@@ -325,30 +326,32 @@ final class MigrationEdgeCasesTest {
   @Test
   void appendsContinueAtTheEndOfFileAfterMigration() {
     // Blocks are copied whole, so trailing zeros look like padding.
-    assertThat(append(from, 1, 0, new byte[] {1, 2, 0, 0})).isEqualTo(FilePositionCodec.of(0, 0));
+    assertThat(append(from, 1, 0, new byte[] {1, 2, 0, 0}))
+        .isEqualTo(PackedFileOffsetCodec.of(0, 0));
 
     move();
     settle();
 
     assertThat(from.residence()).isInstanceOf(MigrationState.Migrated.class);
-    assertThat(append(to, 2, 0, new byte[] {3})).isEqualTo(FilePositionCodec.of(0, 4));
-    assertThat(append(to, 3, 5, new byte[] {3})).isEqualTo(FilePositionCodec.of(0, 5));
+    assertThat(append(to, 2, 0, new byte[] {3})).isEqualTo(PackedFileOffsetCodec.of(0, 4));
+    assertThat(append(to, 3, 5, new byte[] {3})).isEqualTo(PackedFileOffsetCodec.of(0, 5));
   }
 
   /** Otherwise the file would have a gap of zeros, or a duplicate append. */
   @Test
   void appendReservationsSurviveMigration() {
-    long four = FilePositionCodec.of(0, 4);
-    assertThat(append(from, 1, 0, new byte[] {1, 2, 3, 4})).isEqualTo(FilePositionCodec.of(0, 0));
+    long four = PackedFileOffsetCodec.of(0, 4);
+    assertThat(append(from, 1, 0, new byte[] {1, 2, 3, 4}))
+        .isEqualTo(PackedFileOffsetCodec.of(0, 0));
     assertThat(append(from, 2, 0, new byte[] {5})).isEqualTo(four); // not written there yet
 
     move();
     settle();
 
-    assertThat(append(to, 3, 4, new byte[] {6})).isEqualTo(FilePositionCodec.of(0, 5));
+    assertThat(append(to, 3, 4, new byte[] {6})).isEqualTo(PackedFileOffsetCodec.of(0, 5));
     assertThat(append(to, 2, 4, new byte[] {5})).isEqualTo(four);
     // A retry after a lost reply.
-    assertThat(append(to, 1, 0, new byte[] {1, 2, 3, 4})).isEqualTo(FilePositionCodec.of(0, 0));
+    assertThat(append(to, 1, 0, new byte[] {1, 2, 3, 4})).isEqualTo(PackedFileOffsetCodec.of(0, 0));
   }
 
   /**
@@ -421,7 +424,7 @@ final class MigrationEdgeCasesTest {
     RecordingResponder recordingResponder = new RecordingResponder(results);
     osd.submit(
         new ReplicaRequest.ObjectIo(
-            new ObjectIoTask(
+            new ObjectRequestWithPayload(
                 r,
                 MemorySegment.ofArray(new byte[] {(byte) value}),
                 new ObjectResponder() {

@@ -13,9 +13,9 @@ import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.migration.MigrationRequest;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
+import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.testkit.SeededSimulationRunner;
@@ -377,10 +377,10 @@ final class MigrationSimTest {
 
     @Override
     public void ask(
-        SimMigrationOsd from, int life, long ticket, MigrationRequest migrationRequest) {
+        SimMigrationOsd from, int life, long ticket, OutgoingMigrationRequest migrationRequest) {
       Consumer<Result<Long>> answer =
           once(result -> from.deliver(life, core -> core.onMigrationReply(ticket, result)));
-      if (migrationRequest instanceof MigrationRequest.NotifyMrc) {
+      if (migrationRequest instanceof OutgoingMigrationRequest.NotifyMrc) {
         send(() -> onMrcNotified(from, answer));
       } else {
         ask(osd(migrationRequest.to()), from.requestFor(migrationRequest, answer));
@@ -487,7 +487,9 @@ final class MigrationSimTest {
                 });
         if (!injectsFault()) {
           inFlight.add(
-              () -> to.submit(new ReplicaRequest.ObjectIo(new ObjectIoTask(r, part, each))));
+              () ->
+                  to.submit(
+                      new ReplicaRequest.ObjectIo(new ObjectRequestWithPayload(r, part, each))));
         }
       }
     }
@@ -669,7 +671,7 @@ final class MigrationSimTest {
               () ->
                   to.submit(
                       new ReplicaRequest.ObjectIo(
-                          new ObjectIoTask(
+                          new ObjectRequestWithPayload(
                               r,
                               MemorySegment.ofArray(data),
                               new CallbackResponder(() -> !over[0], answer, bytes)))));

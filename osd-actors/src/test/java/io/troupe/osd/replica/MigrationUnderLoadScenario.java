@@ -12,9 +12,9 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.migration.MigrationRequest;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
+import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import java.lang.foreign.MemorySegment;
@@ -244,7 +244,7 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
             then.accept(Result.failed(errno, detail));
           }
         };
-    to.submit(new ReplicaRequest.ObjectIo(new ObjectIoTask(request, data, responder)));
+    to.submit(new ReplicaRequest.ObjectIo(new ObjectRequestWithPayload(request, data, responder)));
   }
 
   private void send(Consumer<Result<Long>> reply, Runnable delivery) {
@@ -254,10 +254,11 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
   }
 
   @Override
-  public void ask(SimMigrationOsd from, int life, long ticket, MigrationRequest migrationRequest) {
+  public void ask(
+      SimMigrationOsd from, int life, long ticket, OutgoingMigrationRequest migrationRequest) {
     Consumer<Result<Long>> reply =
         r -> from.deliver(life, core -> core.onMigrationReply(ticket, r));
-    if (migrationRequest instanceof MigrationRequest.NotifyMrc) {
+    if (migrationRequest instanceof OutgoingMigrationRequest.NotifyMrc) {
       wire.add(() -> reply.accept(Result.ok(MigrationStateMachine.OPEN)));
     } else {
       send(reply, () -> target.submit(from.requestFor(migrationRequest, reply)));

@@ -17,13 +17,13 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.ReadRedirectState;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.GroupMasterLease;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -70,7 +70,7 @@ final class ReplicaEntityTest {
   private ActorRef<ReplicaCommand> start(Executor disk) {
     return kit.spawn(
         ReplicaEntity.create(
-            ServedObjectStore.sole(store::open, SETTINGS),
+            ObjectStoreWithLeadership.sole(store::open, SETTINGS),
             FILE,
             disk,
             self -> self.tell(new ReplicaEntity.Stop()),
@@ -84,7 +84,7 @@ final class ReplicaEntityTest {
     ActorRef<ReplicaCommand> leaving =
         kit.spawn(
             ReplicaEntity.create(
-                ServedObjectStore.sole(store::open, SETTINGS),
+                ObjectStoreWithLeadership.sole(store::open, SETTINGS),
                 other,
                 Runnable::run,
                 shard.ref()::tell,
@@ -144,7 +144,8 @@ final class ReplicaEntityTest {
       ObjectRequest.Kind kind, int object, int at, int length, int epoch, MemorySegment payload) {
     RecordingResponder a = new RecordingResponder();
     replica.tell(
-        new ObjectIoTask(new ObjectRequest(kind, FILE, object, at, length, epoch, 1), payload, a));
+        new ObjectRequestWithPayload(
+            new ObjectRequest(kind, FILE, object, at, length, epoch, 1), payload, a));
     return a;
   }
 
@@ -200,11 +201,12 @@ final class ReplicaEntityTest {
     AtomicBoolean serves = new AtomicBoolean(true);
     AtomicBoolean isDeposed = new AtomicBoolean();
     GroupMasterLease elected = new GroupMasterLease(new MasterEpoch(2), Instant.MAX);
-    ServedObjectStore served =
-        new ServedObjectStore(
+    ObjectStoreWithLeadership served =
+        new ObjectStoreWithLeadership(
             store::open,
             SETTINGS,
-            GroupLeadership.inCurrentEpoch(() -> serves.get() ? elected : GroupMasterLease.NONE),
+            GroupLeadershipTerm.inCurrentEpoch(
+                () -> serves.get() ? elected : GroupMasterLease.NONE),
             (range, reader) -> {
               serves.set(!isDeposed.get());
               return Optional.of(
@@ -231,8 +233,10 @@ final class ReplicaEntityTest {
     RecordingResponder a = new RecordingResponder();
     ObjectRequest request =
         new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 2, 0, 1)
-            .with(Optional.of(new ReadRedirectState(ReadRedirectState.Step.ASKS, 1, 1)));
-    replica.tell(new ObjectIoTask(request, MemorySegment.NULL, a));
+            .with(
+                Optional.of(
+                    new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.ASKS, 1, 1)));
+    replica.tell(new ObjectRequestWithPayload(request, MemorySegment.NULL, a));
     return a;
   }
 
@@ -418,7 +422,7 @@ final class ReplicaEntityTest {
     replica =
         kit.spawn(
             ReplicaEntity.create(
-                ServedObjectStore.sole(inlining::open, SETTINGS),
+                ObjectStoreWithLeadership.sole(inlining::open, SETTINGS),
                 FILE,
                 Runnable::run,
                 self -> {},
@@ -509,7 +513,7 @@ final class ReplicaEntityTest {
     write(0, 0, 0, 1).ok();
     store.hold(true);
     TestProbe<Result<DataSyncReply>> first = sync(true);
-    Eventually.holds("the sync is held", TIMEOUT, () -> store.heldCommits() == 1);
+    TestConditionPoller.holds("the sync is held", TIMEOUT, () -> store.heldCommits() == 1);
     write(0, 0, 1, 2).ok();
     TestProbe<Result<DataSyncReply>> atOnce = sync(false);
     TestProbe<Result<DataSyncReply>> soon = sync(true);
@@ -572,7 +576,7 @@ final class ReplicaEntityTest {
     TestProbe<Result<Done>> truncate = truncate(1, 0);
     RecordingResponder waits = write(1, 0, 0, 1);
     truncate.expectNoMessage(SHORT_WAIT);
-    Eventually.holds("the truncate is held", TIMEOUT, () -> store.heldCommits() > 0);
+    TestConditionPoller.holds("the truncate is held", TIMEOUT, () -> store.heldCommits() > 0);
     store.failHeld(StoreException.Kind.FAILED);
 
     assertFailed(truncate, Errno.EIO);

@@ -5,8 +5,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
-import io.troupe.osd.migration.MigrationRequest;
 import io.troupe.osd.migration.MigrationSafetyRules;
+import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
@@ -28,7 +28,11 @@ final class SimMigrationOsd {
 
   /** Carries requests and data between OSDs. */
   interface Network {
-    void ask(SimMigrationOsd from, int generation, long ticket, MigrationRequest migrationRequest);
+    void ask(
+        SimMigrationOsd from,
+        int generation,
+        long ticket,
+        OutgoingMigrationRequest migrationRequest);
 
     void copy(
         SimMigrationOsd from,
@@ -126,29 +130,30 @@ final class SimMigrationOsd {
   }
 
   /** Converts a migration request of this OSD to the request that the target receives. */
-  ReplicaRequest requestFor(MigrationRequest migrationRequest, Consumer<Result<Long>> answer) {
+  ReplicaRequest requestFor(
+      OutgoingMigrationRequest migrationRequest, Consumer<Result<Long>> answer) {
     Consumer<Result<Done>> done = result -> answer.accept(result.map(d -> 0L));
     return switch (migrationRequest) {
-      case MigrationRequest.PrepareTarget q ->
+      case OutgoingMigrationRequest.PrepareTarget q ->
           new ReplicaRequest.PrepareTarget(q.number(), q.truncateEpoch(), Optional.of(id), done);
-      case MigrationRequest.Truncate q ->
+      case OutgoingMigrationRequest.Truncate q ->
           new ReplicaRequest.Truncate(q.epoch(), q.sizeBytes(), q.location(), done);
-      case MigrationRequest.Sync _ ->
+      case OutgoingMigrationRequest.Sync _ ->
           new ReplicaRequest.Sync(
               false, result -> answer.accept(result.map(DataSyncReply::incarnation)));
-      case MigrationRequest.TakeOwnership q ->
+      case OutgoingMigrationRequest.TakeOwnership q ->
           new ReplicaRequest.TakeOwnership(
               q.number(), q.truncateEpoch(), q.places(), q.formerOsdsIncluding(id), done);
-      case MigrationRequest.Discard q ->
+      case OutgoingMigrationRequest.Discard q ->
           new ReplicaRequest.Discard(q.number(), Optional.of(id), done);
-      case MigrationRequest.Delete _ -> new ReplicaRequest.Delete(done);
-      case MigrationRequest.NotifyMrc _ ->
+      case OutgoingMigrationRequest.Delete _ -> new ReplicaRequest.Delete(done);
+      case OutgoingMigrationRequest.NotifyMrc _ ->
           throw new IllegalArgumentException("this goes to the MRC");
     };
   }
 
   /** Delivers an event, unless the core that it is meant for has been replaced. */
-  void deliver(int expectedGeneration, Consumer<ReplicaRequestScheduler> event) {
+  void deliver(int expectedGeneration, Consumer<PerFileRequestScheduler> event) {
     if (expectedGeneration == generation) {
       event.accept(entity.core);
     }
@@ -187,7 +192,7 @@ final class SimMigrationOsd {
     }
 
     @Override
-    public void ask(long ticket, MigrationRequest migrationRequest) {
+    public void ask(long ticket, OutgoingMigrationRequest migrationRequest) {
       network.ask(SimMigrationOsd.this, ownGeneration, ticket, migrationRequest);
     }
 

@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
-/** One run of a file's real {@link ReplicaRequestScheduler}, in place of {@link ReplicaEntity}. */
-final class SimReplicaEntity implements ReplicaRequestScheduler.ReplicaEffects {
+/** One run of a file's real {@link PerFileRequestScheduler}, in place of {@link ReplicaEntity}. */
+final class SimReplicaEntity implements PerFileRequestScheduler.ReplicaEffects {
   /** Schedules the entity's events, and observes it. */
   interface Host {
     void soon(Runnable event);
@@ -30,7 +30,7 @@ final class SimReplicaEntity implements ReplicaRequestScheduler.ReplicaEffects {
     default void unsyncedDataDropped() {}
   }
 
-  final ReplicaRequestScheduler core;
+  final PerFileRequestScheduler core;
   private final Host host;
   private boolean isStopping;
 
@@ -40,13 +40,13 @@ final class SimReplicaEntity implements ReplicaRequestScheduler.ReplicaEffects {
       Host host,
       Set<WriteSequenceTracker.ReplaySafetyRule> rules) {
     this.host = host;
-    this.core = new ReplicaRequestScheduler(objects, settings(maxWaiting), this, rules);
+    this.core = new PerFileRequestScheduler(objects, settings(maxWaiting), this, rules);
   }
 
   SimReplicaEntity(
       FileDataHandle objects, Host host, MigrationTransport transport, MigrationSafetyRules rules) {
     this.host = host;
-    this.core = new ReplicaRequestScheduler(objects, settings(50), this, transport, rules);
+    this.core = new PerFileRequestScheduler(objects, settings(50), this, transport, rules);
   }
 
   private static OsdSettings settings(int maxWaiting) {

@@ -307,7 +307,8 @@ final class SimReplicaFile {
             1);
     submit(
         new ReplicaRequest.ObjectIo(
-            new ObjectIoTask(r, MemorySegment.ofArray(data), new CheckingResponder(then))));
+            new ObjectRequestWithPayload(
+                r, MemorySegment.ofArray(data), new CheckingResponder(then))));
   }
 
   void write(int number) {

@@ -101,12 +101,12 @@ final class SmallFileBatchExecutorTest {
 
   private CompletableFuture<Result<MemorySegment>> begin(SmallIoBatchCodec batch) {
     RecordingResponder recordingResponder = new RecordingResponder();
-    ObjectIoTask carrier =
-        new ObjectIoTask(
+    ObjectRequestWithPayload carrier =
+        new ObjectRequestWithPayload(
             batch.request(), SmallIoBatchCodec.payloadOf(batch.encode()), recordingResponder);
     new SmallFileBatchExecutor(
             root,
-            new ObjectBatchTask(carrier, isPermitted),
+            new SmallIoBatchRequest(carrier, isPermitted),
             () -> serves,
             (delay, work) -> work.run())
         .run();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.osd.replica.WriteSequenceTracker.MissingPart;
 import io.troupe.osd.replica.WriteSequenceTracker.ReplayDecision;
-import io.troupe.osd.store.WriteSequencer;
+import io.troupe.osd.store.WriteSequenceNumberGenerator;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -24,7 +24,8 @@ final class WriteSequenceTrackerTest {
           + "00000000000000967fffffffffffffff00000000000003ec00000000000003ec02";
 
   private Instant now = Instant.EPOCH;
-  private final WriteSequencer writeSequencer = new WriteSequencer(1000, true, () -> now);
+  private final WriteSequenceNumberGenerator writeSequencer =
+      new WriteSequenceNumberGenerator(1000, true, () -> now);
   private Optional<byte[]> committed = Optional.empty();
   private long incarnation;
   private WriteSequenceTracker file = begin();
@@ -327,12 +328,15 @@ final class WriteSequenceTrackerTest {
     long old = file.written(0, 0, 100, false);
     file =
         new WriteSequenceTracker(
-            committed, ++incarnation, true, new WriteSequencer(5000, false, () -> now));
+            committed,
+            ++incarnation,
+            true,
+            new WriteSequenceNumberGenerator(5000, false, () -> now));
     file.written(0, 50, 50, false);
     assertThat(checkReplay(old, 0, 100)).isEqualTo(missing(new MissingPart(0, 50)));
     assertThat(file.replayed(lost(old), 0, List.of(new MissingPart(0, 50)))).isZero();
     sync();
-    WriteSequencer next = new WriteSequencer(5001, true, () -> now);
+    WriteSequenceNumberGenerator next = new WriteSequenceNumberGenerator(5001, true, () -> now);
     file = new WriteSequenceTracker(committed, ++incarnation, true, next);
     long later = file.written(0, 0, 100, false);
     file = new WriteSequenceTracker(committed, ++incarnation, true, next);

@@ -10,9 +10,9 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.WriteBatch;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.group.ReplicationGroupId;
-import io.troupe.lsm.group.ReplicationGroupStore;
-import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.osd.store.ReferencedBlockIndex;
 import io.troupe.osd.store.SegmentFileHandle;
 import io.troupe.osd.store.SimSegmentDisk;
@@ -40,7 +40,7 @@ final class MemberStorageTest {
 
   @Test
   void onlyLastingDiskErrorsAreAFault() {
-    StorageHealthMonitor health = new StorageHealthMonitor();
+    ReplicaDiskHealthMonitor health = new ReplicaDiskHealthMonitor();
     health.failed(new IOException("once"));
     for (int s = 0; s < 300; s++) {
       assertThat(health.fault(s * SECOND)).isEmpty();
@@ -77,7 +77,7 @@ final class MemberStorageTest {
             state,
             true,
             new ReplicaStatusReport.Progress(5, 6, Set.of(new NodeId(new UUID(7, 8))), 9),
-            StorageHealthMonitor.State.SLOW,
+            ReplicaDiskHealthMonitor.State.SLOW,
             true);
     ByteBuffer block = ByteBuffer.allocate(4096);
 
@@ -94,8 +94,8 @@ final class MemberStorageTest {
     try (Store store = Store.open(dir, StoreOptions.small())) {
       ReferencedBlockIndex index =
           new ReferencedBlockIndex(
-              new ReadOnlyReplicaRecords(
-                  1, ReplicationGroupStore.of(store), new ReplicationGroupId(1)));
+              new ReadOnlyReplicaIndex(
+                  1, ReplicationGroupBackingStore.of(store), new ReplicationGroupId(1)));
 
       assertThatThrownBy(() -> index.scan(KEY, 1)).hasMessageContaining("being replaced");
     }
@@ -105,7 +105,8 @@ final class MemberStorageTest {
   void aScrubFindsAFlippedBitInACachedTable() throws IOException {
     try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
       Path table = writeTable(store, store.index(ReplicatedRecordStore.name(1, "osd.inline")));
-      IndexTableScrubber scrub = new IndexTableScrubber(store, 1, Duration.ofSeconds(10), 0);
+      ObjectIndexSstableScrubber scrub =
+          new ObjectIndexSstableScrubber(store, 1, Duration.ofSeconds(10), 0);
       scrub.step(10 * SECOND);
       scrub.step(15 * SECOND);
 
@@ -121,7 +122,8 @@ final class MemberStorageTest {
     try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
       Path table = writeTable(store, index(store, 0));
       flipBit(table);
-      IndexTableScrubber scrub = new IndexTableScrubber(store, 1, Duration.ofDays(7), 0);
+      ObjectIndexSstableScrubber scrub =
+          new ObjectIndexSstableScrubber(store, 1, Duration.ofDays(7), 0);
 
       Path moved = Files.move(table, dir.resolve("moved"));
       assertThatThrownBy(() -> scrub.step(HOUR)).isInstanceOf(NoSuchFileException.class);
@@ -136,7 +138,8 @@ final class MemberStorageTest {
     try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
       flipBit(writeTable(store, index(store, 0)));
       Files.delete(writeTable(store, index(store, 1)));
-      IndexTableScrubber scrub = new IndexTableScrubber(store, 1, Duration.ofDays(7), 0);
+      ObjectIndexSstableScrubber scrub =
+          new ObjectIndexSstableScrubber(store, 1, Duration.ofDays(7), 0);
 
       assertThat(errorsOfFirstRound(scrub))
           .hasSize(6)
@@ -147,7 +150,7 @@ final class MemberStorageTest {
     }
   }
 
-  private static List<IOException> errorsOfFirstRound(IndexTableScrubber scrub) {
+  private static List<IOException> errorsOfFirstRound(ObjectIndexSstableScrubber scrub) {
     List<IOException> errors = new ArrayList<>();
     for (long now = HOUR; now < 2 * HOUR; now += SECOND) {
       try {
@@ -171,7 +174,7 @@ final class MemberStorageTest {
     store.checkpoint(Files.createTempDirectory(dir, "flushed"));
     assertThat(store.get(index, KEY)).isPresent();
     long number = store.verifyTable(List.of(index), Long.MAX_VALUE).orElseThrow();
-    return dir.resolve("lsm").resolve(TableFormat.fileName(number));
+    return dir.resolve("lsm").resolve(SstableFormat.fileName(number));
   }
 
   private static void flipBit(Path table) throws IOException {

@@ -3,7 +3,7 @@ package io.troupe.osd.replicaset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.stream.ReadRedirectState;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ final class ReadLoadBalancerTest {
     now += 1_000_000;
     by.recordRead(BYTES, now);
     return by.choose(
-            new ReadRedirectState(ReadRedirectState.Step.ASKS, client, near),
+            new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.ASKS, client, near),
             BYTES,
             () -> List.of(candidates),
             now)
@@ -101,7 +101,7 @@ final class ReadLoadBalancerTest {
   void candidateLookupDoesNotBlockTheReceiverThread() {
     Optional<ReadLoadBalancer.RedirectTarget> choice =
         sharing.choose(
-            new ReadRedirectState(ReadRedirectState.Step.ASKS, READER, 2),
+            new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.ASKS, READER, 2),
             BYTES,
             () -> {
               assertThat(CompletableFuture.runAsync(() -> sharing.recordRead(BYTES, now)))

@@ -71,13 +71,13 @@ class ReplicatedDiskTest {
     }
   }
 
-  private ReplicaSetMember member(SegmentDisk own) throws IOException {
-    return new ReplicaSetMember(
-        new ReplicaSetMember.Id(OsdId.ofSet(1), new NodeId(new UUID(0, 1)), ""),
+  private LocalReplicaMaintainer member(SegmentDisk own) throws IOException {
+    return new LocalReplicaMaintainer(
+        new LocalReplicaMaintainer.Id(OsdId.ofSet(1), new NodeId(new UUID(0, 1)), ""),
         new LocalReplicaDisk(own, 0),
         SimObjectStore.emptyRecords(),
         fakeMembers,
-        new ReplicaSetMember.Limits(0, 16, 16),
+        new LocalReplicaMaintainer.Limits(0, 16, 16),
         RecoveryThrottle.unbounded(),
         () -> nanos);
   }
@@ -332,7 +332,7 @@ class ReplicatedDiskTest {
     public void write(String note, Optional<byte[]> bytes) {}
   }
 
-  private static final class FakeMembers implements ReplicaSetClient {
+  private static final class FakeMembers implements PeerSegmentClient {
     final Map<NodeId, List<String>> writes = new HashMap<>();
     final List<NodeId> freed = new ArrayList<>();
 

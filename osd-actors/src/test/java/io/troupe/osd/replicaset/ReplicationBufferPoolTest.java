@@ -28,7 +28,7 @@ final class ReplicationBufferPoolTest {
     for (int i = 0; i <= MAX_BUFFERS; i++) {
       assertThatThrownBy(() -> replicationBufferPool.copy(closed, 1))
           .isInstanceOf(IllegalStateException.class);
-      assertThatThrownBy(() -> CoalescedWrite.begin(replicationBufferPool, 0, closed))
+      assertThatThrownBy(() -> ReplicationWriteCoalescer.begin(replicationBufferPool, 0, closed))
           .isInstanceOf(IllegalStateException.class);
     }
 
@@ -39,10 +39,10 @@ final class ReplicationBufferPoolTest {
   void coalescedWritesUseAtMostHalfOfThePool() {
     MemorySegment block = MemorySegment.ofArray(new byte[4096]);
     for (int i = 0; i < MAX_BUFFERS / 2; i++) {
-      assertThat(CoalescedWrite.begin(replicationBufferPool, 0, block)).isPresent();
+      assertThat(ReplicationWriteCoalescer.begin(replicationBufferPool, 0, block)).isPresent();
     }
 
-    assertThat(CoalescedWrite.begin(replicationBufferPool, 0, block)).isEmpty();
+    assertThat(ReplicationWriteCoalescer.begin(replicationBufferPool, 0, block)).isEmpty();
     replicationBufferPool.copy(block, 1).release();
   }
 }

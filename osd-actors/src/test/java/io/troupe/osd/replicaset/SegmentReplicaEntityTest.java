@@ -12,8 +12,8 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.actors.stream.ReadRedirectState;
-import io.troupe.osd.replica.ObjectIoTask;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
+import io.troupe.osd.replica.ObjectRequestWithPayload;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.store.SimSegmentDisk;
 import java.io.IOException;
@@ -92,7 +92,7 @@ final class SegmentReplicaEntityTest {
   private CompletableFuture<Long> write() {
     CompletableFuture<Long> by = new CompletableFuture<>();
     segment.tell(
-        new ObjectIoTask(
+        new ObjectRequestWithPayload(
             new ObjectRequest(
                 ObjectRequest.Kind.WRITE, new ReplicaSetSegmentId(1, 1).file(), 0, 0, 4096, 0, 1),
             MemorySegment.ofArray(new byte[4096]),
@@ -126,7 +126,10 @@ final class SegmentReplicaEntityTest {
         segment,
         new ObjectRequest(
                 ObjectRequest.Kind.READ, new ReplicaSetSegmentId(1, 1).file(), 0, 0, 4096, 0, 0)
-            .with(Optional.of(new ReadRedirectState(ReadRedirectState.Step.FETCHES, 1, load))),
+            .with(
+                Optional.of(
+                    new ReadRedirectRequestFields(
+                        ReadRedirectRequestFields.Step.FETCHES, 1, load))),
         MemorySegment.NULL);
   }
 
@@ -134,7 +137,7 @@ final class SegmentReplicaEntityTest {
       ActorRef<ReplicaCommand> entity, ObjectRequest request, MemorySegment payload) {
     CompletableFuture<MemorySegment> answer = new CompletableFuture<>();
     entity.tell(
-        new ObjectIoTask(
+        new ObjectRequestWithPayload(
             request,
             payload,
             new ObjectResponder() {

@@ -17,9 +17,9 @@ class SyncQuorumTrackerTest {
   private final SyncQuorumTracker quorum =
       new SyncQuorumTracker(
           List.of(
-              new ReplicaSetClient.Member(LEARNER, false, true, true, false),
-              new ReplicaSetClient.Member(OFFLINE, true, false, true, false),
-              new ReplicaSetClient.Member(ONLINE, true, true, true, false)));
+              new PeerSegmentClient.Member(LEARNER, false, true, true, false),
+              new PeerSegmentClient.Member(OFFLINE, true, false, true, false),
+              new PeerSegmentClient.Member(ONLINE, true, true, true, false)));
 
   @Test
   void resendsGoOnlyToVotersAndToReachableOnesFirst() {

@@ -25,7 +25,7 @@ final class FileDataHandleSteps {
   }
 
   static ReplicaObjectSummary described(FileDataHandle f) throws ObjectStoreException {
-    FileUsageScan fileUsageScan = new FileUsageScan(f);
+    FileSpaceUsageScan fileUsageScan = new FileSpaceUsageScan(f);
     while (fileUsageScan.step()) {}
     return fileUsageScan.result();
   }

@@ -10,7 +10,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
-import io.troupe.testkit.SuiteLength;
+import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -47,7 +47,7 @@ final class LargeFileTest {
     private final int step;
 
     Shape(int objects, int fewer, int objectBytes, int step) {
-      this.objects = SuiteLength.of(fewer, objects);
+      this.objects = TestSizeSelector.of(fewer, objects);
       this.objectBytes = objectBytes;
       this.step = step;
     }
@@ -57,7 +57,7 @@ final class LargeFileTest {
     }
 
     int bytesPerWrite() {
-      return step == 1 && SuiteLength.isFull() ? objectBytes : BLOCK;
+      return step == 1 && TestSizeSelector.isFull() ? objectBytes : BLOCK;
     }
 
     ReplicaLocation location() {
@@ -75,7 +75,7 @@ final class LargeFileTest {
 
   private static long commit(FileDataHandle f, CompletionStage<Void> commit) throws Exception {
     commit.toCompletableFuture().get();
-    long held = SuiteLength.isFull() ? 0 : used(); // while the commit holds all that it needs
+    long held = TestSizeSelector.isFull() ? 0 : used(); // while the commit holds all that it needs
     f.committed();
     return held;
   }
@@ -95,7 +95,7 @@ final class LargeFileTest {
       long peakBytes = commit(f, f.truncate(1, half + 17, shape.location()));
       long truncatedAt = System.nanoTime();
       assertThat(f.needsPurge()).isTrue();
-      assertThat(new FileUsageScan(f).step()).isTrue();
+      assertThat(new FileSpaceUsageScan(f).step()).isTrue();
       int steps = 1;
       for (; f.needsPurge(); steps++) {
         peakBytes = Math.max(peakBytes, commit(f, f.purge()));
@@ -144,7 +144,7 @@ final class LargeFileTest {
   }
 
   private static long objects(FileDataHandle f) throws ObjectStoreException {
-    FileUsageScan fileUsageScan = new FileUsageScan(f);
+    FileSpaceUsageScan fileUsageScan = new FileSpaceUsageScan(f);
     while (fileUsageScan.step()) {}
     return fileUsageScan.result().objects();
   }

@@ -13,7 +13,7 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.tool.Repair;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -311,7 +311,9 @@ final class LostIndexTest {
 
     with(
         "lsm",
-        store -> Eventually.holds("files are counted", TIMEOUT, () -> Files.exists(superblock)));
+        store ->
+            TestConditionPoller.holds(
+                "files are counted", TIMEOUT, () -> Files.exists(superblock)));
 
     with("another", store -> assertLost(store, OLD));
   }

@@ -154,10 +154,10 @@ final class ManyFilesTest {
     for (int i = 0; i < count; i++) {
       inodes.set(i * 4096 / count);
     }
-    TombstoneBitmap files = new TombstoneBitmap(12345, inodes);
+    DeletedFileBitmap files = new DeletedFileBitmap(12345, inodes);
 
     assertThat(files.encode().length).isLessThanOrEqualTo(9 + 512);
-    assertThat(TombstoneBitmap.decode(files.encode())).isEqualTo(files);
+    assertThat(DeletedFileBitmap.decode(files.encode())).isEqualTo(files);
   }
 
   /** After a crash that loses the index, old files fail and new ones work. */
@@ -171,7 +171,7 @@ final class ManyFilesTest {
     store.startWith(0);
 
     assertThatThrownBy(() -> write(FILES)).hasMessageContaining("may be lost");
-    write(FILES + ObjectStoreIdentity.IDLE_INODES_AHEAD + 1);
+    write(FILES + ObjectStoreIdentityVerifier.IDLE_INODES_AHEAD + 1);
   }
 
   /** The syncs of a reservation take longer than the rest of a create. */

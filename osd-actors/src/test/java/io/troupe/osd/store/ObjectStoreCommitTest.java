@@ -15,7 +15,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.StoreException;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -114,7 +114,7 @@ final class ObjectStoreCommitTest {
     Thread first = new Thread(() -> assertOpens(FILE), "first");
     first.setDaemon(true);
     first.start();
-    Eventually.holds("the new file is noted", TIMEOUT, () -> store.heldCommits() == 1);
+    TestConditionPoller.holds("the new file is noted", TIMEOUT, () -> store.heldCommits() == 1);
     Runnable commit = () -> store.hold(false);
     Runnable task =
         () -> {
@@ -300,7 +300,7 @@ final class ObjectStoreCommitTest {
 
   @Test
   void tooManyLossesChangeAllIncarnations() {
-    FileIncarnationTracker fileIncarnationTracker = new FileIncarnationTracker(2);
+    UnsyncedDataLossTracker fileIncarnationTracker = new UnsyncedDataLossTracker(2);
     long before = fileIncarnationTracker.of(FILE);
     fileIncarnationTracker.lost(FILE);
     long lost = fileIncarnationTracker.of(FILE);

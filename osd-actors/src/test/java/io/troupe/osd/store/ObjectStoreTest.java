@@ -14,7 +14,7 @@ import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -246,7 +246,8 @@ final class ObjectStoreTest {
 
     assertThat(described(store().open(FILE)).objects()).isZero();
     // Only the segment created by this start may remain.
-    Eventually.holds("old segments are gone", Duration.ofSeconds(10), () -> segments() <= 1);
+    TestConditionPoller.holds(
+        "old segments are gone", Duration.ofSeconds(10), () -> segments() <= 1);
   }
 
   private long segments() throws IOException {
@@ -280,7 +281,8 @@ final class ObjectStoreTest {
     start();
     assertContent(store().open(FILE), new byte[data.length]);
     // Only the segment created by this start may remain.
-    Eventually.holds("old segments are gone", Duration.ofSeconds(10), () -> segments() <= 1);
+    TestConditionPoller.holds(
+        "old segments are gone", Duration.ofSeconds(10), () -> segments() <= 1);
   }
 
   @Test

@@ -124,8 +124,8 @@ class ReplicaScrubTaskTest {
     }
     damage();
 
-    ReplicaExtents first = new FileIntegrityCheck(store, FILE).from(0);
-    ReplicaExtents rest = new FileIntegrityCheck(store, FILE).from(first.nextObject());
+    ReplicaExtents first = new FileScrubber(store, FILE).from(0);
+    ReplicaExtents rest = new FileScrubber(store, FILE).from(first.nextObject());
 
     assertThat(first.checked()).isTrue();
     assertThat(first.nextObject()).isEqualTo(16); // the objects of one step
@@ -133,8 +133,7 @@ class ReplicaScrubTaskTest {
     assertThat(rest.nextObject()).isEqualTo(Long.MAX_VALUE);
     assertThat(rest.damaged()).isZero();
     assertThat(first.bytes() + rest.bytes()).isEqualTo((3L * OBJECTS + 16) * BLOCK);
-    assertThat(new FileIntegrityCheck(store, new FileId(FILE.volume(), 4)).from(0).bytes())
-        .isZero();
+    assertThat(new FileScrubber(store, new FileId(FILE.volume(), 4)).from(0).bytes()).isZero();
   }
 
   /** The scrub must not spin on the failures. */

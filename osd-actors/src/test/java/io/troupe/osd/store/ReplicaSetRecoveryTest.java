@@ -13,8 +13,8 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.replicated.GroupMemberId;
-import io.troupe.osd.replicaset.ReplicaSetClient;
-import io.troupe.osd.replicaset.ReplicaSetMonitor;
+import io.troupe.osd.replicaset.PeerSegmentClient;
+import io.troupe.osd.replicaset.ReplicaSetHealingCoordinator;
 import io.troupe.osd.replicaset.ReplicatedDisk;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -72,12 +72,12 @@ final class ReplicaSetRecoveryTest {
   private List<NodeId> unlisted = List.of();
 
   /** All members but the master. */
-  private final Map<Integer, ReplicaSetClient.Member> members = new TreeMap<>();
+  private final Map<Integer, PeerSegmentClient.Member> members = new TreeMap<>();
 
   private final SimIndexRecordStore records = new SimIndexRecordStore();
 
   private ObjectStore store;
-  private ReplicaSetMonitor monitor;
+  private ReplicaSetHealingCoordinator monitor;
 
   /** The bursts that a member heals in one step. */
   private int bursts = 1000;
@@ -95,7 +95,7 @@ final class ReplicaSetRecoveryTest {
   }
 
   private void put(int i, boolean votes, boolean reachable, boolean wanted, boolean isLost) {
-    members.put(i, new ReplicaSetClient.Member(node(i), votes, reachable, wanted, isLost));
+    members.put(i, new PeerSegmentClient.Member(node(i), votes, reachable, wanted, isLost));
   }
 
   /** Starts a new master on node A. */
@@ -130,7 +130,7 @@ final class ReplicaSetRecoveryTest {
             () -> Instant.ofEpochSecond(1_000_000),
             Runnable::run,
             Runnable::run);
-    monitor = new ReplicaSetMonitor(disk, store);
+    monitor = new ReplicaSetHealingCoordinator(disk, store);
   }
 
   private static byte[] content(int object) {
@@ -355,11 +355,11 @@ final class ReplicaSetRecoveryTest {
   void checkReportsUnverifiedReplicas() throws Exception {
     write(2);
     steps(3);
-    assertThat(new FileIntegrityCheck(store, FILE).from(0).notCompared()).isZero();
+    assertThat(new FileScrubber(store, FILE).from(0).notCompared()).isZero();
 
     put(E, true, false, true, false);
 
-    assertThat(new FileIntegrityCheck(store, FILE).from(0).notCompared()).isPositive();
+    assertThat(new FileScrubber(store, FILE).from(0).notCompared()).isPositive();
   }
 
   @Test
@@ -372,7 +372,7 @@ final class ReplicaSetRecoveryTest {
 
     scrub(scrub, Duration.ZERO, Duration.ofHours(20));
     assertThat(scrub.damaged()).isZero();
-    assertThatThrownBy(() -> new FileIntegrityCheck(store, FILE).from(0))
+    assertThatThrownBy(() -> new FileScrubber(store, FILE).from(0))
         .isInstanceOfSatisfying(
             ObjectStoreException.class, e -> assertThat(e.errno()).isEqualTo(Errno.EBUSY));
 
@@ -871,7 +871,7 @@ final class ReplicaSetRecoveryTest {
     loseBlock(A, 1);
     loseBlock(E, 1);
 
-    var unused = new FileIntegrityCheck(store, FILE).from(0);
+    var unused = new FileScrubber(store, FILE).from(0);
 
     for (int member : List.of(A, D, E)) {
       assertThat(firstObjectOn(member)).as("member %d", member).isEqualTo(bytes);
@@ -937,7 +937,7 @@ final class ReplicaSetRecoveryTest {
         .open(Collections.min(disks[A].list()))
         .write(BLOCK, ByteBuffer.wrap(other, BLOCK, BLOCK));
 
-    var unused = new FileIntegrityCheck(store, FILE).from(0);
+    var unused = new FileScrubber(store, FILE).from(0);
 
     assertThat(firstObjectOn(E)).isEqualTo(contentWithChecksumOfZeros());
   }

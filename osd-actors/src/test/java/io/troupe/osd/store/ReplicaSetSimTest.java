@@ -15,7 +15,7 @@ import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.replicated.GroupMemberId;
-import io.troupe.osd.replicaset.ReplicaSetMonitor;
+import io.troupe.osd.replicaset.ReplicaSetHealingCoordinator;
 import io.troupe.osd.replicaset.ReplicaStatusReport;
 import io.troupe.osd.replicaset.ReplicaWatermark;
 import io.troupe.osd.replicaset.ReplicatedDisk;
@@ -186,7 +186,7 @@ class ReplicaSetSimTest {
     private int leaderships;
     private ReplicatedDisk disk;
     private ObjectStore store;
-    private ReplicaSetMonitor monitor;
+    private ReplicaSetHealingCoordinator monitor;
     private final FileDataHandle[] files = new FileDataHandle[FILES];
 
     /**
@@ -316,7 +316,7 @@ class ReplicaSetSimTest {
         var unused =
             store
                 .allocations()
-                .publish(new ReplicaSetCheckpoint(store.allocations().end(), 0, Map.of()));
+                .publish(new ReplicaHealingCheckpoint(store.allocations().end(), 0, Map.of()));
       }
       for (int i : members()) {
         work(
@@ -670,7 +670,7 @@ class ReplicaSetSimTest {
               () -> Instant.ofEpochSecond(1_000_000),
               Runnable::run,
               Runnable::run);
-      monitor = new ReplicaSetMonitor(disk, store);
+      monitor = new ReplicaSetHealingCoordinator(disk, store);
       for (int f = 0; f < FILES; f++) {
         files[f] = store.open(file(f));
       }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * In-memory records whose commits complete in order, under the test's control. A power loss keeps a
  * random prefix of the pending and unsynced commits. A process crash keeps all completed ones.
  */
-final class SimIndexRecordStore implements IndexRecordStore {
+final class SimIndexRecordStore implements ObjectIndexRecordStore {
   static final List<String> INDICES =
       List.of("osd.object", "osd.inline", "osd.file", "osd.cut", "osd.deleted");
 
@@ -189,7 +189,7 @@ final class SimIndexRecordStore implements IndexRecordStore {
           public void put(Index index, byte[] key, byte[] value) {
             byte[] kept =
                 dropsPendingTruncates && index.name().equals("osd.file")
-                    ? FileIndexRecord.decode(value).purged().encode()
+                    ? OsdFileLifecycleRecord.decode(value).purged().encode()
                     : value;
             if (!dropsSecondCopies || !index.name().equals("osd.cut")) {
               table(index.name()).put(key, new Versioned(kept, sequence));
@@ -356,7 +356,7 @@ final class SimIndexRecordStore implements IndexRecordStore {
 
   private boolean isDeleted(byte[] note) {
     Versioned record = table("osd.file").get(ObjectIndexKeys.file(ObjectIndexKeys.fileIn(note)));
-    return record != null && FileIndexRecord.decode(value(record)).isDeleted();
+    return record != null && OsdFileLifecycleRecord.decode(value(record)).isDeleted();
   }
 
   /** Deletes a record, as if a repair had discarded it. */

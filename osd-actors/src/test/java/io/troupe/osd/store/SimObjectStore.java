@@ -222,7 +222,7 @@ public final class SimObjectStore {
     return records.done();
   }
 
-  public static IndexRecordStore emptyRecords() {
+  public static ObjectIndexRecordStore emptyRecords() {
     return new SimIndexRecordStore();
   }
 

@@ -4,7 +4,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.ReplicaScrubResult;
-import io.troupe.osd.replicaset.ReplicaSetClient;
+import io.troupe.osd.replicaset.PeerSegmentClient;
 import io.troupe.osd.replicaset.ReplicaStatusReport;
 import io.troupe.osd.replicaset.ReplicaWatermark;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import java.util.concurrent.CompletionStage;
  * The requests of one {@link SimReplicaSetMember} to the others. A simulator decides how they
  * travel.
  */
-abstract class SimReplicaSetClient implements ReplicaSetClient {
+abstract class SimReplicaSetClient implements PeerSegmentClient {
   interface RemoteCall<T> {
     T runOn(SimReplicaSetMember member) throws IOException;
   }

@@ -4,9 +4,9 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.replicaset.LocalReplicaDisk;
+import io.troupe.osd.replicaset.LocalReplicaMaintainer;
+import io.troupe.osd.replicaset.PeerSegmentClient;
 import io.troupe.osd.replicaset.RecoveryThrottle;
-import io.troupe.osd.replicaset.ReplicaSetClient;
-import io.troupe.osd.replicaset.ReplicaSetMember;
 import io.troupe.osd.replicaset.ReplicaStatusReport;
 import io.troupe.osd.replicaset.ReplicaWatermark;
 import java.io.IOException;
@@ -18,14 +18,16 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * The process of one member of a set: the real {@link ReplicaSetMember} over an index that can lag.
+ * The process of one member of a set: the real {@link LocalReplicaMaintainer} over an index that
+ * can lag.
  */
 final class SimReplicaSetMember {
   /** So low that bursts end early, and the recent objects often overflow. */
-  private static final ReplicaSetMember.Limits LIMITS = new ReplicaSetMember.Limits(0, 1, 4);
+  private static final LocalReplicaMaintainer.Limits LIMITS =
+      new LocalReplicaMaintainer.Limits(0, 1, 4);
 
   final SimIndexRecordStore index;
-  final ReplicaSetMember member;
+  final LocalReplicaMaintainer member;
   private final SimSegmentDisk disk;
   private final Map<Integer, SegmentFileHandle> files = new HashMap<>();
 
@@ -40,14 +42,14 @@ final class SimReplicaSetMember {
       SimSegmentDisk disk,
       SimIndexRecordStore index,
       long incarnation,
-      ReplicaSetClient others,
+      PeerSegmentClient others,
       LongSupplier clock) {
     this.disk = disk;
     this.index = index;
     try {
       this.member =
-          new ReplicaSetMember(
-              new ReplicaSetMember.Id(OsdId.ofSet(1), node, membership),
+          new LocalReplicaMaintainer(
+              new LocalReplicaMaintainer.Id(OsdId.ofSet(1), node, membership),
               new LocalReplicaDisk(disk, incarnation),
               index,
               others,

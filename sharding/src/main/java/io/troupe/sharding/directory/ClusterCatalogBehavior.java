@@ -22,7 +22,7 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.Fenced;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.ClusterViewCache;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.joining.FencedNodes;
 import java.time.Clock;
 import java.time.Duration;
@@ -69,17 +69,17 @@ final class ClusterCatalogBehavior
 
   private final ActorContext<DirServiceCommand> context;
   private final DirServiceStateMachine core;
-  private final GroupLeadership leadership;
+  private final GroupLeadershipTerm leadership;
   private final Clock clock;
 
   /** The clock that measures how long services have been silent. */
   private final InstantSource time;
 
-  private final PendingVolumeReplies<VolumeRecord> creators = new PendingVolumeReplies<>();
-  private final PendingVolumeReplies<Done> removers = new PendingVolumeReplies<>();
+  private final VolumeLifecycleWaiters<VolumeRecord> creators = new VolumeLifecycleWaiters<>();
+  private final VolumeLifecycleWaiters<Done> removers = new VolumeLifecycleWaiters<>();
   private final TimerScheduler<DirServiceCommand> timers;
   private final MasterBalancer masterBalancer;
-  private final VolumeLifecycleRequester work;
+  private final PartitionLifecycleRequester work;
   private boolean opened;
 
   ClusterCatalogBehavior(
@@ -87,12 +87,12 @@ final class ClusterCatalogBehavior
       TimerScheduler<DirServiceCommand> timers,
       BiConsumer<PartitionId, VolumeCommand> volumes,
       DirServiceSettings limits,
-      GroupLeadership leadership,
+      GroupLeadershipTerm leadership,
       Clock clock) {
     super(PersistenceId.ofUniqueId(DirServiceEntity.PERSISTENCE_ID));
     this.context = context;
     this.timers = timers;
-    this.work = new VolumeLifecycleRequester(context, volumes);
+    this.work = new PartitionLifecycleRequester(context, volumes);
     this.core =
         leadership.isSole() // no other master has published a view
             ? new DirServiceStateMachine(limits, clock.instant())
@@ -182,7 +182,7 @@ final class ClusterCatalogBehavior
         .onCommand(
             DirServiceCommand.GetKeepers.class,
             (state, c) -> Effect().reply(c.replyTo(), dirStatus(state)))
-        .onCommand(VolumeLifecycleRequester.PartitionReply.class, this::onPartitionReply)
+        .onCommand(PartitionLifecycleRequester.PartitionReply.class, this::onPartitionReply)
         .onCommand(Retry.class, this::retry)
         .onCommand(
             RetryPartition.class,
@@ -522,7 +522,7 @@ final class ClusterCatalogBehavior
    * lost.
    */
   private boolean isPending(
-      ClusterCatalogState state, VolumeLifecycleRequester.PartitionReply answer) {
+      ClusterCatalogState state, PartitionLifecycleRequester.PartitionReply answer) {
     return isStillRequested(state, answer.asked()) && work.isPending(answer);
   }
 
@@ -548,7 +548,7 @@ final class ClusterCatalogBehavior
   }
 
   private Effect<ClusterCatalogState> onPartitionReply(
-      ClusterCatalogState state, VolumeLifecycleRequester.PartitionReply answer) {
+      ClusterCatalogState state, PartitionLifecycleRequester.PartitionReply answer) {
     VolumeRecord asked = answer.asked();
     if (answer.result() instanceof Result.Failed<Done>(Errno errno, String detail)) {
       if (errno == Errno.ENOSPC

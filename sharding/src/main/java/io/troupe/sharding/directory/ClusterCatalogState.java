@@ -9,7 +9,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.schema.KryoSerializable;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
@@ -37,9 +37,9 @@ public record ClusterCatalogState(
     List<ServiceRecord> services,
     List<VolumeRecord> volumes,
     Optional<PartitionRecord> dirGroup,
-    @Added int protocol,
-    @Added List<OsdSet> sets,
-    @Added List<NodeId> draining)
+    @AddedInLaterRelease int protocol,
+    @AddedInLaterRelease List<OsdSet> sets,
+    @AddedInLaterRelease List<NodeId> draining)
     implements KryoSerializable, Essential {
   /** The legacy format, without the DIR's membership. */
   record Former(List<ServiceRecord> services, List<VolumeRecord> volumes)

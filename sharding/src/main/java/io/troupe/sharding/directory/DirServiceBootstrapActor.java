@@ -4,8 +4,8 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.schema.KryoSerializable;
-import io.troupe.sharding.ClusterMemberInfo;
-import io.troupe.sharding.SystemActorRouter;
+import io.troupe.sharding.PekkoMemberInspector;
+import io.troupe.sharding.RemoteSystemActorRouter;
 import io.troupe.sharding.joining.StartupWaitReason;
 import java.time.Duration;
 import java.util.HashSet;
@@ -61,7 +61,7 @@ final class DirServiceBootstrapActor {
   private final TimerScheduler<Command> timers;
   private final NodeId self;
   private final Cluster cluster;
-  private final SystemActorRouter<Command> routes;
+  private final RemoteSystemActorRouter<Command> routes;
   private final DirServiceMemberListStore store;
   private final Function<List<NodeId>, CompletionStage<Done>> participate;
   private final boolean create;
@@ -85,7 +85,7 @@ final class DirServiceBootstrapActor {
     this.timers = timers;
     this.self = self;
     this.cluster = Cluster.get(Adapter.toClassic(context.getSystem()));
-    this.routes = new SystemActorRouter<>(context.getSystem(), NAME);
+    this.routes = new RemoteSystemActorRouter<>(context.getSystem(), NAME);
     this.store = store;
     this.participate = participate;
     this.create = create;
@@ -209,7 +209,7 @@ final class DirServiceBootstrapActor {
       if (m.hasRole(Role.DIR.label())
           && !m.status().equals(MemberStatus.down())
           && !m.status().equals(MemberStatus.exiting())) {
-        ClusterMemberInfo.nodeOf(m).ifPresent(found::add);
+        PekkoMemberInspector.nodeOf(m).ifPresent(found::add);
       }
     }
     return found;

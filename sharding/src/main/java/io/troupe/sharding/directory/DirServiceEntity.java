@@ -5,8 +5,8 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.sharding.group.DirStorageKeys;
-import io.troupe.sharding.group.GroupLeadership;
+import io.troupe.sharding.group.DirServiceStorageKeys;
+import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Clock;
 import java.util.function.BiConsumer;
@@ -16,7 +16,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** The DIR's entity. While its node is master, it behaves as {@link ClusterCatalogBehavior}. */
 public final class DirServiceEntity {
-  static final String PERSISTENCE_ID = DirStorageKeys.PERSISTENCE_ID;
+  static final String PERSISTENCE_ID = DirServiceStorageKeys.PERSISTENCE_ID;
 
   /** Tells the entity to stop. */
   public record Stop() implements DirServiceCommand.Local {}
@@ -37,7 +37,7 @@ public final class DirServiceEntity {
       DirServiceSettings limits,
       Supplier<ReplicationGroup> group,
       Clock clock) {
-    GroupLeadership leadership = new GroupLeadership(group, clock);
+    GroupLeadershipTerm leadership = new GroupLeadershipTerm(group, clock);
     Behavior<DirServiceCommand> catalog =
         Behaviors.setup(
             context ->

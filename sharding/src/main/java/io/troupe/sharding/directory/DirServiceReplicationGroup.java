@@ -5,13 +5,13 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.Store;
-import io.troupe.lsm.group.GroupMemberStorage;
-import io.troupe.lsm.group.ReplicationGroupStore;
+import io.troupe.lsm.group.GroupMemberStorageLifecycle;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.ReplicationGroupIdFactory;
-import io.troupe.sharding.group.DamagedMemberTracker;
-import io.troupe.sharding.group.DirStorageKeys;
+import io.troupe.sharding.group.DamagedGroupMemberTracker;
+import io.troupe.sharding.group.DirServiceStorageKeys;
 import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
@@ -71,14 +71,15 @@ public final class DirServiceReplicationGroup {
     Config config = system.settings().config().getConfig("troupe.directory");
     Store store = LsmStores.get(system).store();
     DirServiceMemberListStore members = new DirServiceMemberListStore(store);
-    if (members.known().isEmpty() && !LocalCatalogReader.isEmpty(system)) {
+    if (members.known().isEmpty() && !LocalClusterCatalogReader.isEmpty(system)) {
       members.assume(new DirServiceMemberList(List.of(self), false));
     }
     ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     members.known().ifPresent(m -> dirViewCache.assumeDirMembers(m.nodes()));
     boolean exists =
-        GroupMemberStorage.exists(ReplicationGroupStore.of(store), ReplicationGroupIdFactory.DIR);
-    DamagedMemberTracker damagedMemberTracker = DamagedMemberTracker.get(system);
+        GroupMemberStorageLifecycle.exists(
+            ReplicationGroupBackingStore.of(store), ReplicationGroupIdFactory.DIR);
+    DamagedGroupMemberTracker damagedMemberTracker = DamagedGroupMemberTracker.get(system);
     LocalMember localMember =
         new LocalMember(
             replicationGroupHost,
@@ -137,13 +138,13 @@ public final class DirServiceReplicationGroup {
 
   private final class LocalMember implements DirServiceMembershipActor.MemberControl {
     private final ReplicationGroupHost replicationGroupHost;
-    private final DamagedMemberTracker damagedMemberTracker;
+    private final DamagedGroupMemberTracker damagedMemberTracker;
     private final Runnable onServing;
     private final Duration lease;
 
     LocalMember(
         ReplicationGroupHost replicationGroupHost,
-        DamagedMemberTracker damagedMemberTracker,
+        DamagedGroupMemberTracker damagedMemberTracker,
         Runnable onServing,
         Duration lease) {
       this.replicationGroupHost = replicationGroupHost;
@@ -175,7 +176,7 @@ public final class DirServiceReplicationGroup {
                   CELL,
                   startMode,
                   known,
-                  DirStorageKeys.RANGES,
+                  DirServiceStorageKeys.RANGES,
                   lease),
               onServing)
           .thenApply(
@@ -187,13 +188,13 @@ public final class DirServiceReplicationGroup {
 
     @Override
     public void markReconciled() {
-      damagedMemberTracker.markAllJoined(DamagedMemberTracker.Kind.DIRECTORY);
+      damagedMemberTracker.markAllJoined(DamagedGroupMemberTracker.Kind.DIRECTORY);
     }
 
     @Override
     public CompletionStage<Boolean> leave(int view) {
       return replicationGroupHost
-          .leave(ReplicationGroupIdFactory.DIR, DirStorageKeys.RANGES, view)
+          .leave(ReplicationGroupIdFactory.DIR, DirServiceStorageKeys.RANGES, view)
           .thenApply(
               left -> {
                 group = left ? ReplicationGroup.ABSENT : group;

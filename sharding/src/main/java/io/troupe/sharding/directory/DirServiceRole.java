@@ -50,7 +50,7 @@ public final class DirServiceRole {
    * @throws IllegalStateException if this node cannot hold the cluster's DIR
    */
   public HostedEntitySpec<DirServiceCommand> hosting(NodeId self) {
-    DuplicateCatalogGuard.check(system, self);
+    DuplicateDirServiceGuard.check(system, self);
     return new HostedEntitySpec<>(
         ShardedEntityTypes.DIRECTORY,
         context -> {

@@ -76,7 +76,7 @@ final class DirServiceStateMachine {
   private final Optional<DirectoryView> inheritedView;
 
   private Instant nextMove = Instant.MIN;
-  private final ClusterViewHistory history = new ClusterViewHistory();
+  private final ClusterViewDeltaTracker history = new ClusterViewDeltaTracker();
   private final WitnessPlacement witnesses = new WitnessPlacement();
 
   /** The last heartbeat of each service; not durable. */

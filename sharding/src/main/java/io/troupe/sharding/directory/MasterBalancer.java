@@ -1,6 +1,6 @@
 package io.troupe.sharding.directory;
 
-import io.troupe.actors.directory.LeadershipTransfer;
+import io.troupe.actors.directory.LeadershipTransferRequest;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionStatus;
@@ -155,15 +155,15 @@ final class MasterBalancer {
    * @param unreplicatedCounts the number of unreplicated partitions on each node
    * @param online whether a node has sent a recent heartbeat
    */
-  List<LeadershipTransfer> handoversFor(
+  List<LeadershipTransferRequest> handoversFor(
       NodeId master, Map<NodeId, Long> unreplicatedCounts, Predicate<NodeId> online, Instant now) {
     List<PartitionStatus> all = currentReports(now);
     List<PartitionStatus> own = all.stream().filter(p -> p.master().equals(master)).toList();
-    List<LeadershipTransfer> handovers = new ArrayList<>();
+    List<LeadershipTransferRequest> handovers = new ArrayList<>();
     for (PartitionStatus p : own) {
       ManualMove a = manualMoves.get(p.partition());
       if (a != null && !a.to().equals(master)) {
-        handovers.add(new LeadershipTransfer(p.partition(), a.to()));
+        handovers.add(new LeadershipTransferRequest(p.partition(), a.to()));
       }
     }
     Instant until = now.plus(HANDOVER_TIMEOUT);
@@ -187,7 +187,7 @@ final class MasterBalancer {
     return handovers;
   }
 
-  private Optional<LeadershipTransfer> balance(
+  private Optional<LeadershipTransferRequest> balance(
       List<PartitionStatus> own, Map<NodeId, Long> counts, Predicate<NodeId> online) {
     for (PartitionStatus p : own) {
       long masterLoad = counts.getOrDefault(p.master(), 0L);
@@ -202,7 +202,7 @@ final class MasterBalancer {
           && !isBackfillingSet(p)
           && fewest.isPresent()
           && counts.getOrDefault(fewest.get(), 0L) + 2 <= masterLoad) {
-        return Optional.of(new LeadershipTransfer(p.partition(), fewest.get()));
+        return Optional.of(new LeadershipTransferRequest(p.partition(), fewest.get()));
       }
     }
     return Optional.empty();

@@ -2,11 +2,11 @@ package io.troupe.sharding.downing;
 
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
-import io.troupe.sharding.ClusterMemberInfo;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.DirServiceReplicaCount;
+import io.troupe.sharding.PekkoMemberInspector;
 import io.troupe.sharding.joining.FencedNodes;
-import io.troupe.sharding.joining.RemoteContactEvent;
+import io.troupe.sharding.joining.InboundPeerContactEvent;
 import io.troupe.sharding.link.TcpLivenessProbe;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ final class NodeEvictionActor {
               .getSystem()
               .classicSystem()
               .eventStream()
-              .subscribe(Adapter.toClassic(context.getSelf()), RemoteContactEvent.class);
+              .subscribe(Adapter.toClassic(context.getSelf()), InboundPeerContactEvent.class);
           return Behaviors.withTimers(
               timers -> {
                 timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
@@ -69,7 +69,7 @@ final class NodeEvictionActor {
                           return Behaviors.same();
                         })
                     .onMessage(
-                        RemoteContactEvent.class,
+                        InboundPeerContactEvent.class,
                         remoteContactEvent -> {
                           rule.onRemoteContact(System.nanoTime());
                           return Behaviors.same();
@@ -93,10 +93,10 @@ final class NodeEvictionActor {
     }
     // A fenced peer that this node evicted would stop before it has stored the list, and restart.
     boolean onlySelf =
-        ClusterMemberInfo.nodeOf(cluster.selfMember()).filter(fenced::contains).isPresent();
+        PekkoMemberInspector.nodeOf(cluster.selfMember()).filter(fenced::contains).isPresent();
     for (Member m : onlySelf ? List.of(cluster.selfMember()) : cluster.state().getMembers()) {
       if (!m.status().equals(MemberStatus.down())
-          && ClusterMemberInfo.nodeOf(m).filter(fenced::contains).isPresent()) {
+          && PekkoMemberInspector.nodeOf(m).filter(fenced::contains).isPresent()) {
         context.getLog().warn("member={} event=taken-out reason=fenced", m.address().hostPort());
         cluster.down(m.address());
       }
@@ -130,14 +130,14 @@ final class NodeEvictionActor {
     Set<Address> unreachable = new HashSet<>();
     for (Member m : cluster.state().getMembers()) {
       if (!m.status().equals(MemberStatus.down()) && !m.status().equals(MemberStatus.exiting())) {
-        boolean reachable = ClusterMemberInfo.isReachable(cluster, m);
+        boolean reachable = PekkoMemberInspector.isReachable(cluster, m);
         if (!reachable) {
           unreachable.add(m.address());
         }
         peers.add(
             new NodeEvictionPolicy.Peer(
                 m.address(),
-                ClusterMemberInfo.nodeOf(m).map(Object::toString),
+                PekkoMemberInspector.nodeOf(m).map(Object::toString),
                 isDirMember(m, dirMembers),
                 reachable,
                 reachable
@@ -152,7 +152,7 @@ final class NodeEvictionActor {
   /** Probes a member. A decommissioned node counts as exited without a probe. */
   private static TcpLivenessProbe.Outcome probeOutcome(
       Member m, ClusterViewCache dirViewCache, Map<Address, TcpLivenessProbe> probes) {
-    return ClusterMemberInfo.nodeOf(m).filter(dirViewCache::isDecommissioned).isPresent()
+    return PekkoMemberInspector.nodeOf(m).filter(dirViewCache::isDecommissioned).isPresent()
         ? TcpLivenessProbe.Outcome.REFUSED
         : probe(m.address(), probes);
   }
@@ -172,7 +172,7 @@ final class NodeEvictionActor {
   private static boolean isDirMember(Member m, List<NodeId> dirMembers) {
     return m.hasRole(Role.DIR.label())
         && (dirMembers.isEmpty()
-            || ClusterMemberInfo.nodeOf(m).filter(dirMembers::contains).isPresent());
+            || PekkoMemberInspector.nodeOf(m).filter(dirMembers::contains).isPresent());
   }
 
   /** The number of DIR members, taken from the cluster roles if the membership is unknown. */

@@ -16,7 +16,7 @@ public final class GroupKryoRegistrations implements KryoRegistrations {
   public void register(Registrar registrar) {
     registrar.addAll(
         440,
-        ReplicationGroupHostCommand.Envelope.class,
+        ReplicationGroupHostMessage.Envelope.class,
         ReplicationGroupId.class,
         GroupMemberId.class,
         VoterConfiguration.class,
@@ -43,11 +43,11 @@ public final class GroupKryoRegistrations implements KryoRegistrations {
         LogReplicationMessage.Mismatch.class);
     registrar.addAll(
         463,
-        ReplicationGroupHostCommand.WhoServes.class,
-        ReplicationGroupHostCommand.Serves.class,
-        ReplicationGroupHostCommand.Waits.class,
-        ReplicationGroupHostCommand.AskLink.class,
-        ReplicationGroupHostCommand.Invites.class,
+        ReplicationGroupHostMessage.WhoServes.class,
+        ReplicationGroupHostMessage.Serves.class,
+        ReplicationGroupHostMessage.Waits.class,
+        ReplicationGroupHostMessage.AskLink.class,
+        ReplicationGroupHostMessage.Invites.class,
         PeerLinkCredentials.class,
         LogReplicationMessage.NoMaster.class);
     registrar.add(530, LogReplicationMessage.Needed.class);

@@ -3,18 +3,18 @@ package io.troupe.sharding.group;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseCommand;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseNodeCommand;
-import io.troupe.actors.lease.LeaseParticipantView;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.LeaseEntity;
 import io.troupe.lease.LeaseNodeActor;
 import io.troupe.lsm.group.CatchUpProgress;
-import io.troupe.lsm.group.GroupMemberEffects;
-import io.troupe.lsm.group.GroupMemberStorage;
+import io.troupe.lsm.group.GroupMemberOutputListener;
+import io.troupe.lsm.group.GroupMemberStorageLifecycle;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.group.ReplicationGroupMember;
 import io.troupe.lsm.group.ReplicationGroupMessage;
 import io.troupe.lsm.group.ReplicationGroupSettings;
-import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.group.SnapshotTransferProgress;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.lsm.replicated.LogReplicationMessage;
@@ -72,11 +72,11 @@ final class GroupMemberActor {
   private record RunningMember(
       ReplicationGroupMember member, GroupMemberId self, MembershipChangeExecutor changes) {}
 
-  private final ActorContext<GroupMemberCommand> context;
-  private final TimerScheduler<GroupMemberCommand> timers;
+  private final ActorContext<GroupMemberActorMessage> context;
+  private final TimerScheduler<GroupMemberActorMessage> timers;
   private final ReplicationGroupSpec spec;
   private final NodeId node;
-  private final ObservableGroupStore store;
+  private final BatchObservingGroupStore store;
   private final Executor blocking;
   private final NodeContext nodeContext;
   private final CompletableFuture<ReplicationGroupHandle> joined;
@@ -94,14 +94,14 @@ final class GroupMemberActor {
   private List<NodeId> members;
   private List<NodeId> wanted = List.of();
   private long announcedAt;
-  private GroupMemberCommand.@Nullable Leave leaving;
+  private GroupMemberActorMessage.@Nullable Leave leaving;
 
   private GroupMemberActor(
-      ActorContext<GroupMemberCommand> context,
-      TimerScheduler<GroupMemberCommand> timers,
+      ActorContext<GroupMemberActorMessage> context,
+      TimerScheduler<GroupMemberActorMessage> timers,
       ReplicationGroupSpec spec,
       NodeId node,
-      ReplicationGroupStore store,
+      ReplicationGroupBackingStore store,
       Executor blocking,
       NodeContext nodeContext,
       CompletableFuture<ReplicationGroupHandle> joined) {
@@ -109,7 +109,7 @@ final class GroupMemberActor {
     this.timers = timers;
     this.spec = spec;
     this.node = node;
-    this.store = new ObservableGroupStore(store);
+    this.store = new BatchObservingGroupStore(store);
     this.blocking = blocking;
     this.nodeContext = nodeContext;
     this.joined = joined;
@@ -119,7 +119,7 @@ final class GroupMemberActor {
     this.failoverLog = new GroupFailoverLogger(spec.id(), context.getLog());
     this.viewClosedAdapter =
         context.messageAdapter(
-            LeaseReply.class, reply -> new GroupMemberCommand.WrappedLeaseReply(-1, reply));
+            LeaseReply.class, reply -> new GroupMemberActorMessage.WrappedLeaseReply(-1, reply));
   }
 
   /**
@@ -128,10 +128,10 @@ final class GroupMemberActor {
    * @param blocking runs tasks that may wait for the disk
    * @param joined completed once the member participates
    */
-  static Behavior<GroupMemberCommand> create(
+  static Behavior<GroupMemberActorMessage> create(
       ReplicationGroupSpec spec,
       NodeId node,
-      ReplicationGroupStore store,
+      ReplicationGroupBackingStore store,
       Executor blocking,
       NodeContext nodeContext,
       CompletableFuture<ReplicationGroupHandle> joined) {
@@ -154,17 +154,18 @@ final class GroupMemberActor {
         pendingWrites.thenApplyAsync(before -> loadState(), blocking),
         (start, failure) ->
             failure == null
-                ? new GroupMemberCommand.Loaded(start)
-                : new GroupMemberCommand.Failed(failure));
+                ? new GroupMemberActorMessage.Loaded(start)
+                : new GroupMemberActorMessage.Failed(failure));
   }
 
   /** Creates the member's stored state if necessary, and loads it. Blocks. */
-  private GroupMemberStorage loadState() {
+  private GroupMemberStorageLifecycle loadState() {
     switch (spec.startMode()) {
-      case EMPTY -> GroupMemberStorage.create(store, spec.id(), spec.membership());
-      case ADOPTING -> GroupMemberStorage.adopt(store, spec.id(), spec.name(), spec.membership());
+      case EMPTY -> GroupMemberStorageLifecycle.create(store, spec.id(), spec.membership());
+      case ADOPTING ->
+          GroupMemberStorageLifecycle.adopt(store, spec.id(), spec.name(), spec.membership());
       case JOINING ->
-          GroupMemberStorage.join(
+          GroupMemberStorageLifecycle.join(
               store,
               spec.id(),
               spec.ranges(),
@@ -173,13 +174,14 @@ final class GroupMemberActor {
               spec.membership());
     }
     GroupMemberId self =
-        GroupMemberStorage.member(store, spec.id()).orElse(ReplicationGroupSpec.member(node));
-    return GroupMemberStorage.load(
+        GroupMemberStorageLifecycle.member(store, spec.id())
+            .orElse(ReplicationGroupSpec.member(node));
+    return GroupMemberStorageLifecycle.load(
         store, ReplicationGroupSettings.of(spec.id(), self, spec.ranges()));
   }
 
-  private Behavior<GroupMemberCommand> behavior() {
-    return Behaviors.receive(GroupMemberCommand.class)
+  private Behavior<GroupMemberActorMessage> behavior() {
+    return Behaviors.receive(GroupMemberActorMessage.class)
         .onAnyMessage(this::receive)
         .onSignal(
             PostStop.class,
@@ -194,11 +196,11 @@ final class GroupMemberActor {
    * Catches all runtime exceptions, which would otherwise leave the group without this member until
    * the node restarts.
    */
-  private Behavior<GroupMemberCommand> receive(GroupMemberCommand command) {
+  private Behavior<GroupMemberActorMessage> receive(GroupMemberActorMessage command) {
     try {
       return on(command);
     } catch (RuntimeException e) {
-      if (command instanceof GroupMemberCommand.Propose proposal) {
+      if (command instanceof GroupMemberActorMessage.Propose proposal) {
         proposal.done().completeExceptionally(e);
       }
       onFailure(e);
@@ -206,29 +208,29 @@ final class GroupMemberActor {
     }
   }
 
-  private Behavior<GroupMemberCommand> on(GroupMemberCommand command) {
+  private Behavior<GroupMemberActorMessage> on(GroupMemberActorMessage command) {
     RunningMember a = running;
     switch (command) {
-      case GroupMemberCommand.Loaded(GroupMemberStorage start) -> startMember(start);
-      case GroupMemberCommand.Load l -> {
+      case GroupMemberActorMessage.Loaded(GroupMemberStorageLifecycle start) -> startMember(start);
+      case GroupMemberActorMessage.Load l -> {
         if (a == null && !loading) {
           load();
         }
       }
-      case GroupMemberCommand.Failed(Throwable why) -> {
+      case GroupMemberActorMessage.Failed(Throwable why) -> {
         loading = false;
         onFailure(why);
       }
-      case GroupMemberCommand.Run(Runnable task) -> task.run();
-      case GroupMemberCommand.Propose p -> propose(a, p);
-      case GroupMemberCommand.WrappedLeaseReply(long view, LeaseReply reply) -> {
+      case GroupMemberActorMessage.Run(Runnable task) -> task.run();
+      case GroupMemberActorMessage.Propose p -> propose(a, p);
+      case GroupMemberActorMessage.WrappedLeaseReply(long view, LeaseReply reply) -> {
         Instant now = Instant.now();
         execute(
             reply instanceof LeaseReply.Closed closed
                 ? lease.onViewClosed(closed, now)
                 : lease.onLeaseReply(view, reply, now));
       }
-      case GroupMemberCommand.PeerMessage(
+      case GroupMemberActorMessage.PeerMessage(
               GroupMemberId from,
               GroupMemberId to,
               ReplicationGroupMessage message) -> {
@@ -240,52 +242,52 @@ final class GroupMemberActor {
           a.member().received(from, message);
         }
       }
-      case GroupMemberCommand.Tick t -> {
+      case GroupMemberActorMessage.Tick t -> {
         if (a != null) {
           tick(a);
         }
       }
-      case GroupMemberCommand.SetDesiredMembers(List<NodeId> now, List<NodeId> next) -> {
+      case GroupMemberActorMessage.SetDesiredMembers(List<NodeId> now, List<NodeId> next) -> {
         members = now;
         wanted = next;
         if (a != null) {
           a.changes().setDesiredMembers(next);
         }
       }
-      case GroupMemberCommand.LearnerAnnounced(
+      case GroupMemberActorMessage.LearnerAnnounced(
               MembershipChangePlan.Learner learner,
               int percent) -> {
         if (a != null) {
           a.changes().onLearnerAnnounced(learner, percent, System.nanoTime());
         }
       }
-      case GroupMemberCommand.MoveTo(NodeId to, Runnable onDeclined) -> {
+      case GroupMemberActorMessage.MoveTo(NodeId to, Runnable onDeclined) -> {
         if (a != null) {
           a.changes().moveTo(to, onDeclined);
         }
       }
-      case GroupMemberCommand.StepDown s -> stepDown(a);
-      case GroupMemberCommand.HandOver h -> {
+      case GroupMemberActorMessage.StepDown s -> stepDown(a);
+      case GroupMemberActorMessage.HandOver h -> {
         if (a != null) {
           a.member().handOver();
         }
       }
-      case GroupMemberCommand.GetAppliedIndex(CompletableFuture<Long> answer) ->
+      case GroupMemberActorMessage.GetAppliedIndex(CompletableFuture<Long> answer) ->
           answer.complete(a == null ? -1L : a.member().applied());
-      case GroupMemberCommand.Leave l -> leaving = l;
+      case GroupMemberActorMessage.Leave l -> leaving = l;
     }
     syncMembership();
     return leaving == null || loading ? Behaviors.same() : leave(leaving);
   }
 
-  private void startMember(GroupMemberStorage start) {
+  private void startMember(GroupMemberStorageLifecycle start) {
     loading = false;
-    ActorRef<GroupMemberCommand> me = context.getSelf();
+    ActorRef<GroupMemberActorMessage> me = context.getSelf();
     GroupMemberId self = start.settings().self();
     ReplicationGroupMember member =
         new ReplicationGroupMember(
             start,
-            task -> me.tell(new GroupMemberCommand.Run(task)),
+            task -> me.tell(new GroupMemberActorMessage.Run(task)),
             blocking,
             System::nanoTime,
             () -> ThreadLocalRandom.current().nextLong(),
@@ -296,7 +298,7 @@ final class GroupMemberActor {
     // Start the Lease entity early, since that may take a while.
     nodeContext.sendToLeaseEntity(node, new LeaseEntity.Participate());
     timers.startTimerWithFixedDelay(
-        new GroupMemberCommand.Tick(), Duration.ofNanos(start.settings().log().retryNanos()));
+        new GroupMemberActorMessage.Tick(), Duration.ofNanos(start.settings().log().retryNanos()));
     joined.complete(group);
   }
 
@@ -362,7 +364,7 @@ final class GroupMemberActor {
     stopMember();
     nodeContext.progress(CatchUpProgress.UNKNOWN);
     timers.cancelAll();
-    timers.startSingleTimer(new GroupMemberCommand.Load(), RESTART_DELAY);
+    timers.startSingleTimer(new GroupMemberActorMessage.Load(), RESTART_DELAY);
   }
 
   private void stopMember() {
@@ -380,7 +382,7 @@ final class GroupMemberActor {
    * to become a voter. The log of a member that cannot start is unknown, so it leaves only if
    * forced.
    */
-  private Behavior<GroupMemberCommand> leave(GroupMemberCommand.Leave leave) {
+  private Behavior<GroupMemberActorMessage> leave(GroupMemberActorMessage.Leave leave) {
     leaving = null;
     RunningMember a = running;
     int newest = a == null ? Integer.MAX_VALUE - 1 : a.member().newestView();
@@ -397,16 +399,19 @@ final class GroupMemberActor {
    * the member may merely not have started yet.
    */
   static void leave(
-      ReplicationGroupStore store, ReplicationGroupHostCommand.Leave leave, Executor blocking) {
+      ReplicationGroupBackingStore store,
+      ReplicationGroupHostMessage.Leave leave,
+      Executor blocking) {
     var unused =
         CompletableFuture.supplyAsync(
                 () -> {
                   // A forced removal does not read the log, which may be damaged.
                   boolean may =
                       leave.view() == Integer.MAX_VALUE
-                          || GroupMemberStorage.newestView(store, leave.group()) < leave.view();
+                          || GroupMemberStorageLifecycle.newestView(store, leave.group())
+                              < leave.view();
                   if (may) {
-                    GroupMemberStorage.remove(store, leave.group(), leave.ranges());
+                    GroupMemberStorageLifecycle.remove(store, leave.group(), leave.ranges());
                   }
                   return may;
                 },
@@ -421,7 +426,7 @@ final class GroupMemberActor {
                 });
   }
 
-  private void propose(@Nullable RunningMember a, GroupMemberCommand.Propose proposal) {
+  private void propose(@Nullable RunningMember a, GroupMemberActorMessage.Propose proposal) {
     CompletableFuture<Long> done = proposal.done();
     if (a == null || !proposal.epoch().equals(lease.mastership().epoch())) {
       done.completeExceptionally(
@@ -474,7 +479,7 @@ final class GroupMemberActor {
     for (MasterElection.Effect effect : effects) {
       RunningMember a = running;
       switch (effect) {
-        case MasterElection.Effect.Hold(LeaseParticipantView view) ->
+        case MasterElection.Effect.Hold(LeaseGroupMembership view) ->
             nodeContext.sendToLeaseEntity(
                 node,
                 new LeaseCommand.Hold(spec.cell(), view, spec.lease(), leaseWatcherFor(view)));
@@ -514,17 +519,17 @@ final class GroupMemberActor {
   }
 
   /** Returns the lease watcher. Each view has its own, so that late replies can be recognized. */
-  private ActorRef<LeaseReply> leaseWatcherFor(LeaseParticipantView view) {
+  private ActorRef<LeaseReply> leaseWatcherFor(LeaseGroupMembership view) {
     ActorRef<LeaseReply> known = leaseWatcher;
     if (known != null) {
       return known;
     }
-    ActorRef<GroupMemberCommand> me = context.getSelf();
+    ActorRef<GroupMemberActorMessage> me = context.getSelf();
     ActorRef<LeaseReply> fresh =
         context.spawnAnonymous(
             Behaviors.receiveMessage(
                 reply -> {
-                  me.tell(new GroupMemberCommand.WrappedLeaseReply(view.version(), reply));
+                  me.tell(new GroupMemberActorMessage.WrappedLeaseReply(view.version(), reply));
                   return Behaviors.same();
                 }),
             Props.empty().withDispatcherSameAsParent());
@@ -541,7 +546,7 @@ final class GroupMemberActor {
     }
   }
 
-  private final class MemberEffects implements GroupMemberEffects {
+  private final class MemberEffects implements GroupMemberOutputListener {
     private final GroupMemberId self;
 
     MemberEffects(GroupMemberId self) {
@@ -584,7 +589,7 @@ final class GroupMemberActor {
 
     @Override
     public void failed(Throwable why) {
-      context.getSelf().tell(new GroupMemberCommand.Failed(why));
+      context.getSelf().tell(new GroupMemberActorMessage.Failed(why));
     }
   }
 }

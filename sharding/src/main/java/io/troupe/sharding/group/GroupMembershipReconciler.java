@@ -39,7 +39,7 @@ public final class GroupMembershipReconciler {
    * the disk.
    */
   public interface GroupAdapter {
-    DamagedMemberTracker.Kind kind();
+    DamagedGroupMemberTracker.Kind kind();
 
     /** The groups of which this node has state at startup. */
     Collection<PartitionId> localGroups();
@@ -114,7 +114,8 @@ public final class GroupMembershipReconciler {
   private record StateDeleted(PartitionId id, List<NodeId> known) implements Command {}
 
   /** Joining or leaving failed, or the member may not leave yet. */
-  private record Failed(PartitionId id, LocalMembershipAction.Stage stage, Optional<Throwable> why)
+  private record Failed(
+      PartitionId id, MembershipReconciliationAction.Stage stage, Optional<Throwable> why)
       implements Command {}
 
   private static final Duration TICK_INTERVAL = Duration.ofMillis(100);
@@ -137,8 +138,8 @@ public final class GroupMembershipReconciler {
   private final ReplicationGroupHost replicationGroupHost;
   private final GroupAdapter groupAdapter;
   private final Duration lease;
-  private final DamagedMemberTracker damagedMemberTracker;
-  private final Map<PartitionId, LocalMembershipAction.Stage> stages = new HashMap<>();
+  private final DamagedGroupMemberTracker damagedMemberTracker;
+  private final Map<PartitionId, MembershipReconciliationAction.Stage> stages = new HashMap<>();
   private final Map<PartitionId, ReplicationGroupHandle> members = new HashMap<>();
 
   /** The record last passed to each member. */
@@ -162,12 +163,15 @@ public final class GroupMembershipReconciler {
     this.replicationGroupHost = replicationGroupHost;
     this.groupAdapter = groupAdapter;
     this.lease = lease;
-    this.damagedMemberTracker = DamagedMemberTracker.get(context.getSystem());
+    this.damagedMemberTracker = DamagedGroupMemberTracker.get(context.getSystem());
     for (PartitionId p : groupAdapter.localGroups()) {
       damagedMemberTracker.clearIfIntact(ReplicationGroupIdFactory.of(p), groupAdapter.ranges(p));
       boolean damaged = damagedMemberTracker.contains(ReplicationGroupIdFactory.of(p));
       stages.put(
-          p, damaged ? LocalMembershipAction.Stage.DOUBTFUL : LocalMembershipAction.Stage.LEFT);
+          p,
+          damaged
+              ? MembershipReconciliationAction.Stage.DOUBTFUL
+              : MembershipReconciliationAction.Stage.LEFT);
     }
   }
 
@@ -230,7 +234,7 @@ public final class GroupMembershipReconciler {
             }
             case Failed(
                     PartitionId id,
-                    LocalMembershipAction.Stage stage,
+                    MembershipReconciliationAction.Stage stage,
                     Optional<Throwable> why) -> {
               if (why.isPresent()) {
                 context.getLog().error("group={} event=not-{}", id, stage, why.get());
@@ -275,7 +279,7 @@ public final class GroupMembershipReconciler {
 
   private boolean isJoinedIfAssigned(PartitionId id, PartitionRecord record) {
     boolean assigned = record.isReplicated() && record.keepers().contains(self);
-    return !assigned || stages.get(id) == LocalMembershipAction.Stage.JOINED;
+    return !assigned || stages.get(id) == MembershipReconciliationAction.Stage.JOINED;
   }
 
   /**
@@ -290,10 +294,13 @@ public final class GroupMembershipReconciler {
 
   private void reconcile(
       PartitionId id, Optional<PartitionRecord> record, boolean gone, boolean mayHaveLostState) {
-    LocalMembershipAction.Stage stage = stages.getOrDefault(id, LocalMembershipAction.Stage.NONE);
+    MembershipReconciliationAction.Stage stage =
+        stages.getOrDefault(id, MembershipReconciliationAction.Stage.NONE);
     List<NodeId> known = record.map(PartitionRecord::members).orElse(List.of());
-    boolean served = stage == LocalMembershipAction.Stage.DOUBTFUL && isServedElsewhere(id, known);
-    switch (LocalMembershipAction.next(record, self, stage, gone, mayHaveLostState, served)) {
+    boolean served =
+        stage == MembershipReconciliationAction.Stage.DOUBTFUL && isServedElsewhere(id, known);
+    switch (MembershipReconciliationAction.next(
+        record, self, stage, gone, mayHaveLostState, served)) {
       case NONE -> {}
       case BEGIN_LOG -> beginLog(id);
       case BEGIN -> join(id, ReplicationGroupSpec.StartMode.ADOPTING, known);
@@ -308,7 +315,7 @@ public final class GroupMembershipReconciler {
   /** Stops the writes that bypass the log, and then creates the log. */
   private void beginLog(PartitionId id) {
     context.getLog().info("group={} event=begins-log", id);
-    stages.put(id, LocalMembershipAction.Stage.UNDER_WAY);
+    stages.put(id, MembershipReconciliationAction.Stage.UNDER_WAY);
     context.pipeToSelf(
         groupAdapter.stopUnloggedWrites(id), (done, failure) -> new WritesDrained(id));
   }
@@ -324,7 +331,7 @@ public final class GroupMembershipReconciler {
   /** Deletes the member's state and joins as a new, empty member. */
   private void rejoinAsNewMember(PartitionId id, List<NodeId> known) {
     context.getLog().info("group={} event=joins-anew", id);
-    stages.put(id, LocalMembershipAction.Stage.UNDER_WAY);
+    stages.put(id, MembershipReconciliationAction.Stage.UNDER_WAY);
     context.pipeToSelf(
         replicationGroupHost.leave(
             ReplicationGroupIdFactory.of(id), groupAdapter.ranges(id), Integer.MAX_VALUE),
@@ -332,11 +339,13 @@ public final class GroupMembershipReconciler {
             failure == null && left
                 ? new StateDeleted(id, known)
                 : new Failed(
-                    id, LocalMembershipAction.Stage.DOUBTFUL, Optional.ofNullable(failure)));
+                    id,
+                    MembershipReconciliationAction.Stage.DOUBTFUL,
+                    Optional.ofNullable(failure)));
   }
 
   private void join(PartitionId id, ReplicationGroupSpec.StartMode startMode, List<NodeId> known) {
-    stages.put(id, LocalMembershipAction.Stage.UNDER_WAY);
+    stages.put(id, MembershipReconciliationAction.Stage.UNDER_WAY);
     ReplicationGroupSpec spec =
         new ReplicationGroupSpec(
             ReplicationGroupIdFactory.of(id),
@@ -352,11 +361,11 @@ public final class GroupMembershipReconciler {
         (group, failure) ->
             failure == null
                 ? new Joined(id, group)
-                : new Failed(id, LocalMembershipAction.Stage.NONE, Optional.of(failure)));
+                : new Failed(id, MembershipReconciliationAction.Stage.NONE, Optional.of(failure)));
   }
 
   private void joined(PartitionId id, ReplicationGroupHandle group) {
-    stages.put(id, LocalMembershipAction.Stage.JOINED);
+    stages.put(id, MembershipReconciliationAction.Stage.JOINED);
     members.put(id, group);
     groupAdapter.catalogGroups(dirViewCache.view()).stream()
         .filter(l -> l.id().equals(id))
@@ -374,8 +383,8 @@ public final class GroupMembershipReconciler {
   }
 
   private void leave(
-      PartitionId id, LocalMembershipAction.Stage stage, List<NodeId> known, int view) {
-    stages.put(id, LocalMembershipAction.Stage.UNDER_WAY);
+      PartitionId id, MembershipReconciliationAction.Stage stage, List<NodeId> known, int view) {
+    stages.put(id, MembershipReconciliationAction.Stage.UNDER_WAY);
     context.pipeToSelf(
         replicationGroupHost.leave(ReplicationGroupIdFactory.of(id), groupAdapter.ranges(id), view),
         (left, failure) -> {
@@ -385,7 +394,7 @@ public final class GroupMembershipReconciler {
           if (left) {
             return new Left(id);
           }
-          return stage == LocalMembershipAction.Stage.LEFT
+          return stage == MembershipReconciliationAction.Stage.LEFT
               ? new MustStay(id, known)
               : new Failed(id, stage, Optional.empty());
         });

@@ -6,7 +6,7 @@ import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.lsm.group.ReplicationGroupMessage;
 import io.troupe.lsm.replicated.LogReplicationMessage;
-import io.troupe.sharding.SystemActorRouter;
+import io.troupe.sharding.RemoteSystemActorRouter;
 import io.troupe.sharding.link.DirectPeerLinkPool;
 import io.troupe.sharding.security.ArteryTlsProvider;
 import java.io.IOException;
@@ -31,7 +31,7 @@ final class GroupMessageTransport implements AutoCloseable {
 
   private final NodeId self;
   private final String host;
-  private final SystemActorRouter<ReplicationGroupHostCommand> routes;
+  private final RemoteSystemActorRouter<ReplicationGroupHostMessage> routes;
   private final Serializer serializer;
   private final Optional<DirectPeerLinkPool> links;
 
@@ -44,11 +44,11 @@ final class GroupMessageTransport implements AutoCloseable {
       ActorSystem<?> system,
       NodeId self,
       String name,
-      ActorRef<ReplicationGroupHostCommand> actor) {
+      ActorRef<ReplicationGroupHostMessage> actor) {
     Config config = system.settings().config();
     this.self = self;
     this.host = config.getString(ARTERY + "canonical.hostname");
-    this.routes = new SystemActorRouter<>(system, name);
+    this.routes = new RemoteSystemActorRouter<>(system, name);
     this.serializer = serializer(system);
     this.links =
         ArteryTlsProvider.allowsLinks(system)
@@ -62,14 +62,14 @@ final class GroupMessageTransport implements AutoCloseable {
   private static Serializer serializer(ActorSystem<?> system) {
     try {
       return SerializationExtension.get(system.classicSystem())
-          .serializerFor(ReplicationGroupHostCommand.Envelope.class);
+          .serializerFor(ReplicationGroupHostMessage.Envelope.class);
     } catch (NotSerializableException e) {
       throw new IllegalStateException("no serializer is configured for replication messages", e);
     }
   }
 
   private Optional<DirectPeerLinkPool> open(
-      TlsContext tlsContext, int maxBytes, ActorRef<ReplicationGroupHostCommand> actor) {
+      TlsContext tlsContext, int maxBytes, ActorRef<ReplicationGroupHostMessage> actor) {
     try {
       return Optional.of(
           DirectPeerLinkPool.open(
@@ -79,28 +79,28 @@ final class GroupMessageTransport implements AutoCloseable {
               bytes -> deliver(bytes, actor),
               System::nanoTime,
               (node, reconnect) ->
-                  routes.send(node, new ReplicationGroupHostCommand.AskLink(self, reconnect))));
+                  routes.send(node, new ReplicationGroupHostMessage.AskLink(self, reconnect))));
     } catch (IOException e) {
       LOG.warn("host={} event=no-links reason=\"{}\"", host, e.getMessage());
       return Optional.empty();
     }
   }
 
-  private void deliver(byte[] bytes, ActorRef<ReplicationGroupHostCommand> actor) {
+  private void deliver(byte[] bytes, ActorRef<ReplicationGroupHostMessage> actor) {
     try {
-      actor.tell((ReplicationGroupHostCommand) serializer.fromBinary(bytes));
+      actor.tell((ReplicationGroupHostMessage) serializer.fromBinary(bytes));
     } catch (SerializationException e) {
       LOG.warn("event=message-refused reason=\"{}\"", e.getMessage()); // perhaps from a newer node
     }
   }
 
   /** Sends a message, or drops it if the node is not a cluster member. */
-  void send(NodeId to, ReplicationGroupHostCommand message) {
+  void send(NodeId to, ReplicationGroupHostMessage message) {
     routes.send(to, message);
   }
 
   /** Like {@link #send}, but uses a direct link for log messages. */
-  void sendEnvelope(NodeId to, ReplicationGroupHostCommand.Envelope envelope) {
+  void sendEnvelope(NodeId to, ReplicationGroupHostMessage.Envelope envelope) {
     routes
         .to(to)
         .ifPresent(
@@ -148,11 +148,11 @@ final class GroupMessageTransport implements AutoCloseable {
   }
 
   /** Sends to all members of the cluster. */
-  void sendAll(ReplicationGroupHostCommand message) {
+  void sendAll(ReplicationGroupHostMessage message) {
     routes.sendAll(message);
   }
 
-  void onReceived(ReplicationGroupHostCommand.Envelope envelope) {
+  void onReceived(ReplicationGroupHostMessage.Envelope envelope) {
     if (links.isPresent()
         && envelope.message()
             instanceof ReplicationGroupMessage.OfLog(LogReplicationMessage message)
@@ -162,7 +162,7 @@ final class GroupMessageTransport implements AutoCloseable {
   }
 
   /** Handles another node's request for a link to this one. */
-  void onLinkRequest(ReplicationGroupHostCommand.AskLink command) {
+  void onLinkRequest(ReplicationGroupHostMessage.AskLink command) {
     links.ifPresent(
         all -> {
           if (command.reconnect()) {
@@ -172,11 +172,11 @@ final class GroupMessageTransport implements AutoCloseable {
               .ifPresent(
                   i ->
                       routes.send(
-                          command.from(), new ReplicationGroupHostCommand.Invites(self, host, i)));
+                          command.from(), new ReplicationGroupHostMessage.Invites(self, host, i)));
         });
   }
 
-  void onInvitation(ReplicationGroupHostCommand.Invites command) {
+  void onInvitation(ReplicationGroupHostMessage.Invites command) {
     links.ifPresent(all -> all.onInvitation(command.by(), command.host(), command.to()));
   }
 

@@ -2,7 +2,7 @@ package io.troupe.sharding.group;
 
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.LeaseParticipantView;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseReply;
 import java.time.Duration;
 import java.time.Instant;
@@ -61,7 +61,7 @@ final class MasterElection {
   /** An action to perform, in order. */
   sealed interface Effect {
     /** Acquire and renew the lease in this view instead of any other. */
-    record Hold(LeaseParticipantView view) implements Effect {}
+    record Hold(LeaseGroupMembership view) implements Effect {}
 
     /** Confirm that the member is alive and wants the lease that it holds or waits for. */
     record Confirm() implements Effect {}
@@ -102,7 +102,7 @@ final class MasterElection {
   /** Returns a random number in [0, bound). */
   private final LongUnaryOperator random;
 
-  private LeaseParticipantView view = LeaseParticipantView.ALONE;
+  private LeaseGroupMembership view = LeaseGroupMembership.ALONE;
   private boolean viewStarted;
 
   /**
@@ -161,7 +161,7 @@ final class MasterElection {
       release(Optional.empty(), effects);
     }
     effects.add(new Effect.Withdraw());
-    view = LeaseParticipantView.ALONE;
+    view = LeaseGroupMembership.ALONE;
     viewStarted = false;
     searching = false;
     logEpoch = 0;
@@ -193,7 +193,7 @@ final class MasterElection {
       effects.add(new Effect.Follow());
     }
     effects.add(new Effect.Withdraw());
-    view = new LeaseParticipantView(number, members);
+    view = new LeaseGroupMembership(number, members);
     viewStarted = false;
     searching = false;
     closed.clear();

@@ -56,7 +56,8 @@ public interface ReplicationGroup {
    * the reads on which the write is based.
    */
   default Optional<CommitRoute> commitRoute() {
-    return Optional.of(GroupCommitRoute.closed("this node is not an active member of the group"));
+    return Optional.of(
+        ReplicatedLogCommitRoute.closed("this node is not an active member of the group"));
   }
 
   /** The log's recent status on its master; elsewhere it lists no members. */

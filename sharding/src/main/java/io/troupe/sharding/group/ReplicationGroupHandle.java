@@ -41,16 +41,16 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
 
   private final ReplicationGroupId id;
   private final NodeId self;
-  private final ObservableGroupStore store;
+  private final BatchObservingGroupStore store;
   private volatile GroupMasterLease mastership = GroupMasterLease.NONE;
   private volatile ReplicationGroupStatus status = ReplicationGroupStatus.NONE;
-  private final ActorRef<GroupMemberCommand> member;
+  private final ActorRef<GroupMemberActorMessage> member;
 
   /**
    * Proposals without an outcome. Each must be completed, since entity persistence waits without a
    * timeout.
    */
-  private final Set<GroupMemberCommand.Propose> pending = ConcurrentHashMap.newKeySet();
+  private final Set<GroupMemberActorMessage.Propose> pending = ConcurrentHashMap.newKeySet();
 
   private volatile BackfillProgress backfillProgress = (node, member) -> 100;
 
@@ -70,8 +70,8 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
   ReplicationGroupHandle(
       ReplicationGroupId id,
       NodeId self,
-      ActorRef<GroupMemberCommand> member,
-      ObservableGroupStore store) {
+      ActorRef<GroupMemberActorMessage> member,
+      BatchObservingGroupStore store) {
     this.id = id;
     this.store = store;
     this.self = self;
@@ -103,7 +103,7 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
 
   @Override
   public Optional<CommitRoute> commitRoute() {
-    return Optional.of(new GroupCommitRoute(this));
+    return Optional.of(new ReplicatedLogCommitRoute(this));
   }
 
   @Override
@@ -123,7 +123,7 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
    * @param wanted the desired members
    */
   public void setDesiredMembers(List<NodeId> members, List<NodeId> wanted) {
-    member.tell(new GroupMemberCommand.SetDesiredMembers(members, wanted));
+    member.tell(new GroupMemberActorMessage.SetDesiredMembers(members, wanted));
   }
 
   /**
@@ -135,7 +135,8 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
    */
   public CompletionStage<Long> propose(WriteBatch batch, MasterEpoch epoch) {
     CompletableFuture<Long> done = new CompletableFuture<>();
-    GroupMemberCommand.Propose proposal = new GroupMemberCommand.Propose(batch, epoch, done);
+    GroupMemberActorMessage.Propose proposal =
+        new GroupMemberActorMessage.Propose(batch, epoch, done);
     pending.add(proposal);
     member.tell(proposal);
     if (stopped) {
@@ -261,12 +262,12 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
 
   @Override
   public void moveTo(NodeId node, Runnable onDeclined) {
-    member.tell(new GroupMemberCommand.MoveTo(node, onDeclined));
+    member.tell(new GroupMemberActorMessage.MoveTo(node, onDeclined));
   }
 
   @Override
   public void stepDown() {
-    member.tell(new GroupMemberCommand.StepDown());
+    member.tell(new GroupMemberActorMessage.StepDown());
   }
 
   void setSoleVoter(boolean now) {
@@ -281,7 +282,7 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
     }
     if (now - handedOverAt >= HAND_OVER_INTERVAL_NANOS) {
       handedOverAt = now;
-      member.tell(new GroupMemberCommand.HandOver());
+      member.tell(new GroupMemberActorMessage.HandOver());
     }
     return now - handedOverAt < HAND_OVER_TIMEOUT_NANOS;
   }
@@ -289,7 +290,7 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
   /** How far the group's log is applied here. */
   public CompletionStage<Long> applied() {
     CompletableFuture<Long> answer = new CompletableFuture<>();
-    member.tell(new GroupMemberCommand.GetAppliedIndex(answer));
+    member.tell(new GroupMemberActorMessage.GetAppliedIndex(answer));
     return answer;
   }
 }

@@ -6,10 +6,10 @@ import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.CatchUpProgress;
 import io.troupe.lsm.group.GroupRanges;
+import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.group.ReplicationGroupId;
 import io.troupe.lsm.group.ReplicationGroupMessage;
 import io.troupe.lsm.group.ReplicationGroupSettings;
-import io.troupe.lsm.group.ReplicationGroupStore;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.joining.FencedNodes;
@@ -47,12 +47,12 @@ public final class ReplicationGroupHost {
   /** Allows for actor paths and other envelope data. */
   private static final int ENVELOPE_OVERHEAD_BYTES = 16 << 10;
 
-  private final ActorRef<ReplicationGroupHostCommand> actor;
+  private final ActorRef<ReplicationGroupHostMessage> actor;
   private final Map<ReplicationGroupId, ReplicationGroupHandle> joined;
   private final Map<ReplicationGroupId, GroupCatchUpStatus> progress;
 
   private ReplicationGroupHost(
-      ActorRef<ReplicationGroupHostCommand> actor,
+      ActorRef<ReplicationGroupHostMessage> actor,
       Map<ReplicationGroupId, ReplicationGroupHandle> joined,
       Map<ReplicationGroupId, GroupCatchUpStatus> progress) {
     this.actor = actor;
@@ -63,17 +63,17 @@ public final class ReplicationGroupHost {
   /** To be called once for a node. */
   public static ReplicationGroupHost start(
       ActorSystem<?> system, NodeId self, Entities entities, Store store) {
-    return start(system, self, entities, ReplicationGroupStore.of(store));
+    return start(system, self, entities, ReplicationGroupBackingStore.of(store));
   }
 
-  /** Starts the host on any {@link ReplicationGroupStore}. */
+  /** Starts the host on any {@link ReplicationGroupBackingStore}. */
   public static ReplicationGroupHost start(
-      ActorSystem<?> system, NodeId self, Entities entities, ReplicationGroupStore store) {
+      ActorSystem<?> system, NodeId self, Entities entities, ReplicationGroupBackingStore store) {
     requireFrameSize(system);
     Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
     Map<ReplicationGroupId, ReplicationGroupHandle> joined = new ConcurrentHashMap<>();
     Map<ReplicationGroupId, GroupCatchUpStatus> progress = new ConcurrentHashMap<>();
-    ActorRef<ReplicationGroupHostCommand> actor =
+    ActorRef<ReplicationGroupHostMessage> actor =
         system.systemActorOf(
             Behaviors.setup(
                 context ->
@@ -93,7 +93,7 @@ public final class ReplicationGroupHost {
         .masters()
         .setLookUp(
             (group, members) ->
-                actor.tell(new ReplicationGroupHostCommand.LookUpMaster(group, members)));
+                actor.tell(new ReplicationGroupHostMessage.LookUpMaster(group, members)));
     return new ReplicationGroupHost(actor, joined, progress);
   }
 
@@ -137,7 +137,7 @@ public final class ReplicationGroupHost {
   public CompletionStage<ReplicationGroupHandle> join(
       ReplicationGroupSpec spec, Runnable onServing) {
     CompletableFuture<ReplicationGroupHandle> done = new CompletableFuture<>();
-    actor.tell(new ReplicationGroupHostCommand.Join(spec, onServing, done));
+    actor.tell(new ReplicationGroupHostMessage.Join(spec, onServing, done));
     return done;
   }
 
@@ -151,31 +151,32 @@ public final class ReplicationGroupHost {
    */
   public CompletionStage<Boolean> leave(ReplicationGroupId group, GroupRanges ranges, int view) {
     CompletableFuture<Boolean> left = new CompletableFuture<>();
-    actor.tell(new ReplicationGroupHostCommand.Leave(group, ranges, view, left));
+    actor.tell(new ReplicationGroupHostMessage.Leave(group, ranges, view, left));
     return left;
   }
 
   private static final class HostActor {
-    private final ActorContext<ReplicationGroupHostCommand> context;
+    private final ActorContext<ReplicationGroupHostMessage> context;
     private final NodeId self;
     private final Entities entities;
-    private final ReplicationGroupStore store;
+    private final ReplicationGroupBackingStore store;
     private final Executor blocking;
     private final GroupMessageTransport routes;
     private final FencedNodes fenced;
     private final Map<ReplicationGroupId, ReplicationGroupHandle> joined;
     private final Map<ReplicationGroupId, GroupCatchUpStatus> progress;
-    private final Map<ReplicationGroupId, ActorRef<GroupMemberCommand>> members = new HashMap<>();
+    private final Map<ReplicationGroupId, ActorRef<GroupMemberActorMessage>> members =
+        new HashMap<>();
 
     /** Removals that wait for their member to stop. The group cannot be rejoined before then. */
-    private final Map<ReplicationGroupId, ReplicationGroupHostCommand.Leave> leaving =
+    private final Map<ReplicationGroupId, ReplicationGroupHostMessage.Leave> leaving =
         new HashMap<>();
 
     HostActor(
-        ActorContext<ReplicationGroupHostCommand> context,
+        ActorContext<ReplicationGroupHostMessage> context,
         NodeId self,
         Entities entities,
-        ReplicationGroupStore store,
+        ReplicationGroupBackingStore store,
         Executor blocking,
         GroupMessageTransport routes,
         Map<ReplicationGroupId, ReplicationGroupHandle> joined,
@@ -191,10 +192,10 @@ public final class ReplicationGroupHost {
       this.progress = progress;
     }
 
-    Behavior<ReplicationGroupHostCommand> behavior() {
-      return Behaviors.receive(ReplicationGroupHostCommand.class)
+    Behavior<ReplicationGroupHostMessage> behavior() {
+      return Behaviors.receive(ReplicationGroupHostMessage.class)
           .onMessage(
-              ReplicationGroupHostCommand.class,
+              ReplicationGroupHostMessage.class,
               command -> {
                 on(command);
                 return Behaviors.same();
@@ -208,60 +209,60 @@ public final class ReplicationGroupHost {
           .build();
     }
 
-    private void on(ReplicationGroupHostCommand command) {
+    private void on(ReplicationGroupHostMessage command) {
       switch (command) {
-        case ReplicationGroupHostCommand.Envelope e -> {
+        case ReplicationGroupHostMessage.Envelope e -> {
           routes.onReceived(e);
-          ActorRef<GroupMemberCommand> member = members.get(e.group());
+          ActorRef<GroupMemberActorMessage> member = members.get(e.group());
           if (member != null) {
-            member.tell(new GroupMemberCommand.PeerMessage(e.from(), e.to(), e.message()));
+            member.tell(new GroupMemberActorMessage.PeerMessage(e.from(), e.to(), e.message()));
           }
         }
         // Until its eviction, a fenced node must not become a learner or attract requests.
-        case ReplicationGroupHostCommand.Waits w
+        case ReplicationGroupHostMessage.Waits w
             when fenced.contains(ReplicationGroupSpec.node(w.member())) -> {}
-        case ReplicationGroupHostCommand.Serves s when fenced.contains(s.node()) -> {}
-        case ReplicationGroupHostCommand.Waits w -> {
-          ActorRef<GroupMemberCommand> member = members.get(w.group());
+        case ReplicationGroupHostMessage.Serves s when fenced.contains(s.node()) -> {}
+        case ReplicationGroupHostMessage.Waits w -> {
+          ActorRef<GroupMemberActorMessage> member = members.get(w.group());
           if (member != null) {
             member.tell(
-                new GroupMemberCommand.LearnerAnnounced(
+                new GroupMemberActorMessage.LearnerAnnounced(
                     new MembershipChangePlan.Learner(w.member(), w.view()), w.percent()));
           }
         }
-        case ReplicationGroupHostCommand.Join join -> join(join);
-        case ReplicationGroupHostCommand.Leave leave -> leave(leave);
-        case ReplicationGroupHostCommand.MemberStopped(ReplicationGroupId group) ->
+        case ReplicationGroupHostMessage.Join join -> join(join);
+        case ReplicationGroupHostMessage.Leave leave -> leave(leave);
+        case ReplicationGroupHostMessage.MemberStopped(ReplicationGroupId group) ->
             onMemberStopped(group);
-        case ReplicationGroupHostCommand.LookUpMaster(
+        case ReplicationGroupHostMessage.LookUpMaster(
                 ReplicationGroupId group,
                 List<NodeId> nodes) ->
             nodes.forEach(
-                n -> routes.send(n, new ReplicationGroupHostCommand.WhoServes(group, self)));
-        case ReplicationGroupHostCommand.WhoServes who -> replyIfMaster(who);
-        case ReplicationGroupHostCommand.AnnounceMaster(ReplicationGroupId group, long epoch) ->
-            routes.sendAll(new ReplicationGroupHostCommand.Serves(group, self, epoch));
-        case ReplicationGroupHostCommand.Serves(
+                n -> routes.send(n, new ReplicationGroupHostMessage.WhoServes(group, self)));
+        case ReplicationGroupHostMessage.WhoServes who -> replyIfMaster(who);
+        case ReplicationGroupHostMessage.AnnounceMaster(ReplicationGroupId group, long epoch) ->
+            routes.sendAll(new ReplicationGroupHostMessage.Serves(group, self, epoch));
+        case ReplicationGroupHostMessage.Serves(
                 ReplicationGroupId group,
                 NodeId node,
                 long epoch) ->
             entities.masters().onMasterAnnounced(group, node, epoch);
-        case ReplicationGroupHostCommand.AskLink ask -> routes.onLinkRequest(ask);
-        case ReplicationGroupHostCommand.Invites by -> routes.onInvitation(by);
+        case ReplicationGroupHostMessage.AskLink ask -> routes.onLinkRequest(ask);
+        case ReplicationGroupHostMessage.Invites by -> routes.onInvitation(by);
       }
     }
 
-    private void replyIfMaster(ReplicationGroupHostCommand.WhoServes who) {
+    private void replyIfMaster(ReplicationGroupHostMessage.WhoServes who) {
       ReplicationGroupHandle group = joined.get(who.group());
       GroupMasterLease mastership = group == null ? GroupMasterLease.NONE : group.mastership();
       if (mastership.isValid(Instant.now())) {
         routes.send(
             who.from(),
-            new ReplicationGroupHostCommand.Serves(who.group(), self, mastership.epoch().number()));
+            new ReplicationGroupHostMessage.Serves(who.group(), self, mastership.epoch().number()));
       }
     }
 
-    private void join(ReplicationGroupHostCommand.Join join) {
+    private void join(ReplicationGroupHostMessage.Join join) {
       ReplicationGroupId id = join.spec().id();
       if (members.containsKey(id)) {
         join.joined()
@@ -271,7 +272,7 @@ public final class ReplicationGroupHost {
       }
       progress.put(id, new GroupCatchUpStatus(id, join.spec().name(), false, 0));
       var unused = join.joined().thenAccept(group -> joined.put(id, group));
-      ActorRef<GroupMemberCommand> member =
+      ActorRef<GroupMemberActorMessage> member =
           context.spawn(
               GroupMemberActor.create(
                   join.spec(),
@@ -282,15 +283,15 @@ public final class ReplicationGroupHost {
                   join.joined()),
               "group-" + id.value(),
               Props.empty().withDispatcherSameAsParent());
-      context.watchWith(member, new ReplicationGroupHostCommand.MemberStopped(id));
+      context.watchWith(member, new ReplicationGroupHostMessage.MemberStopped(id));
       members.put(id, member);
     }
 
-    private void leave(ReplicationGroupHostCommand.Leave leave) {
-      ActorRef<GroupMemberCommand> member = members.get(leave.group());
+    private void leave(ReplicationGroupHostMessage.Leave leave) {
+      ActorRef<GroupMemberActorMessage> member = members.get(leave.group());
       if (member != null) {
         leaving.put(leave.group(), leave);
-        member.tell(new GroupMemberCommand.Leave(leave.view(), leave.left()));
+        member.tell(new GroupMemberActorMessage.Leave(leave.view(), leave.left()));
       } else {
         GroupMemberActor.leave(store, leave, blocking);
       }
@@ -303,7 +304,7 @@ public final class ReplicationGroupHost {
         gone.markStopped();
       }
       members.remove(group);
-      ReplicationGroupHostCommand.Leave left = leaving.remove(group);
+      ReplicationGroupHostMessage.Leave left = leaving.remove(group);
       if (left != null && !left.left().isDone()) {
         GroupMemberActor.leave(store, left, blocking);
       }
@@ -312,19 +313,19 @@ public final class ReplicationGroupHost {
     /** Creates the context for a member's actor. All members share the thread-safe transport. */
     private GroupMemberActor.NodeContext nodeContext(
         ReplicationGroupSpec spec, Runnable onServing) {
-      ActorRef<ReplicationGroupHostCommand> me = context.getSelf();
+      ActorRef<ReplicationGroupHostMessage> me = context.getSelf();
       return new GroupMemberActor.NodeContext() {
         @Override
         public void send(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message) {
           routes.sendEnvelope(
               ReplicationGroupSpec.node(to),
-              new ReplicationGroupHostCommand.Envelope(spec.id(), from, to, message));
+              new ReplicationGroupHostMessage.Envelope(spec.id(), from, to, message));
         }
 
         @Override
         public void announce(List<NodeId> to, MembershipChangePlan.Learner learner, int percent) {
-          ReplicationGroupHostCommand.Waits message =
-              new ReplicationGroupHostCommand.Waits(
+          ReplicationGroupHostMessage.Waits message =
+              new ReplicationGroupHostMessage.Waits(
                   spec.id(), learner.member(), learner.view(), percent);
           to.forEach(n -> routes.send(n, message));
         }
@@ -349,7 +350,7 @@ public final class ReplicationGroupHost {
         @Override
         public void serving(GroupMasterLease mastership) {
           me.tell(
-              new ReplicationGroupHostCommand.AnnounceMaster(
+              new ReplicationGroupHostMessage.AnnounceMaster(
                   spec.id(), mastership.epoch().number()));
           onServing.run();
         }

@@ -2,7 +2,7 @@
  * Hosts the members of replication groups. The actors here deliver messages, leases and time to
  * {@link io.troupe.lsm.group.ReplicationGroupMember}, and change a group's membership while it
  * runs. Roles see {@link io.troupe.sharding.group.ReplicationGroup} and {@link
- * io.troupe.sharding.group.GroupLeadership}, which also cover a sole member without a log.
+ * io.troupe.sharding.group.GroupLeadershipTerm}, which also cover a sole member without a log.
  *
  * <p>Memberships are numbered log entries; the catalog holds the desired members and follows the
  * log. Each master continues from that state ({@link

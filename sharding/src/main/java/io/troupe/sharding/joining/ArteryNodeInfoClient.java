@@ -13,7 +13,7 @@ public final class ArteryNodeInfoClient {
 
   /** Fails if the node at {@code host:port} does not answer within some seconds. */
   public static CompletionStage<NodeHandshakeInfo> ask(ActorSystem<?> system, String hostPort) {
-    return PeerDiscoveryEndpoint.askAsClient(system, hostPort)
+    return PeerIdentityEndpoint.askAsClient(system, hostPort)
         .thenApply(n -> new NodeHandshakeInfo(n.node(), n.cluster(), n.isMember(), n.waitsFor()));
   }
 }

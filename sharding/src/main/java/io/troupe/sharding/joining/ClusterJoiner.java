@@ -29,9 +29,9 @@ public final class ClusterJoiner {
   private static final Duration PROBE_INTERVAL = Duration.ofMillis(500);
   private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
-  private final ClusterSettings settings;
+  private final ClusterJoinSettings settings;
   private final Cluster cluster;
-  private final PeerDiscoveryClient peerDiscoveryClient;
+  private final PeerIdentityClient peerDiscoveryClient;
   private final ClusterJoinPolicy clusterJoinPolicy;
   private final AtomicReference<ClusterJoinPhase> stage;
   private final StartupWaitReason startupWaitReason;
@@ -45,10 +45,10 @@ public final class ClusterJoiner {
   private record PendingProbe(CompletableFuture<PeerProbeResult> answer, long at) {}
 
   private ClusterJoiner(
-      ActorSystem<?> system, ClusterSettings s, AtomicReference<ClusterJoinPhase> stage) {
+      ActorSystem<?> system, ClusterJoinSettings s, AtomicReference<ClusterJoinPhase> stage) {
     this.settings = s;
     this.cluster = Cluster.get(system.classicSystem());
-    this.peerDiscoveryClient = new PeerDiscoveryClient(system, s.node());
+    this.peerDiscoveryClient = new PeerIdentityClient(system, s.node());
     this.stage = stage;
     this.startupWaitReason = StartupWaitReason.get(system);
     this.fenced = FencedNodes.get(system);
@@ -79,14 +79,14 @@ public final class ClusterJoiner {
    *
    * @throws IllegalStateException if it cannot join, or has not joined within the limit
    */
-  public static void join(ActorSystem<?> system, ClusterSettings s, Duration limit)
+  public static void join(ActorSystem<?> system, ClusterJoinSettings s, Duration limit)
       throws InterruptedException {
     Deadline deadline = Deadline.after(limit);
     AtomicReference<ClusterJoinPhase> stage = new AtomicReference<>(ClusterJoinPhase.LOOKS);
     ClusterJoiner clusterJoiner = new ClusterJoiner(system, s, stage);
     system.systemActorOf(
-        PeerDiscoveryEndpoint.create(s.node(), stage::get, s.memory()),
-        PeerDiscoveryEndpoint.NAME,
+        PeerIdentityEndpoint.create(s.node(), stage::get, s.memory()),
+        PeerIdentityEndpoint.NAME,
         DispatcherSelector.blocking());
     CompletableFuture<Boolean> up = new CompletableFuture<>();
     clusterJoiner.cluster.registerOnMemberUp(() -> up.complete(true));

@@ -6,7 +6,7 @@ import io.troupe.actors.serialization.KryoRegistrations;
 public final class JoinKryoRegistrations implements KryoRegistrations {
   @Override
   public void register(Registrar registrar) {
-    registrar.add(470, PeerDiscoveryEndpoint.Hello.class);
+    registrar.add(470, PeerIdentityEndpoint.Hello.class);
     registrar.add(471, PeerProbeResult.Node.class);
     registrar.add(472, PeerProbeResult.Resident.class);
     registrar.add(473, ClusterJoinPhase.class);

@@ -1,7 +1,7 @@
 package io.troupe.sharding.joining;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.schema.Added;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.schema.KryoSerializable;
 import java.util.List;
 import java.util.Optional;
@@ -37,9 +37,9 @@ sealed interface PeerProbeResult {
       ClusterJoinPhase stage,
       Optional<UUID> cluster,
       List<Resident> members,
-      @Added int protocol,
-      @Added String waitsFor,
-      @Added List<Resident> fenced)
+      @AddedInLaterRelease int protocol,
+      @AddedInLaterRelease String waitsFor,
+      @AddedInLaterRelease List<Resident> fenced)
       implements PeerProbeResult, KryoSerializable {
     public Node {
       members = List.copyOf(members);

@@ -20,7 +20,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * A client's connection to a {@link NodePortServer} or a {@link LegacyRequestServer}. Thread-safe.
+ * A client's connection to a {@link NodeConnectionListener} or a {@link LegacyRequestServer}.
+ * Thread-safe.
  */
 public final class ClientRequestConnection implements AutoCloseable {
   /** The request number reserved for pings. */
@@ -61,7 +62,7 @@ public final class ClientRequestConnection implements AutoCloseable {
   public record Opened(ClientRequestConnection link, NodeHandshakeInfo peer) {}
 
   /**
-   * Connects to a {@link NodePortServer}, and waits for the node's handshake.
+   * Connects to a {@link NodeConnectionListener}, and waits for the node's handshake.
    *
    * @param blocking runs tasks that may wait for the socket
    * @return empty if the process accepts no links on that port, as in release 0.2

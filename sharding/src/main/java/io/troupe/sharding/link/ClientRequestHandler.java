@@ -25,7 +25,7 @@ public interface ClientRequestHandler {
     return Optional.empty();
   }
 
-  /** The handler for a trusted client's connection to the {@link NodePortServer}. */
+  /** The handler for a trusted client's connection to the {@link NodeConnectionListener}. */
   default ClientRequestHandler forTrustedClient(Consumer<byte[]> push) {
     return this;
   }

@@ -52,7 +52,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
 
   private final LongSupplier nanoClock;
   private final InvitationRequester invitationRequester;
-  private final Map<NodeId, PeerLinkState> states = new ConcurrentHashMap<>();
+  private final Map<NodeId, PeerLinkHealthTracker> states = new ConcurrentHashMap<>();
 
   private DirectPeerLinkPool(
       TlsContext tlsContext,
@@ -117,11 +117,11 @@ public final class DirectPeerLinkPool implements AutoCloseable {
    * @return false if there is no link, so the caller must use the fallback transport
    */
   public boolean send(NodeId to, boolean expectsReply, Supplier<byte[]> message) {
-    Optional<PeerLinkState> known = stateOf(to);
+    Optional<PeerLinkHealthTracker> known = stateOf(to);
     if (known.isEmpty()) {
       return false;
     }
-    PeerLinkState peerLinkState = known.get();
+    PeerLinkHealthTracker peerLinkState = known.get();
     switch (peerLinkState.choose(expectsReply, nanoClock.getAsLong())) {
       case LINK -> {
         FramedConnection link = peerLinkState.link();
@@ -142,8 +142,8 @@ public final class DirectPeerLinkPool implements AutoCloseable {
     return false;
   }
 
-  private Optional<PeerLinkState> stateOf(NodeId to) {
-    PeerLinkState known = states.get(to);
+  private Optional<PeerLinkHealthTracker> stateOf(NodeId to) {
+    PeerLinkHealthTracker known = states.get(to);
     if (known != null) {
       return Optional.of(known);
     }
@@ -159,12 +159,12 @@ public final class DirectPeerLinkPool implements AutoCloseable {
         return Optional.empty();
       }
     }
-    return Optional.of(states.computeIfAbsent(to, node -> new PeerLinkState(now)));
+    return Optional.of(states.computeIfAbsent(to, node -> new PeerLinkHealthTracker(now)));
   }
 
   /** Connects to a node that has sent a requested invitation. */
   public void onInvitation(NodeId inviter, String host, PeerLinkCredentials invitation) {
-    PeerLinkState peerLinkState = states.get(inviter);
+    PeerLinkHealthTracker peerLinkState = states.get(inviter);
     if (peerLinkState != null && peerLinkState.acceptInvitation()) {
       blocking.execute(
           () ->
@@ -178,7 +178,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
 
   private void connect(
       NodeId to,
-      PeerLinkState peerLinkState,
+      PeerLinkHealthTracker peerLinkState,
       InetSocketAddress address,
       PeerLinkCredentials invitation) {
     byte[] greeting = ByteBuffer.allocate(Long.BYTES).putLong(invitation.secret()).array();
@@ -201,7 +201,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
 
   /** Records a reply from a node, over any transport. */
   public void onReply(NodeId from) {
-    PeerLinkState peerLinkState = states.get(from);
+    PeerLinkHealthTracker peerLinkState = states.get(from);
     if (peerLinkState != null) {
       peerLinkState.onReply();
     }
@@ -209,7 +209,7 @@ public final class DirectPeerLinkPool implements AutoCloseable {
 
   /** Drops the link to a node. The next message requests a new one. */
   public void drop(NodeId node) {
-    PeerLinkState peerLinkState = states.remove(node);
+    PeerLinkHealthTracker peerLinkState = states.remove(node);
     if (peerLinkState != null) {
       peerLinkState.drop();
     }

@@ -78,7 +78,7 @@ final class FramedConnection implements AutoCloseable {
   private final SocketChannel channel;
   private final End end;
   private final int maxMessageBytes;
-  private final LinkWriter writer;
+  private final ConnectionWriter writer;
   private volatile @Nullable Selector readable;
   private volatile boolean greeted;
 
@@ -105,7 +105,8 @@ final class FramedConnection implements AutoCloseable {
         };
     // Close the selector too: a closed channel keeps its descriptor while registered, and does not
     // wake the reader.
-    this.writer = new LinkWriter(channel, wire, blocking, () -> CloseHelper.quietClose(readable));
+    this.writer =
+        new ConnectionWriter(channel, wire, blocking, () -> CloseHelper.quietClose(readable));
   }
 
   /** Connects and returns the result of the handshake. A failure leaves nothing open. */
@@ -187,8 +188,8 @@ final class FramedConnection implements AutoCloseable {
   }
 
   /**
-   * See {@link LinkWriter#send}. An oversized frame is not sent, because the peer would close the
-   * connection.
+   * See {@link ConnectionWriter#send}. An oversized frame is not sent, because the peer would close
+   * the connection.
    */
   boolean send(ByteBuffer frame) {
     if (frame.remaining() - Integer.BYTES > maxMessageBytes) {

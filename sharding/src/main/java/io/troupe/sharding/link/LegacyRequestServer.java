@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 
 /**
  * The separate request port that clients of release 0.2 use. Newer clients connect to the {@link
- * NodePortServer}. Thread-safe.
+ * NodeConnectionListener}. Thread-safe.
  */
 public final class LegacyRequestServer implements AutoCloseable {
   /**

@@ -1,7 +1,7 @@
 package io.troupe.sharding.security;
 
+import io.troupe.actors.access.CapabilitySigningKeyRequest;
 import io.troupe.actors.access.FileCapabilityToken;
-import io.troupe.actors.access.SigningKeyRequest;
 import io.troupe.actors.ask.InlineAskPattern;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Errno;
@@ -11,7 +11,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.sharding.SystemActorRouter;
+import io.troupe.sharding.RemoteSystemActorRouter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -39,13 +39,13 @@ public final class CapabilitySigner {
   private final ActorSystem<?> system;
   private final NodeId self;
   private final CapabilitySigningKeys keys = new CapabilitySigningKeys(System::nanoTime);
-  private final SystemActorRouter<SigningKeyRequest> others;
+  private final RemoteSystemActorRouter<CapabilitySigningKeyRequest> others;
   private final Map<KeyId, CompletableFuture<Result<byte[]>>> fetched = new ConcurrentHashMap<>();
 
   private CapabilitySigner(ActorSystem<?> system, NodeId self) {
     this.system = system;
     this.self = self;
-    this.others = new SystemActorRouter<>(system, NAME);
+    this.others = new RemoteSystemActorRouter<>(system, NAME);
   }
 
   /** Starts a node's signer. */
@@ -53,7 +53,7 @@ public final class CapabilitySigner {
     CapabilitySigner signer = new CapabilitySigner(system, self);
     var unused =
         system.systemActorOf(
-            Behaviors.<SigningKeyRequest>receiveMessage(
+            Behaviors.<CapabilitySigningKeyRequest>receiveMessage(
                 wanted -> {
                   wanted.replyTo().tell(signer.answer(wanted));
                   return Behaviors.same();
@@ -64,7 +64,7 @@ public final class CapabilitySigner {
   }
 
   /** Only OSDs verify capabilities. The refusal is temporary: gossip may not have a new OSD yet. */
-  private Result<byte[]> answer(SigningKeyRequest wanted) {
+  private Result<byte[]> answer(CapabilitySigningKeyRequest wanted) {
     Address requester = wanted.replyTo().path().address();
     for (Member member : Cluster.get(system.classicSystem()).state().getMembers()) {
       if (member.address().equals(requester) && member.hasRole(Role.OSD.label())) {
@@ -151,8 +151,8 @@ public final class CapabilitySigner {
         .to(id.signer())
         .map(
             to ->
-                InlineAskPattern.<SigningKeyRequest, Result<byte[]>>ask(
-                        to, r -> new SigningKeyRequest(id.number(), r), LIMIT, system)
+                InlineAskPattern.<CapabilitySigningKeyRequest, Result<byte[]>>ask(
+                        to, r -> new CapabilitySigningKeyRequest(id.number(), r), LIMIT, system)
                     .exceptionally(e -> timeout))
         .orElse(CompletableFuture.completedFuture(timeout));
   }

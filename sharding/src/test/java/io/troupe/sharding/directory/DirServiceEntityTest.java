@@ -25,7 +25,7 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -153,7 +153,7 @@ final class DirServiceEntityTest {
     assertThat(creator.receiveMessage(LIMIT))
         .isEqualTo(Result.failed(Errno.ENOSPC, "the MRC's disk is full"));
     expectRequest(VolumeCommand.Destroy.class).replyTo().tell(Result.ok(Done.DONE));
-    Eventually.holds("the volume to go", LIMIT, () -> view().volumes().isEmpty());
+    TestConditionPoller.holds("the volume to go", LIMIT, () -> view().volumes().isEmpty());
     createActiveVolume("v");
   }
 
@@ -220,7 +220,7 @@ final class DirServiceEntityTest {
     TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
     directory.tell(new DirServiceCommand.CreateVolume("wide", POLICY, 1, 2, creator.ref()));
 
-    Eventually.holds("requests", LIMIT, () -> busy.sum() >= 12);
+    TestConditionPoller.holds("requests", LIMIT, () -> busy.sum() >= 12);
 
     assertThat(silent.sum()).isBetween(1L, busy.sum() / 2);
   }
@@ -247,7 +247,7 @@ final class DirServiceEntityTest {
   void everyRemoverIsAnsweredOnceAndTooManyAreRefused() {
     createActiveVolume("v");
     List<TestProbe<Result<Done>>> removers =
-        java.util.stream.IntStream.range(0, PendingVolumeReplies.MAX_PER_VOLUME)
+        java.util.stream.IntStream.range(0, VolumeLifecycleWaiters.MAX_PER_VOLUME)
             .mapToObj(i -> remove("v"))
             .toList();
 

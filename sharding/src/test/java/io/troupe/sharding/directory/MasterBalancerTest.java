@@ -2,7 +2,7 @@ package io.troupe.sharding.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.LeadershipTransfer;
+import io.troupe.actors.directory.LeadershipTransferRequest;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
@@ -41,7 +41,7 @@ final class MasterBalancerTest {
    * Simulates one second in which masters report and perform hand-overs, and returns the
    * hand-overs.
    */
-  private List<LeadershipTransfer> advanceOneSecond(Map<NodeId, Long> alone) {
+  private List<LeadershipTransferRequest> advanceOneSecond(Map<NodeId, Long> alone) {
     now = now.plusSeconds(1);
     epoch++;
     List<MemberStatus> members = NODES.stream().map(n -> new MemberStatus(n, true, 100)).toList();
@@ -54,7 +54,7 @@ final class MasterBalancerTest {
       masterBalancer.reported(served, now);
     }
     for (NodeId n : NODES) {
-      List<LeadershipTransfer> handovers =
+      List<LeadershipTransferRequest> handovers =
           masterBalancer.handoversFor(n, alone, online -> true, now);
       handovers.forEach(h -> masters.put(h.partition(), h.to()));
       if (!handovers.isEmpty()) {
@@ -130,7 +130,7 @@ final class MasterBalancerTest {
     masterBalancer.requestMove(partition(0), node(0), now);
 
     assertThat(advanceOneSecond(Map.of()))
-        .containsExactly(new LeadershipTransfer(partition(0), node(0)));
+        .containsExactly(new LeadershipTransferRequest(partition(0), node(0)));
     for (int s = 0; s < 3000; s++) {
       advanceOneSecond(Map.of());
       assertThat(masters.get(partition(0))).isEqualTo(node(0));

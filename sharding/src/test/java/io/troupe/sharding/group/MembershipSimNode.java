@@ -3,12 +3,12 @@ package io.troupe.sharding.group;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.lease.LeaseParticipantView;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.lease.flease.LeaseEvent;
 import io.troupe.lease.flease.LeaseResourceLimits;
 import io.troupe.lease.flease.LeaseStateMachine;
-import io.troupe.lease.flease.LeaseTiming;
+import io.troupe.lease.flease.LeaseTimingParameters;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.lsm.replicated.LogEpochIndex;
 import io.troupe.lsm.replicated.LogPosition;
@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A node with its lease participant, and its member of the group if it has one. */
 final class MembershipSimNode {
-  static final LeaseTiming TIMING = new LeaseTiming(2_000_000, 50_000, 100_000, 3);
+  static final LeaseTimingParameters TIMING =
+      new LeaseTimingParameters(2_000_000, 50_000, 100_000, 3);
   private static final LeasedResourceId CELL = new LeasedResourceId("group");
 
   /** Models the mailbox delay from the lease actor to the member on a busy machine. */
@@ -611,7 +612,7 @@ final class MembershipSimNode {
     }
     for (MasterElection.Effect effect : effects) {
       switch (effect) {
-        case MasterElection.Effect.Hold(LeaseParticipantView view) -> {
+        case MasterElection.Effect.Hold(LeaseGroupMembership view) -> {
           heldView = view.version();
           l.open(CELL, viewOnDisk, MasterEpoch.NONE, clock());
           l.acquire(CELL, view, TIMING.maxLease(), true, clock());

@@ -3,7 +3,7 @@ package io.troupe.sharding.link;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.security.TlsContext;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
@@ -83,7 +83,7 @@ final class AcceptedConnectionSetTest {
       connect(links);
 
       assertThat(clients.getFirst().read(ByteBuffer.allocate(1))).isEqualTo(-1);
-      Eventually.holds("its place is free", Duration.ofSeconds(20), links::hasCapacity);
+      TestConditionPoller.holds("its place is free", Duration.ofSeconds(20), links::hasCapacity);
     }
   }
 

@@ -7,7 +7,7 @@ import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.ByteStreamTransport;
 import io.troupe.actors.security.TlsContext;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -220,7 +220,7 @@ class ClientRequestConnectionTest {
                 MAX,
                 blocking)) {
       // On a busy machine, the greeting may already have suspended inline execution.
-      Eventually.holds(
+      TestConditionPoller.holds(
           "requests run inline until one has been slow",
           LIMIT,
           () ->

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -75,7 +75,8 @@ class DirectPeerLinkPoolTest {
   }
 
   private static void until(BooleanSupplier condition) {
-    Eventually.holds("links follow", Duration.ofSeconds(LIMIT_SECONDS), condition::getAsBoolean);
+    TestConditionPoller.holds(
+        "links follow", Duration.ofSeconds(LIMIT_SECONDS), condition::getAsBoolean);
   }
 
   @AfterEach

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.actors.security.TlsContext;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -58,7 +58,7 @@ class FramedConnectionTest {
       while (connection.send(LengthPrefixedFrameCodec.encode(new byte[1 << 20]))) {
         assertThat(silent.isOpen()).isTrue();
       }
-      Eventually.holds("the end", Duration.ofSeconds(20), ended::isDone);
+      TestConditionPoller.holds("the end", Duration.ofSeconds(20), ended::isDone);
     }
   }
 

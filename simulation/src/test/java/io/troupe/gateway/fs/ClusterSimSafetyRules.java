@@ -2,8 +2,8 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.gateway.data.DataWriteBackSafetyRule;
 import io.troupe.gateway.data.FlushSafetyRules;
-import io.troupe.gateway.data.WriteBackSafetyRule;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.util.EnumSet;
@@ -48,8 +48,8 @@ record ClusterSimSafetyRules(String disabled) {
     return enabled(io.troupe.gateway.delegation.DelegationClientSafetyRule.class);
   }
 
-  Set<WriteBackSafetyRule> ofWriteBack() {
-    return enabled(WriteBackSafetyRule.class);
+  Set<DataWriteBackSafetyRule> ofWriteBack() {
+    return enabled(DataWriteBackSafetyRule.class);
   }
 
   Set<io.troupe.mrc.delegation.DelegationSafetyRule> ofMrc() {

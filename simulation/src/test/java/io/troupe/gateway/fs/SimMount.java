@@ -104,8 +104,8 @@ final class SimMount implements OuterCache {
     final SimClientTransport ports = new SimClientTransport(cluster, link);
     ActorRef<SessionEvent> session = newSession();
     final List<ActorRef<SessionEvent>> replacedSessions = new ArrayList<>();
-    final DelegationClientSetup holder =
-        new DelegationClientSetup(
+    final DelegationClientOptions holder =
+        new DelegationClientOptions(
             events.random.nextLong() | 1, cluster.rules.ofHolders(), cluster.rules.ofWriteBack());
     final VolumeFileSystem fs;
 
@@ -167,8 +167,8 @@ final class SimMount implements OuterCache {
       ports.after(REPORT_INTERVAL, this::report);
     }
 
-    VolumeTakeover takeover() {
-      return (VolumeTakeover) fs.succession().orElseThrow();
+    MountProcessTakeover takeover() {
+      return (MountProcessTakeover) fs.succession().orElseThrow();
     }
 
     void die() {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
@@ -20,8 +20,8 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
+import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.namespace.NamespaceTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.testkit.SeededSimulationRunner;
@@ -209,7 +209,7 @@ final class DirectoryTreeWatcherSimTest {
 
     IntStream.range(0, 400).forEach(i -> volume.change());
 
-    assertThat(volume.records.table(NamespaceTable.FEED)).isEmpty();
+    assertThat(volume.records.table(MetadataTableId.FEED)).isEmpty();
     assertThat(new DirectoryTreeWatcher(volume, root, Optional.of(cursor)).next())
         .extracting(FileChange::kind)
         .containsExactly(FileChange.Kind.LOST);
@@ -226,7 +226,7 @@ final class DirectoryTreeWatcherSimTest {
         volume.commit(n -> n.makeDirectory(root, name, 0755, Caller.ROOT)).orThrow().inode();
     volume.commit(n -> n.makeDirectory(made, name, 0755, Caller.ROOT));
 
-    assertThat(watch.next().stream().map(c -> FileNameEncoding.escape(c.path())))
+    assertThat(watch.next().stream().map(c -> FileNameTextEncoding.escape(c.path())))
         .containsExactly("\\xfe", "\\xfe/\\xfe");
   }
 }

@@ -23,11 +23,11 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The File entities of a simulated MRC process. Each runs the real {@link TruncateProtocol}, one
+ * The File entities of a simulated MRC process. Each runs the real {@link TruncateCoordinator}, one
  * step at a time, as {@link FileEntity} does. They count no opens, since the Volume's limit is
  * never reached.
  */
-public final class SimFileEntities implements TruncateProtocol.Peers {
+public final class SimFileEntities implements TruncateCoordinator.Peers {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration TRUNCATE_RETRY_DELAY = Duration.ofSeconds(1);
 
@@ -41,7 +41,7 @@ public final class SimFileEntities implements TruncateProtocol.Peers {
   }
 
   private record Step(
-      Function<TruncateProtocol, CompletionStage<Result<AttributesAndLayout>>> work,
+      Function<TruncateCoordinator, CompletionStage<Result<AttributesAndLayout>>> work,
       Consumer<Result<AttributesAndLayout>> reply,
       long requestedNanos) {}
 
@@ -56,23 +56,23 @@ public final class SimFileEntities implements TruncateProtocol.Peers {
     Entity entity = entities.computeIfAbsent(file, Entity::new);
     switch (command) {
       case FileCommand.Truncate c -> entity.add(t -> t.begin(c), c.replyTo()::tell);
-      case FileCommand.FinishCut c -> entity.add(TruncateProtocol::finish, c.replyTo()::tell);
+      case FileCommand.FinishCut c -> entity.add(TruncateCoordinator::finish, c.replyTo()::tell);
       default -> throw new AssertionError("not simulated: " + command);
     }
   }
 
   private final class Entity {
-    private final TruncateProtocol truncateProtocol;
+    private final TruncateCoordinator truncateProtocol;
     private final Deque<Step> waiting = new ArrayDeque<>();
     private boolean isBusy;
     private boolean isRetryScheduled;
 
     Entity(FileId file) {
-      truncateProtocol = new TruncateProtocol(file, SimFileEntities.this, TIMEOUT);
+      truncateProtocol = new TruncateCoordinator(file, SimFileEntities.this, TIMEOUT);
     }
 
     void add(
-        Function<TruncateProtocol, CompletionStage<Result<AttributesAndLayout>>> work,
+        Function<TruncateCoordinator, CompletionStage<Result<AttributesAndLayout>>> work,
         Consumer<Result<AttributesAndLayout>> reply) {
       waiting.add(new Step(work, reply, host.nanos()));
       next();
@@ -105,7 +105,7 @@ public final class SimFileEntities implements TruncateProtocol.Peers {
             TRUNCATE_RETRY_DELAY,
             () -> {
               isRetryScheduled = false;
-              add(TruncateProtocol::finishInBackground, ignored -> {});
+              add(TruncateCoordinator::finishInBackground, ignored -> {});
             });
       }
       next();

@@ -18,7 +18,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
 import io.troupe.gateway.backlog.MetadataWriteBack;
-import io.troupe.gateway.backlog.WriteBackOpenTracker;
+import io.troupe.gateway.backlog.WriteBackOpenCounts;
 import io.troupe.gateway.delegation.ClientDirtyState;
 import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.delegation.DelegationClientSafetyRule;
@@ -46,7 +46,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * file, and a kernel that caches the file's owner and is slow to invalidate it.
  */
 final class SimCachingMount extends StubClusterRpcClient
-    implements ClientDirtyState, OuterCache, WriteBackOpenTracker {
+    implements ClientDirtyState, OuterCache, WriteBackOpenCounts {
   private static final PartitionId PARTITION = SimMrc.PARTITION;
   private static final long ROOT = FileId.ROOT_INODE;
   private static final Duration SECOND = Duration.ofSeconds(1);

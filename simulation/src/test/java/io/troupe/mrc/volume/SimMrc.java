@@ -29,7 +29,7 @@ import io.troupe.mrc.journal.MetadataBatchEvent;
 import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
-import io.troupe.mrc.namespace.PartitionTableReader;
+import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
@@ -53,9 +53,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated MRC with one partition: the real {@link PartitionServer} and the real truncates, over
- * records in memory. A kill keeps every batch that was written; a power loss keeps those that were
- * synced, and perhaps some more.
+ * A simulated MRC with one partition: the real {@link MetadataPartitionServer} and the real
+ * truncates, over records in memory. A kill keeps every batch that was written; a power loss keeps
+ * those that were synced, and perhaps some more.
  */
 public final class SimMrc {
   public static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(7, 7)), 0);
@@ -93,8 +93,8 @@ public final class SimMrc {
   private final VolumePolicy policy;
   private final FilePlacement placement;
   private final Set<DelegationSafetyRule> rules;
-  private final Set<SharedLockArbiter.LockSafetyRule> lockRules =
-      EnumSet.allOf(SharedLockArbiter.LockSafetyRule.class);
+  private final Set<MultiClientLockArbiter.LockSafetyRule> lockRules =
+      EnumSet.allOf(MultiClientLockArbiter.LockSafetyRule.class);
   private final Cluster cluster;
   private final SimMetadataDisk disk = new SimMetadataDisk();
   private final Set<ActorRef<SessionEvent>> deadSessions = new HashSet<>();
@@ -146,7 +146,7 @@ public final class SimMrc {
   }
 
   public static Stream<String> lockRuleNames() {
-    return Stream.of(SharedLockArbiter.LockSafetyRule.values()).map(Enum::name);
+    return Stream.of(MultiClientLockArbiter.LockSafetyRule.values()).map(Enum::name);
   }
 
   /** Ignores a name that is not that of a lock rule. */
@@ -360,7 +360,7 @@ public final class SimMrc {
      * tries once.
      */
     @Override
-    public void discarded(List<PartitionTableReader.DeletedFile> garbage) {
+    public void discarded(List<PartitionMetadataReader.DeletedFile> garbage) {
       schedule(
           Duration.ofMillis(events.random.nextInt(2_000)),
           () ->
@@ -373,7 +373,7 @@ public final class SimMrc {
                       })));
     }
 
-    private void delete(PartitionTableReader.DeletedFile file) {
+    private void delete(PartitionMetadataReader.DeletedFile file) {
       for (OsdId osd : file.xlocs().first().osds()) {
         tellReplica(osd, fileId(file.inode()), new ReplicaCommand.Delete(ignoreRef()));
       }

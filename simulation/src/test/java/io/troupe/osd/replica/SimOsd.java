@@ -280,7 +280,7 @@ public final class SimOsd {
   }
 
   public void transfer(ObjectRequest request, MemorySegment payload, ObjectResponder answer) {
-    ObjectIoTask task = new ObjectIoTask(request, payload, answer);
+    ObjectRequestWithPayload task = new ObjectRequestWithPayload(request, payload, answer);
     if (request.kind() != ObjectRequest.Kind.BATCH) {
       submit(request.file(), new ReplicaRequest.ObjectIo(task));
     } else if (!isRestarting) {
@@ -288,7 +288,7 @@ public final class SimOsd {
     }
   }
 
-  private void serveBatch(ObjectIoTask carrier) {
+  private void serveBatch(ObjectRequestWithPayload carrier) {
     Replica root = replicas.computeIfAbsent(carrier.request().file(), Replica::new);
     if (root.objects == null) {
       root.begin();
@@ -318,7 +318,7 @@ public final class SimOsd {
       if (carrier.responder().begin()) {
         store.hold(false); // a new inode number may have to be recorded first
         new SmallFileBatchExecutor(
-                objects, new ObjectBatchTask(carrier, member -> true), replies, disk)
+                objects, new SmallIoBatchRequest(carrier, member -> true), replies, disk)
             .run();
         store.hold(true);
         batches += isOver.get() ? 0 : 1;

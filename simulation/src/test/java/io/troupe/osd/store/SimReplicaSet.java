@@ -2,7 +2,7 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.osd.replicaset.ReplicaSetMonitor;
+import io.troupe.osd.replicaset.ReplicaSetHealingCoordinator;
 import io.troupe.osd.replicaset.ReplicatedDisk;
 import io.troupe.osd.store.SimReplicaSetMachines.Machine;
 import java.io.IOException;
@@ -76,7 +76,7 @@ public final class SimReplicaSet implements SimOsdStorage {
   private SimIndexRecordStore records = new SimIndexRecordStore();
   private Instant now = Instant.ofEpochSecond(1_000_000);
   private ObjectStore store;
-  private ReplicaSetMonitor monitor;
+  private ReplicaSetHealingCoordinator monitor;
 
   /** Whether the master has failed or must step down. */
   private boolean hasFailed;
@@ -131,7 +131,7 @@ public final class SimReplicaSet implements SimOsdStorage {
         new ObjectStore(
             id, records, List.of(), disk, sizes, () -> now, syncs::add, background::add);
     store.faults().setDamageListener(file -> failTest("all copies of a block are bad"));
-    monitor = new ReplicaSetMonitor(disk, store);
+    monitor = new ReplicaSetHealingCoordinator(disk, store);
     records.hold(true);
     scheduleMaintenance();
   }

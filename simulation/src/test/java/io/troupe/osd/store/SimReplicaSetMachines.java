@@ -3,7 +3,7 @@ package io.troupe.osd.store;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.replicated.GroupMemberId;
-import io.troupe.osd.replicaset.ReplicaSetClient;
+import io.troupe.osd.replicaset.PeerSegmentClient;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -141,7 +141,7 @@ final class SimReplicaSetMachines {
 
   // ---- requests between members
 
-  ReplicaSetClient linksOf(NodeId self) {
+  PeerSegmentClient linksOf(NodeId self) {
     return new Links(self);
   }
 

@@ -110,7 +110,7 @@ public final class LocalDirectoryDisk implements Disk {
     try (Stream<Path> files = Files.list(directory)) {
       return files
           .map(file -> file.getFileName().toString())
-          .filter(name -> !name.equals(DirectoryLock.FILE))
+          .filter(name -> !name.equals(StoreDirectoryLockFile.FILE))
           .sorted()
           .toList();
     }
@@ -155,9 +155,11 @@ public final class LocalDirectoryDisk implements Disk {
   @Override
   public Closeable lock() throws IOException {
     if (!readOnly) {
-      return DirectoryLock.acquire(directory, false);
+      return StoreDirectoryLockFile.acquire(directory, false);
     }
-    return DirectoryLock.hasLockFile(directory) ? DirectoryLock.acquire(directory, true) : () -> {};
+    return StoreDirectoryLockFile.hasLockFile(directory)
+        ? StoreDirectoryLockFile.acquire(directory, true)
+        : () -> {};
   }
 
   @Override

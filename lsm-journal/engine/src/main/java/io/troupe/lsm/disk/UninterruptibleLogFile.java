@@ -4,7 +4,7 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -78,7 +78,8 @@ final class UninterruptibleLogFile implements DiskFile {
   private final FileChannel channel; // for rare operations on the store's own threads
   private final int descriptor;
   private final MemorySegment callState =
-      NativeMemory.segment(STATE.byteSize(), STATE.byteAlignment()); // errno of the single writer
+      NativeMemoryAllocator.segment(
+          STATE.byteSize(), STATE.byteAlignment()); // errno of the single writer
   private boolean closed;
 
   private UninterruptibleLogFile(String name, FileChannel channel, int descriptor) {

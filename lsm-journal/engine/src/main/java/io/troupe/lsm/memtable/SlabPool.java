@@ -1,7 +1,7 @@
 package io.troupe.lsm.memtable;
 
-import io.troupe.lsm.memory.MemoryBudget;
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -29,7 +29,7 @@ public final class SlabPool {
 
   private final int slabBytes;
   private final int maxSpare;
-  private final MemoryBudget memory;
+  private final LsmNativeMemoryBudget memory;
   private final Deque<MemorySegment> spare = new ArrayDeque<>();
 
   /**
@@ -38,7 +38,7 @@ public final class SlabPool {
    * @param memtableBytes size at which memtables are frozen; about this much memory is pooled
    */
   public SlabPool(long memtableBytes) {
-    this(memtableBytes, MemoryBudget.unlimited());
+    this(memtableBytes, LsmNativeMemoryBudget.unlimited());
   }
 
   /**
@@ -46,7 +46,7 @@ public final class SlabPool {
    *
    * @param memory charged for both used and pooled slabs
    */
-  public SlabPool(long memtableBytes, MemoryBudget memory) {
+  public SlabPool(long memtableBytes, LsmNativeMemoryBudget memory) {
     this.memory = memory;
     long wanted = Long.highestOneBit(Math.max(1, memtableBytes / SLABS_PER_MEMTABLE));
     this.slabBytes = Math.clamp(wanted, MIN_SLAB_BYTES, MAX_SLAB_BYTES);
@@ -71,7 +71,7 @@ public final class SlabPool {
 
   /** Allocates new memory. Sizes other than the slab size are never pooled. */
   MemorySegment allocate(long bytes) {
-    MemorySegment fresh = NativeMemory.segment(bytes, ALIGNMENT);
+    MemorySegment fresh = NativeMemoryAllocator.segment(bytes, ALIGNMENT);
     memory.take(bytes);
     return fresh;
   }

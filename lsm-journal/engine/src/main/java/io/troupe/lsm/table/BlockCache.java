@@ -1,6 +1,6 @@
 package io.troupe.lsm.table;
 
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Cleaner;
@@ -296,7 +296,7 @@ public final class BlockCache implements AutoCloseable {
       MemorySegment chunk = chunks[number];
       if (chunk == null && backoffUntil - System.nanoTime() <= 0) {
         chunk =
-            NativeMemory.atOnce(
+            NativeMemoryAllocator.atOnce(
                 () -> chunkAllocator.allocate((long) chunkUnits * UNIT_BYTES, arena));
         chunks[number] = chunk;
         if (chunk == null) {

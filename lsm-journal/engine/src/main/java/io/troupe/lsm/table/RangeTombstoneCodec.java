@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes and decodes a table's range tombstone section. See {@link TableFormat}. */
+/** Encodes and decodes a table's range tombstone section. See {@link SstableFormat}. */
 final class RangeTombstoneCodec {
 
   private RangeTombstoneCodec() {}

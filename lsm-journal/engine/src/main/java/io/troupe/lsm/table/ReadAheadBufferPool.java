@@ -1,7 +1,7 @@
 package io.troupe.lsm.table;
 
-import io.troupe.lsm.memory.MemoryBudget;
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
@@ -21,11 +21,11 @@ final class ReadAheadBufferPool {
   /** Backoff after a failed allocation, because the JVM takes half a second to report each one. */
   private static final long ALLOCATION_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private final MemoryBudget budget;
+  private final LsmNativeMemoryBudget budget;
   private final ArrayDeque<ByteBuffer> spare = new ArrayDeque<>();
   private volatile long backoffUntil = System.nanoTime();
 
-  ReadAheadBufferPool(MemoryBudget budget) {
+  ReadAheadBufferPool(LsmNativeMemoryBudget budget) {
     this.budget = budget;
     budget.keepsSpare(this::dropIdleBuffers);
   }
@@ -53,7 +53,7 @@ final class ReadAheadBufferPool {
     }
     ByteBuffer fresh = null;
     try {
-      fresh = NativeMemory.bufferAtOnce(BUFFER_BYTES);
+      fresh = NativeMemoryAllocator.bufferAtOnce(BUFFER_BYTES);
     } finally {
       if (fresh == null) {
         budget.giveBack(BUFFER_BYTES);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The verified body of a table section in memory: a filter, or a block of entries that is searched
- * in place. See {@link TableFormat}.
+ * in place. See {@link SstableFormat}.
  *
  * <p>Readers pin the block. Its memory is reused only after the pin count has changed atomically
  * from zero to {@link #EVICTED}, after which no pin succeeds. A block object is never refilled. A
@@ -205,10 +205,10 @@ final class SstableBlock implements PointLookupResult.Pin {
 
   private void parseTrailer(String file) throws CorruptionException {
     int trailer =
-        length < TableFormat.BLOCK_TRAILER_BYTES ? 0 : memory.get(INT, start + length - 4);
-    int entries = trailer & TableFormat.BLOCK_COUNT;
-    boolean tagged = (trailer & TableFormat.BLOCK_TAGGED) != 0;
-    boolean wideOffsets = (trailer & TableFormat.BLOCK_WIDE) != 0;
+        length < SstableFormat.BLOCK_TRAILER_BYTES ? 0 : memory.get(INT, start + length - 4);
+    int entries = trailer & SstableFormat.BLOCK_COUNT;
+    boolean tagged = (trailer & SstableFormat.BLOCK_TAGGED) != 0;
+    boolean wideOffsets = (trailer & SstableFormat.BLOCK_WIDE) != 0;
     int bytesPerSlot = (wideOffsets ? 4 : 2) + (tagged ? 1 : 0);
     if (entries == 0 || entries > (length - 4) / bytesPerSlot) {
       throw new CorruptionException(
@@ -258,11 +258,11 @@ final class SstableBlock implements PointLookupResult.Pin {
     // Prefetch the first restart entry, usually the only one, in parallel with the tags. An opaque
     // read cannot be deferred or eliminated.
     byte unused = (byte) BYTE.getOpaque(bytes, (long) start);
-    byte tag = TableFormat.tag(hash);
+    byte tag = SstableFormat.tag(hash);
     long pattern = (tag & 0xffL) * EACH_BYTE;
     int i = 0;
     for (; i + 8 <= count; i += 8) {
-      long differing = bytes.get(BlockEntryDecoder.LONG, from + i) ^ pattern;
+      long differing = bytes.get(SstableEntryDecoder.LONG, from + i) ^ pattern;
       // Sets the top bit of each zero byte, with possible false positives next to one.
       long same = (differing - EACH_BYTE) & ~differing & TOP_BITS;
       while (same != 0) {
@@ -290,39 +290,39 @@ final class SstableBlock implements PointLookupResult.Pin {
     // the header: see SstableBlockBuilder.add
     int shared = bytes.get(ValueLayout.JAVA_BYTE, at++);
     if (shared < 0) {
-      shared = BlockEntryDecoder.varint(bytes, at, shared);
-      at += BlockEntryDecoder.varintBytes(shared) - 1;
+      shared = SstableEntryDecoder.varint(bytes, at, shared);
+      at += SstableEntryDecoder.varintBytes(shared) - 1;
     }
     int rest = bytes.get(ValueLayout.JAVA_BYTE, at++);
     if (rest < 0) {
-      rest = BlockEntryDecoder.varint(bytes, at, rest);
-      at += BlockEntryDecoder.varintBytes(rest) - 1;
+      rest = SstableEntryDecoder.varint(bytes, at, rest);
+      at += SstableEntryDecoder.varintBytes(rest) - 1;
     }
     if (shared + rest != key.length) {
       return false;
     }
     int valueLength = bytes.get(ValueLayout.JAVA_BYTE, at++);
     if (valueLength < 0) {
-      valueLength = BlockEntryDecoder.varint(bytes, at, valueLength);
-      at += BlockEntryDecoder.varintBytes(valueLength) - 1;
+      valueLength = SstableEntryDecoder.varint(bytes, at, valueLength);
+      at += SstableEntryDecoder.varintBytes(valueLength) - 1;
     }
-    long tag = BlockEntryDecoder.longVarint(bytes, at);
-    at = BlockEntryDecoder.skipVarint(bytes, at);
-    if (BlockEntryDecoder.mismatch(bytes, at, rest, key, shared) != rest) {
+    long tag = SstableEntryDecoder.longVarint(bytes, at);
+    at = SstableEntryDecoder.skipVarint(bytes, at);
+    if (SstableEntryDecoder.mismatch(bytes, at, rest, key, shared) != rest) {
       return false;
     }
     long version = tag >>> 2;
-    if (number % TableFormat.RESTART_INTERVAL != 0) {
+    if (number % SstableFormat.RESTART_INTERVAL != 0) {
       // The key's prefix and the base sequence number are in the interval's restart entry.
-      int head = entry(number - number % TableFormat.RESTART_INTERVAL);
+      int head = entry(number - number % SstableFormat.RESTART_INTERVAL);
       int tagAt = sequenceFieldOffset(head);
-      if (BlockEntryDecoder.mismatch(
-              bytes, BlockEntryDecoder.skipVarint(bytes, tagAt), shared, key, 0)
+      if (SstableEntryDecoder.mismatch(
+              bytes, SstableEntryDecoder.skipVarint(bytes, tagAt), shared, key, 0)
           != shared) {
         return false;
       }
       version =
-          (BlockEntryDecoder.longVarint(bytes, tagAt) >>> 2) + ((version >>> 1) ^ -(version & 1));
+          (SstableEntryDecoder.longVarint(bytes, tagAt) >>> 2) + ((version >>> 1) ^ -(version & 1));
     }
     if (version > sequence) {
       return false;
@@ -353,35 +353,35 @@ final class SstableBlock implements PointLookupResult.Pin {
   }
 
   private boolean isBefore(int number, byte[] key, long sequence) {
-    int head = entry(number - number % TableFormat.RESTART_INTERVAL);
+    int head = entry(number - number % SstableFormat.RESTART_INTERVAL);
     if (compareRestartEntry(head, key, sequence) >= 0) {
       return false;
     }
     int headTag = sequenceFieldOffset(head);
-    return number % TableFormat.RESTART_INTERVAL == 0
+    return number % SstableFormat.RESTART_INTERVAL == 0
         || isBefore(
             entry(number),
-            BlockEntryDecoder.mismatch(
-                memory, BlockEntryDecoder.skipVarint(memory, headTag), keyBytes(head), key, 0),
-            BlockEntryDecoder.longVarint(memory, headTag) >>> 2,
+            SstableEntryDecoder.mismatch(
+                memory, SstableEntryDecoder.skipVarint(memory, headTag), keyBytes(head), key, 0),
+            SstableEntryDecoder.longVarint(memory, headTag) >>> 2,
             key,
             sequence);
   }
 
   private int searchFrom(byte[] key, long sequence) {
     int low = 0;
-    int high = (count - 1) / TableFormat.RESTART_INTERVAL;
+    int high = (count - 1) / SstableFormat.RESTART_INTERVAL;
     while (low < high) { // find the last restart entry before the version, or the first
       int middle = (low + high + 1) >>> 1;
-      if (compareRestartEntry(entry(middle * TableFormat.RESTART_INTERVAL), key, sequence) < 0) {
+      if (compareRestartEntry(entry(middle * SstableFormat.RESTART_INTERVAL), key, sequence) < 0) {
         low = middle;
       } else {
         high = middle - 1;
       }
     }
-    int first = low * TableFormat.RESTART_INTERVAL;
+    int first = low * SstableFormat.RESTART_INTERVAL;
     int head = entry(first);
-    int to = Math.min(count, first + TableFormat.RESTART_INTERVAL);
+    int to = Math.min(count, first + SstableFormat.RESTART_INTERVAL);
     for (int i = first; i < to; i++) {
       // Prefetch the interval's entries in parallel, rather than one per search step.
       byte unused = (byte) BYTE.getOpaque(memory, (long) entry(i));
@@ -390,11 +390,11 @@ final class SstableBlock implements PointLookupResult.Pin {
       return first; // the block's first entry
     }
     int headTag = sequenceFieldOffset(head);
-    long base = BlockEntryDecoder.longVarint(memory, headTag) >>> 2;
+    long base = SstableEntryDecoder.longVarint(memory, headTag) >>> 2;
     int matched =
-        BlockEntryDecoder.mismatch(
+        SstableEntryDecoder.mismatch(
             memory,
-            BlockEntryDecoder.skipVarint(memory, headTag),
+            SstableEntryDecoder.skipVarint(memory, headTag),
             keyBytes(head),
             key,
             0); // bytes shared with the restart entry
@@ -413,10 +413,10 @@ final class SstableBlock implements PointLookupResult.Pin {
   /** Returns the offset of an entry's value in {@link #memory()}. */
   int value(int number) {
     MemorySegment bytes = memory;
-    int at = BlockEntryDecoder.skipVarint(bytes, entry(number));
-    int rest = (int) BlockEntryDecoder.longVarint(bytes, at);
-    return BlockEntryDecoder.skipVarint(
-            bytes, BlockEntryDecoder.skipVarint(bytes, BlockEntryDecoder.skipVarint(bytes, at)))
+    int at = SstableEntryDecoder.skipVarint(bytes, entry(number));
+    int rest = (int) SstableEntryDecoder.longVarint(bytes, at);
+    return SstableEntryDecoder.skipVarint(
+            bytes, SstableEntryDecoder.skipVarint(bytes, SstableEntryDecoder.skipVarint(bytes, at)))
         + rest;
   }
 
@@ -425,12 +425,12 @@ final class SstableBlock implements PointLookupResult.Pin {
     MemorySegment bytes = memory;
     int rest = keyBytes(entry);
     int tagAt = sequenceFieldOffset(entry);
-    int at = BlockEntryDecoder.skipVarint(bytes, tagAt);
-    int common = BlockEntryDecoder.mismatch(bytes, at, rest, key, 0);
+    int at = SstableEntryDecoder.skipVarint(bytes, tagAt);
+    int common = SstableEntryDecoder.mismatch(bytes, at, rest, key, 0);
     if (common == rest || common == key.length) {
       return rest != key.length
           ? Integer.compare(rest, key.length)
-          : Long.compare(sequence, BlockEntryDecoder.longVarint(bytes, tagAt) >>> 2);
+          : Long.compare(sequence, SstableEntryDecoder.longVarint(bytes, tagAt) >>> 2);
     }
     return (bytes.get(ValueLayout.JAVA_BYTE, at + common) & 0xff) - (key[common] & 0xff);
   }
@@ -446,25 +446,25 @@ final class SstableBlock implements PointLookupResult.Pin {
     int at = entry;
     int shared = bytes.get(ValueLayout.JAVA_BYTE, at++);
     if (shared < 0) {
-      shared = BlockEntryDecoder.varint(bytes, at, shared);
-      at += BlockEntryDecoder.varintBytes(shared) - 1;
+      shared = SstableEntryDecoder.varint(bytes, at, shared);
+      at += SstableEntryDecoder.varintBytes(shared) - 1;
     }
     if (shared != matched) {
       return shared > matched; // sharing more of the restart key means sorting earlier
     }
     int rest = bytes.get(ValueLayout.JAVA_BYTE, at++);
     if (rest < 0) {
-      rest = BlockEntryDecoder.varint(bytes, at, rest);
-      at += BlockEntryDecoder.varintBytes(rest) - 1;
+      rest = SstableEntryDecoder.varint(bytes, at, rest);
+      at += SstableEntryDecoder.varintBytes(rest) - 1;
     }
-    int tagAt = BlockEntryDecoder.skipVarint(bytes, at);
-    int keyAt = BlockEntryDecoder.skipVarint(bytes, tagAt);
-    int common = BlockEntryDecoder.mismatch(bytes, keyAt, rest, key, matched);
+    int tagAt = SstableEntryDecoder.skipVarint(bytes, at);
+    int keyAt = SstableEntryDecoder.skipVarint(bytes, tagAt);
+    int common = SstableEntryDecoder.mismatch(bytes, keyAt, rest, key, matched);
     if (common == rest || matched + common == key.length) {
       if (matched + rest != key.length) {
         return matched + rest < key.length;
       }
-      long step = BlockEntryDecoder.longVarint(bytes, tagAt) >>> 2;
+      long step = SstableEntryDecoder.longVarint(bytes, tagAt) >>> 2;
       return base + ((step >>> 1) ^ -(step & 1)) > sequence;
     }
     return (bytes.get(ValueLayout.JAVA_BYTE, keyAt + common) & 0xff)
@@ -474,11 +474,12 @@ final class SstableBlock implements PointLookupResult.Pin {
   /** Returns the key length of a restart entry. */
   private int keyBytes(int entry) {
     int rest = memory.get(ValueLayout.JAVA_BYTE, entry + 1);
-    return rest < 0 ? BlockEntryDecoder.varint(memory, entry + 2, rest) : rest;
+    return rest < 0 ? SstableEntryDecoder.varint(memory, entry + 2, rest) : rest;
   }
 
   /** Returns the offset of a restart entry's sequence-and-kind varint. */
   private int sequenceFieldOffset(int entry) {
-    return BlockEntryDecoder.skipVarint(memory, BlockEntryDecoder.skipVarint(memory, entry + 1));
+    return SstableEntryDecoder.skipVarint(
+        memory, SstableEntryDecoder.skipVarint(memory, entry + 1));
   }
 }

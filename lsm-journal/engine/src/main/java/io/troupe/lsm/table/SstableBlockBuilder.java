@@ -5,7 +5,9 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Encodes sorted entries as one block (see {@link TableFormat}). Reusable after {@link #clear}. */
+/**
+ * Encodes sorted entries as one block (see {@link SstableFormat}). Reusable after {@link #clear}.
+ */
 final class SstableBlockBuilder {
 
   /** Maximum size of an entry's four varints. */
@@ -48,10 +50,10 @@ final class SstableBlockBuilder {
       tags = Arrays.copyOf(tags, 2 * count);
     }
     offsets[count] = position;
-    tags[count] = TableFormat.tag(hash);
+    tags[count] = SstableFormat.tag(hash);
     int shared = 0;
     long tag = sequence;
-    if (count % TableFormat.RESTART_INTERVAL == 0) {
+    if (count % SstableFormat.RESTART_INTERVAL == 0) {
       if (restartKey.length < keyLength) {
         restartKey = new byte[2 * keyLength];
       }
@@ -115,7 +117,7 @@ final class SstableBlockBuilder {
       end.put(tags, 0, count);
     }
     end.putInt(
-        count | (tagged ? TableFormat.BLOCK_TAGGED : 0) | (wide ? TableFormat.BLOCK_WIDE : 0));
+        count | (tagged ? SstableFormat.BLOCK_TAGGED : 0) | (wide ? SstableFormat.BLOCK_WIDE : 0));
     return bytes;
   }
 

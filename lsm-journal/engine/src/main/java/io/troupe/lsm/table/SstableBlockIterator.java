@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SstableBlockIterator {
 
-  private static final int INTERVAL = TableFormat.RESTART_INTERVAL;
+  private static final int INTERVAL = SstableFormat.RESTART_INTERVAL;
   private static final VarHandle KEY_LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
@@ -188,18 +188,18 @@ final class SstableBlockIterator {
     int i = entry;
     int shared = from.get(ValueLayout.JAVA_BYTE, i++);
     if (shared < 0) {
-      shared = BlockEntryDecoder.varint(from, i, shared);
-      i += BlockEntryDecoder.varintBytes(shared) - 1;
+      shared = SstableEntryDecoder.varint(from, i, shared);
+      i += SstableEntryDecoder.varintBytes(shared) - 1;
     }
     int rest = from.get(ValueLayout.JAVA_BYTE, i++);
     if (rest < 0) {
-      rest = BlockEntryDecoder.varint(from, i, rest);
-      i += BlockEntryDecoder.varintBytes(rest) - 1;
+      rest = SstableEntryDecoder.varint(from, i, rest);
+      i += SstableEntryDecoder.varintBytes(rest) - 1;
     }
     int length = from.get(ValueLayout.JAVA_BYTE, i++);
     if (length < 0) {
-      length = BlockEntryDecoder.varint(from, i, length);
-      i += BlockEntryDecoder.varintBytes(length) - 1;
+      length = SstableEntryDecoder.varint(from, i, length);
+      i += SstableEntryDecoder.varintBytes(length) - 1;
     }
     long tag = from.get(ValueLayout.JAVA_BYTE, i++);
     if (tag < 0) {
@@ -245,7 +245,7 @@ final class SstableBlockIterator {
       return;
     }
     for (int i = 0; i < length; i += 8) {
-      KEY_LONG.set(to, start + i, from.get(BlockEntryDecoder.LONG, offset + i));
+      KEY_LONG.set(to, start + i, from.get(SstableEntryDecoder.LONG, offset + i));
     }
   }
 }

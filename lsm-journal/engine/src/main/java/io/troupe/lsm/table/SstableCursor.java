@@ -14,7 +14,7 @@ final class SstableCursor implements EntryCursor {
   private final SstableReader sstableReader;
   private final boolean descending;
   private final boolean fillCache;
-  private final TableReadAheadWindow window;
+  private final SstableReadAheadBuffer window;
   private final SstableBlockIterator index = new SstableBlockIterator();
   private final SstableBlockIterator data = new SstableBlockIterator();
   private int part;
@@ -35,7 +35,9 @@ final class SstableCursor implements EntryCursor {
     this.descending = descending;
     this.fillCache = fillCache;
     this.window =
-        fillCache ? TableReadAheadWindow.ofScan(buffers) : TableReadAheadWindow.ofMerge(buffers);
+        fillCache
+            ? SstableReadAheadBuffer.ofScan(buffers)
+            : SstableReadAheadBuffer.ofMerge(buffers);
   }
 
   /**

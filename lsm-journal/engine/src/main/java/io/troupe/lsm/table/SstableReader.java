@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * blocks are loaded through the {@link BlockCache}. Thread-safe.
  *
  * <p>The object stays usable after its file is closed, because tables are immutable and {@link
- * TableCache} reopens the file on a cache miss. The file is reference-counted: it closes once the
- * table cache has evicted it and the last read has finished, or earlier if a reading thread is
+ * OpenSstableCache} reopens the file on a cache miss. The file is reference-counted: it closes once
+ * the table cache has evicted it and the last read has finished, or earlier if a reading thread is
  * interrupted.
  */
 final class SstableReader {
@@ -30,7 +30,7 @@ final class SstableReader {
   private final AtomicInteger references = new AtomicInteger(1); // the table cache holds one
   private final FencePointerIndex fence;
   private final FragmentedRangeTombstones ranges;
-  private final TableCache tables;
+  private final OpenSstableCache tables;
 
   // Direct references to cached blocks, which save the hash lookup.
   private final AtomicReferenceArray<@Nullable SstableBlock> filters;
@@ -47,7 +47,7 @@ final class SstableReader {
       long sectionsEnd,
       FencePointerIndex fence,
       FragmentedRangeTombstones ranges,
-      TableCache tables) {
+      OpenSstableCache tables) {
     this.number = number;
     this.name = name;
     this.file = file;
@@ -60,20 +60,20 @@ final class SstableReader {
     this.data = new AtomicReferenceArray<>(fence.parts());
   }
 
-  static SstableReader open(Disk disk, long number, TableCache tables) throws IOException {
-    String name = TableFormat.fileName(number);
+  static SstableReader open(Disk disk, long number, OpenSstableCache tables) throws IOException {
+    String name = SstableFormat.fileName(number);
     DiskFile file = disk.open(name);
     boolean done = false;
     try {
       long size = file.size();
-      long footerAt = size - TableFormat.FOOTER_BYTES;
+      long footerAt = size - SstableFormat.FOOTER_BYTES;
       if (footerAt < 0) {
         throw new CorruptionException(
             name, 0, "the file is too short for a table: it has only " + size + " bytes");
       }
-      TableFormat.Footer footer =
-          TableFormat.decodeFooter(
-              name, footerAt, read(name, file, footerAt, TableFormat.FOOTER_BYTES));
+      SstableFormat.Footer footer =
+          SstableFormat.decodeFooter(
+              name, footerAt, read(name, file, footerAt, SstableFormat.FOOTER_BYTES));
       if (footer.fileNumber() != number) {
         throw new CorruptionException(
             name,
@@ -81,7 +81,7 @@ final class SstableReader {
             "the file name does not match the footer, which has table number "
                 + footer.fileNumber());
       }
-      var codec = new TableSectionCodec();
+      var codec = new SstableSectionCodec();
       FencePointerIndex fence =
           FencePointerIndex.decode(
               section(
@@ -179,7 +179,7 @@ final class SstableReader {
       SstableBlock index,
       int entry,
       boolean fillCache,
-      @Nullable TableReadAheadWindow window)
+      @Nullable SstableReadAheadBuffer window)
       throws IOException {
     AtomicReferenceArray<@Nullable SstableBlock> blocks = data.getAcquire(part);
     SstableBlock seen = blocks == null ? null : blocks.getAcquire(entry);
@@ -189,9 +189,9 @@ final class SstableReader {
     }
     MemorySegment memory = index.memory();
     int at = index.value(entry);
-    long offset = BlockEntryDecoder.longVarint(memory, at);
+    long offset = SstableEntryDecoder.longVarint(memory, at);
     int length =
-        (int) BlockEntryDecoder.longVarint(memory, BlockEntryDecoder.skipVarint(memory, at));
+        (int) SstableEntryDecoder.longVarint(memory, SstableEntryDecoder.skipVarint(memory, at));
     SstableBlock block = tables.block(this, offset, length, fillCache, window);
     if (block.isCached()) {
       if (blocks == null) {
@@ -264,7 +264,7 @@ final class SstableReader {
       long end,
       long offset,
       int length,
-      TableSectionCodec codec)
+      SstableSectionCodec codec)
       throws IOException {
     checkBounds(name, offset, length, end);
     ByteBuffer stored = read(name, file, offset, length);
@@ -276,7 +276,7 @@ final class SstableReader {
   /** Checks that a section lies within the file. */
   static void checkBounds(String name, long offset, int length, long end)
       throws CorruptionException {
-    if (offset < 0 || length < TableFormat.TRAILER_BYTES || offset > end - length) {
+    if (offset < 0 || length < SstableFormat.TRAILER_BYTES || offset > end - length) {
       throw new CorruptionException(
           name, offset, "a section of " + length + " bytes is not within the file");
     }

@@ -5,7 +5,7 @@ import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.entry.InternalKeyOrder;
 import io.troupe.lsm.entry.LsmEntryType;
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import io.troupe.lsm.range.RangeTombstone;
 import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
@@ -56,7 +56,7 @@ public final class SstableVerifyingScan {
   private final String name;
   private final long number;
   private final Visitor visitor;
-  private final TableSectionCodec codec = new TableSectionCodec();
+  private final SstableSectionCodec codec = new SstableSectionCodec();
   private final SstableBlockIterator index = new SstableBlockIterator();
   private final SstableBlockIterator data = new SstableBlockIterator();
   private long sectionsEnd;
@@ -73,7 +73,7 @@ public final class SstableVerifyingScan {
 
   private SstableVerifyingScan(long number, Visitor visitor) {
     this.number = number;
-    this.name = TableFormat.fileName(number);
+    this.name = SstableFormat.fileName(number);
     this.visitor = visitor;
   }
 
@@ -95,7 +95,7 @@ public final class SstableVerifyingScan {
   }
 
   private Optional<SstableMetadata> run(DiskFile file) throws IOException {
-    TableFormat.Footer footer;
+    SstableFormat.Footer footer;
     FencePointerIndex fence;
     try {
       footer = footer(file);
@@ -127,16 +127,16 @@ public final class SstableVerifyingScan {
     return Optional.of(meta(file.size(), footer.index(), ranges));
   }
 
-  private TableFormat.Footer footer(DiskFile file) throws IOException {
+  private SstableFormat.Footer footer(DiskFile file) throws IOException {
     long size = file.size();
-    sectionsEnd = size - TableFormat.FOOTER_BYTES;
+    sectionsEnd = size - SstableFormat.FOOTER_BYTES;
     if (sectionsEnd < 0) {
       throw new CorruptionException(
           name, 0, "the file is too short for a table: it has only " + size + " bytes");
     }
-    ByteBuffer bytes = ByteBuffer.allocate(TableFormat.FOOTER_BYTES);
+    ByteBuffer bytes = ByteBuffer.allocate(SstableFormat.FOOTER_BYTES);
     file.read(sectionsEnd, bytes);
-    TableFormat.Footer footer = TableFormat.decodeFooter(name, sectionsEnd, bytes.flip());
+    SstableFormat.Footer footer = SstableFormat.decodeFooter(name, sectionsEnd, bytes.flip());
     if (footer.fileNumber() != number) {
       throw new CorruptionException(
           name,
@@ -180,11 +180,11 @@ public final class SstableVerifyingScan {
     while (index.next()) {
       MemorySegment memory = index.memory();
       int place = index.valueOffset();
-      long offset = BlockEntryDecoder.longVarint(memory, place);
+      long offset = SstableEntryDecoder.longVarint(memory, place);
       while (memory.get(ValueLayout.JAVA_BYTE, place) < 0) {
         place++;
       }
-      int length = (int) BlockEntryDecoder.longVarint(memory, place + 1);
+      int length = (int) SstableEntryDecoder.longVarint(memory, place + 1);
       byte[] separator = Arrays.copyOf(index.key(), index.keyLength());
       expect(offset, length);
       try {
@@ -214,7 +214,7 @@ public final class SstableVerifyingScan {
     ByteBuffer region = ByteBuffer.allocate((int) (end - at));
     file.read(at, region);
     region.flip();
-    var sections = new TableSectionBoundaryFinder(name, number, codec);
+    var sections = new SstableSectionEndFinder(name, number, codec);
     int from = 0;
     long start = at;
     while (from < region.limit()) {
@@ -273,7 +273,8 @@ public final class SstableVerifyingScan {
     }
   }
 
-  private List<RangeTombstone> ranges(DiskFile file, TableFormat.Footer footer) throws IOException {
+  private List<RangeTombstone> ranges(DiskFile file, SstableFormat.Footer footer)
+      throws IOException {
     if (footer.ranges() == 0) {
       return List.of();
     }
@@ -357,7 +358,7 @@ public final class SstableVerifyingScan {
     ByteBuffer section = codec.input(length);
     file.read(offset, section);
     int bytes = codec.verify(section.flip(), name, number, offset);
-    MemorySegment body = NativeMemory.segment(bytes, 1);
+    MemorySegment body = NativeMemoryAllocator.segment(bytes, 1);
     codec.decode(section, body, name, offset);
     return body;
   }

@@ -1,8 +1,8 @@
 /**
- * Immutable sorted files (SSTables). {@link io.troupe.lsm.table.TableFormat} defines the layout and
- * {@link io.troupe.lsm.table.TableWriter} writes it. Reads start at {@link
- * io.troupe.lsm.table.TableCache}: a {@link io.troupe.lsm.table.SstableReader} locates the {@link
- * io.troupe.lsm.table.SstableBlock}, which is searched in place in the {@link
+ * Immutable sorted files (SSTables). {@link io.troupe.lsm.table.SstableFormat} defines the layout
+ * and {@link io.troupe.lsm.table.SstableWriter} writes it. Reads start at {@link
+ * io.troupe.lsm.table.OpenSstableCache}: a {@link io.troupe.lsm.table.SstableReader} locates the
+ * {@link io.troupe.lsm.table.SstableBlock}, which is searched in place in the {@link
  * io.troupe.lsm.table.BlockCache}. Every section is verified when it is read from disk.
  */
 @NullMarked

@@ -6,8 +6,8 @@ import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.LocalDirectoryDisk;
 import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.range.RangeTombstone;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.table.SstableVerifyingScan;
-import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.version.SstableMetadata;
@@ -164,7 +164,7 @@ public final class Dump {
     private final Consumer<Finding> skipped;
 
     TableEntryVisitor(SstableMetadata table, Consumer<Finding> skipped) {
-      this.file = TableFormat.fileName(table.number());
+      this.file = SstableFormat.fileName(table.number());
       this.index = table.index();
       this.skipped = skipped;
     }

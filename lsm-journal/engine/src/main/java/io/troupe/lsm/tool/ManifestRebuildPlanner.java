@@ -2,8 +2,8 @@ package io.troupe.lsm.tool;
 
 import io.troupe.lsm.Index;
 import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.table.SstableVerifyingScan;
-import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.SalvagedManifestState;
 import io.troupe.lsm.version.SstableKeyRange;
@@ -69,7 +69,7 @@ final class ManifestRebuildPlanner {
   private StoreRepairPlan plan(Set<String> bad, long unfinished) throws IOException {
     List<SstableMetadata> lostMetas = new ArrayList<>();
     for (String name : disk.list()) {
-      Optional<Long> number = TableFormat.number(name);
+      Optional<Long> number = SstableFormat.number(name);
       if (number.isEmpty()) {
         continue;
       }
@@ -84,7 +84,7 @@ final class ManifestRebuildPlanner {
     }
     Set<String> existing = Set.copyOf(disk.list());
     for (SstableMetadata table : remains.tables().values()) {
-      if (!existing.contains(TableFormat.fileName(table.number()))) {
+      if (!existing.contains(SstableFormat.fileName(table.number()))) {
         lostMetas.add(table);
       }
     }
@@ -101,7 +101,7 @@ final class ManifestRebuildPlanner {
     for (SstableMetadata table : lostMetas) {
       losses.add(
           Loss.of(
-                  TableFormat.fileName(table.number()),
+                  SstableFormat.fileName(table.number()),
                   0,
                   "the table is missing; its data is lost unless a compaction had replaced it")
               .withIndex(table.index(), named)
@@ -143,7 +143,7 @@ final class ManifestRebuildPlanner {
 
   private void salvageTable(String name, long number) throws IOException {
     replaced.add(name);
-    SalvagedTableCollector.Summary table = SalvagedTableCollector.inspect(disk, number);
+    SalvagedEntryCollector.Summary table = SalvagedEntryCollector.inspect(disk, number);
     Optional<SstableMetadata> recorded = Optional.ofNullable(remains.tables().get(number));
     OptionalInt index =
         table.index().isPresent()
@@ -239,7 +239,7 @@ final class ManifestRebuildPlanner {
         } else if (isDisjoint) {
           retained.add(new VersionEdit.Added(LAST_LEVEL, table));
         } else {
-          replaced.add(TableFormat.fileName(table.number()));
+          replaced.add(SstableFormat.fileName(table.number()));
         }
       }
       if (!isDisjoint) {

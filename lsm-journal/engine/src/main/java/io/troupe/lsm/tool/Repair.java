@@ -3,7 +3,7 @@ package io.troupe.lsm.tool;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.LocalDirectoryDisk;
-import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.version.SstableMetadata;
@@ -91,7 +91,7 @@ public final class Repair {
             steps,
             notes);
       }
-      FormatVersionGuard.rejectOtherVersion(disk.list(), findings);
+      RepairFormatVersionCheck.rejectOtherVersion(disk.list(), findings);
       Set<String> broken =
           findings.stream().filter(Finding::broken).map(Finding::file).collect(Collectors.toSet());
       StoreRepairPlan plan = plan(disk, broken, names);
@@ -154,7 +154,7 @@ public final class Repair {
         WalReplay.segments(disk).stream().filter(segment -> segment >= version.walFrom()).toList();
     Set<Long> tables =
         disk.list().stream()
-            .map(TableFormat::number)
+            .map(SstableFormat::number)
             .flatMap(Optional::stream)
             .filter(number -> number < unfinished)
             .collect(Collectors.toSet());

@@ -2,8 +2,8 @@ package io.troupe.lsm.tool;
 
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.range.RangeTombstone;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.table.SstableVerifyingScan;
-import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.version.SstableMetadata;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
@@ -35,7 +35,7 @@ final class SstableVerifier implements SstableVerifyingScan.Visitor {
   private static void run(
       Disk disk, long number, Optional<SstableMetadata> expected, Consumer<Finding> found)
       throws IOException {
-    var check = new SstableVerifier(TableFormat.fileName(number), found);
+    var check = new SstableVerifier(SstableFormat.fileName(number), found);
     try {
       Optional<SstableMetadata> read = SstableVerifyingScan.scan(disk, number, check);
       if (check.broken) {

@@ -3,8 +3,8 @@ package io.troupe.lsm.tool;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.table.TableFormat;
-import io.troupe.lsm.table.TableWriter;
+import io.troupe.lsm.table.SstableFormat;
+import io.troupe.lsm.table.SstableWriter;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.version.SstableMetadata;
@@ -34,14 +34,14 @@ final class StoreRepairExecutor {
 
   private final Disk disk;
   private final StoreRepairPlan plan;
-  private final RepairTableFactory tables;
+  private final RepairSstableFactory tables;
   private final List<Loss> losses;
   private final Map<Long, Long> rewritten = new HashMap<>(); // original number to new number
 
   private StoreRepairExecutor(Disk disk, StoreRepairPlan plan) {
     this.disk = disk;
     this.plan = plan;
-    this.tables = new RepairTableFactory(disk, plan.firstFile());
+    this.tables = new RepairSstableFactory(disk, plan.firstFile());
     this.losses = new ArrayList<>(plan.losses());
   }
 
@@ -102,7 +102,7 @@ final class StoreRepairExecutor {
     keep.add(CURRENT);
     keep.add(Losses.FILE);
     keep.retainAll(existing);
-    new RepairQuarantine(disk, quarantineDisk).preserve(keep);
+    new RepairFileQuarantine(disk, quarantineDisk).preserve(keep);
     recordLosses(version);
     ManifestLog.create(disk, version, manifest).close();
     for (String name : existing) {
@@ -134,8 +134,8 @@ final class StoreRepairExecutor {
     List<VersionEdit.Added> added = new ArrayList<>();
     List<Long> temporary = new ArrayList<>();
     for (StoreRepairPlan.Rewrite rewrite : plan.rewrites()) {
-      try (TableWriter writer = tables.createWriter(rewrite.index())) {
-        SstableMetadata meta = SalvagedTableCollector.write(disk, rewrite.number(), writer);
+      try (SstableWriter writer = tables.createWriter(rewrite.index())) {
+        SstableMetadata meta = SalvagedEntryCollector.write(disk, rewrite.number(), writer);
         rewritten.put(rewrite.number(), meta.number());
         if (rewrite.level() < 0) {
           temporary.add(meta.number());
@@ -148,7 +148,7 @@ final class StoreRepairExecutor {
       merge(merge, added);
     }
     for (long number : temporary) {
-      disk.delete(TableFormat.fileName(number));
+      disk.delete(SstableFormat.fileName(number));
     }
     LsmTreeVersion version =
         plan.base().apply(new VersionEdit(List.of(), added, List.of(), 0, 0, 0));
@@ -168,8 +168,8 @@ final class StoreRepairExecutor {
   private void merge(StoreRepairPlan.Merge merge, List<VersionEdit.Added> added)
       throws IOException {
     List<Long> needed = new ArrayList<>(merge.tables());
-    try (var merging = new RepairTableMerger(disk)) {
-      SupersededTableFinder.Result superseded = merging.findSuperseded(needed, rewritten);
+    try (var merging = new RepairSstableMerger(disk)) {
+      SupersededSstableFinder.Result superseded = merging.findSuperseded(needed, rewritten);
       needed.removeAll(superseded.unneeded());
       if (superseded.ambiguous()) {
         losses.add(
@@ -181,7 +181,7 @@ final class StoreRepairExecutor {
                 .withIndex(merge.index(), plan.base())
                 .withKeyRange(Optional.empty(), Optional.empty()));
       }
-      List<Long> numbers = RepairTableMerger.currentNumbers(needed, rewritten);
+      List<Long> numbers = RepairSstableMerger.currentNumbers(needed, rewritten);
       for (SstableMetadata table : merging.write(numbers, merge.index(), tables)) {
         added.add(new VersionEdit.Added(LsmTreeVersion.LEVELS - 1, table));
       }

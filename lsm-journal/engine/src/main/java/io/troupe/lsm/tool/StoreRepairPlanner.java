@@ -3,7 +3,7 @@ package io.troupe.lsm.tool;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.disk.Disk;
-import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.version.SstableMetadata;
@@ -51,7 +51,7 @@ final class StoreRepairPlanner {
     for (int index = 0; index < version.indexCount(); index++) {
       for (int level = 0; level < LsmTreeVersion.LEVELS; level++) {
         for (SstableMetadata table : version.level(index, level)) {
-          String name = TableFormat.fileName(table.number());
+          String name = SstableFormat.fileName(table.number());
           if (!existingFiles.contains(name)) {
             dropMissingTable(name, table);
           } else if (broken.contains(name)) {
@@ -92,7 +92,7 @@ final class StoreRepairPlanner {
   static long firstFile(Disk disk, long known) throws IOException {
     long highest = Math.max(known - 1, ManifestLog.highestNumber(disk));
     for (String name : disk.list()) {
-      highest = Math.max(highest, TableFormat.number(name).orElse(0L));
+      highest = Math.max(highest, SstableFormat.number(name).orElse(0L));
     }
     return highest + 1;
   }
@@ -111,7 +111,7 @@ final class StoreRepairPlanner {
   }
 
   private void rewrite(String name, SstableMetadata table, int level) throws IOException {
-    SalvagedTableCollector.Summary summary = SalvagedTableCollector.inspect(disk, table.number());
+    SalvagedEntryCollector.Summary summary = SalvagedEntryCollector.inspect(disk, table.number());
     losses.addAll(narrowToTable(summary.losses(), table, version));
     replaced.add(name);
     if (summary.meta().isPresent()) {
@@ -137,7 +137,7 @@ final class StoreRepairPlanner {
       List<Loss> losses, SstableMetadata table, LsmTreeVersion version) {
     return losses.stream()
         .filter(
-            loss -> table.ranges() > 0 || !loss.what().equals(SalvagedTableCollector.RANGES_LOST))
+            loss -> table.ranges() > 0 || !loss.what().equals(SalvagedEntryCollector.RANGES_LOST))
         .map(
             loss ->
                 loss.withIndex(table.index(), version)
@@ -221,7 +221,7 @@ final class StoreRepairPlanner {
       Optional<LsmTreeVersion> version = tryLoadManifest(disk, number);
       if (version.isPresent()
           && version.get().all().stream()
-              .allMatch(table -> existingFiles.contains(TableFormat.fileName(table.number())))) {
+              .allMatch(table -> existingFiles.contains(SstableFormat.fileName(table.number())))) {
         return version;
       }
     }

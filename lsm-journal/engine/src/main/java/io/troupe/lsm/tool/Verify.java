@@ -3,7 +3,7 @@ package io.troupe.lsm.tool;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.LocalDirectoryDisk;
-import io.troupe.lsm.table.TableFormat;
+import io.troupe.lsm.table.SstableFormat;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.ManifestLog;
 import io.troupe.lsm.version.SstableMetadata;
@@ -109,15 +109,15 @@ public final class Verify {
     Set<Long> known = new HashSet<>();
     for (SstableMetadata table : version.all()) {
       known.add(table.number());
-      if (existing.contains(TableFormat.fileName(table.number()))) {
+      if (existing.contains(SstableFormat.fileName(table.number()))) {
         SstableVerifier.run(disk, table, found);
       } else {
         found.accept(
-            new Finding(true, TableFormat.fileName(table.number()), 0, "the table is missing"));
+            new Finding(true, SstableFormat.fileName(table.number()), 0, "the table is missing"));
       }
     }
     for (String name : existing) {
-      Optional<Long> number = TableFormat.number(name);
+      Optional<Long> number = SstableFormat.number(name);
       if (number.isPresent() && !known.contains(number.get())) {
         found.accept(new Finding(false, name, 0, "the table is not listed in the manifest"));
       }
@@ -127,7 +127,7 @@ public final class Verify {
   private static void checkTablesWithoutManifest(Disk disk, Consumer<Finding> found)
       throws IOException {
     for (String name : disk.list()) {
-      Optional<Long> number = TableFormat.number(name);
+      Optional<Long> number = SstableFormat.number(name);
       if (number.isPresent()) {
         SstableVerifier.run(disk, number.get(), found);
       }
@@ -140,7 +140,7 @@ public final class Verify {
         found.accept(
             new Finding(
                 true,
-                TableFormat.fileName(table.number()),
+                SstableFormat.fileName(table.number()),
                 0,
                 "the table has sequence number "
                     + table.highestSequence()
@@ -195,7 +195,7 @@ public final class Verify {
         if (current.isPresent() && !current.get().equals(name)) {
           found.accept(new Finding(false, name, 0, "a manifest that is not the current one"));
         }
-      } else if (TableFormat.number(name).isEmpty()
+      } else if (SstableFormat.number(name).isEmpty()
           && !segments.contains(name)
           && !KNOWN_FILES.contains(name)
           && !QUARANTINE.matcher(name).matches()) {

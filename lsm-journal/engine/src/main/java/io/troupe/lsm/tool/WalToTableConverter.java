@@ -1,7 +1,7 @@
 package io.troupe.lsm.tool;
 
+import io.troupe.lsm.compaction.CompactionVersionFilter;
 import io.troupe.lsm.compaction.LowerLevelKeyProbe;
-import io.troupe.lsm.compaction.ObsoleteVersionFilter;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.LsmEntryType;
@@ -12,7 +12,7 @@ import io.troupe.lsm.memtable.SlabPool;
 import io.troupe.lsm.range.FragmentedRangeTombstones;
 import io.troupe.lsm.range.MemtableRangeTombstones;
 import io.troupe.lsm.range.RangeTombstone;
-import io.troupe.lsm.table.TableWriter;
+import io.troupe.lsm.table.SstableWriter;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.VersionEdit;
 import io.troupe.lsm.wal.WalFormat;
@@ -28,13 +28,13 @@ final class WalToTableConverter {
   private static final long[] NO_SNAPSHOTS = {};
 
   private final StoreRepairPlan.LogConversion log;
-  private final RepairTableFactory tables;
+  private final RepairSstableFactory tables;
   private final SlabPool slabs = new SlabPool(MEMTABLE_BYTES);
   private LsmTreeVersion version;
   private Memtable memtable;
 
   private WalToTableConverter(
-      StoreRepairPlan.LogConversion log, RepairTableFactory tables, LsmTreeVersion version) {
+      StoreRepairPlan.LogConversion log, RepairSstableFactory tables, LsmTreeVersion version) {
     this.log = log;
     this.tables = tables;
     this.version = version;
@@ -47,7 +47,7 @@ final class WalToTableConverter {
   static LsmTreeVersion write(
       Disk disk,
       StoreRepairPlan.LogConversion log,
-      RepairTableFactory tables,
+      RepairSstableFactory tables,
       LsmTreeVersion version)
       throws IOException {
     var writing = new WalToTableConverter(log, tables, version);
@@ -93,10 +93,10 @@ final class WalToTableConverter {
       throws IOException {
     // Filters are not consulted, so every tombstone that might hide data is kept.
     FragmentedRangeTombstones retained =
-        ObsoleteVersionFilter.ranges(ranges, NO_SNAPSHOTS, lowerLevels(index));
-    TableWriter writer = null;
+        CompactionVersionFilter.ranges(ranges, NO_SNAPSHOTS, lowerLevels(index));
+    SstableWriter writer = null;
     try (var filtered =
-        new ObsoleteVersionFilter(entries, NO_SNAPSHOTS, ranges, lowerLevels(index))) {
+        new CompactionVersionFilter(entries, NO_SNAPSHOTS, ranges, lowerLevels(index))) {
       while (filtered.next()) {
         if (writer == null) {
           writer = tables.createWriter(index);

@@ -4,8 +4,8 @@ import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.AtomicFileIo;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
+import io.troupe.lsm.disk.FailedFsyncPageRewriter;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.disk.PageCacheFlusher;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -98,7 +98,7 @@ public final class ManifestLog implements Closeable {
       end += ManifestFormat.padded(length);
     }
     try (DiskFile manifest = disk.open(name)) {
-      PageCacheFlusher.writeAgain(manifest, last, end);
+      FailedFsyncPageRewriter.writeAgain(manifest, last, end);
     }
     disk.sync();
   }

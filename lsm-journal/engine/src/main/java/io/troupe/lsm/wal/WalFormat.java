@@ -1,7 +1,7 @@
 package io.troupe.lsm.wal;
 
 import io.troupe.lsm.CorruptionException;
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -99,7 +99,7 @@ public final class WalFormat {
    * @param size the file size, or 0 if the file will grow
    */
   static ByteBuffer header(long number, long salt, int size) {
-    ByteBuffer page = NativeMemory.buffer(SEGMENT_HEADER_BYTES);
+    ByteBuffer page = NativeMemoryAllocator.buffer(SEGMENT_HEADER_BYTES);
     page.putInt(0, MAGIC).putInt(4, VERSION).putInt(12, size).putLong(16, number).putLong(24, salt);
     return page.putInt(8, crc(page, 16, 32));
   }

@@ -3,7 +3,7 @@ package io.troupe.lsm.wal;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
-import io.troupe.lsm.disk.PageCacheFlusher;
+import io.troupe.lsm.disk.FailedFsyncPageRewriter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -127,7 +127,7 @@ public final class WalReplay {
   public static void secure(Disk disk, Part unproven) throws IOException {
     if (unproven.from() < unproven.to()) {
       try (DiskFile file = disk.open(fileName(unproven.segment()))) {
-        PageCacheFlusher.writeAgain(file, unproven.from(), unproven.to());
+        FailedFsyncPageRewriter.writeAgain(file, unproven.from(), unproven.to());
       }
     }
   }

@@ -3,7 +3,7 @@ package io.troupe.lsm.wal;
 import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
@@ -311,7 +311,7 @@ public final class WalSegmentPool implements AutoCloseable {
   }
 
   private static void zeroFill(DiskFile file, int from, int to) throws IOException {
-    ByteBuffer zeros = NativeMemory.buffer(Math.min(FILL_BYTES, to - from));
+    ByteBuffer zeros = NativeMemoryAllocator.buffer(Math.min(FILL_BYTES, to - from));
     int synced = from;
     for (int at = from; at < to; at += zeros.capacity()) {
       zeros.clear().limit(Math.min(zeros.capacity(), to - at));

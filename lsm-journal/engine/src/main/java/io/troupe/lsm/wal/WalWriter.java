@@ -2,7 +2,7 @@ package io.troupe.lsm.wal;
 
 import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.NoSpaceException;
-import io.troupe.lsm.memory.NativeMemory;
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -177,7 +177,7 @@ public final class WalWriter implements AutoCloseable {
     if (position == WalFormat.SEGMENT_HEADER_BYTES) {
       return;
     }
-    ByteBuffer frame = NativeMemory.buffer(SEAL_BYTES);
+    ByteBuffer frame = NativeMemoryAllocator.buffer(SEAL_BYTES);
     WalFormat.begin(frame, segment.salt(), written + 1, durable, start, 0, epoch);
     WalFormat.end(frame);
     try {
@@ -230,7 +230,7 @@ public final class WalWriter implements AutoCloseable {
    */
   private void extend(int to) throws IOException {
     DiskFile file = segment.file();
-    ByteBuffer zeros = NativeMemory.buffer(FILL_BYTES);
+    ByteBuffer zeros = NativeMemoryAllocator.buffer(FILL_BYTES);
     try {
       for (int at = end; at < to + SEAL_BYTES; at += zeros.capacity()) {
         zeros.clear();

@@ -2,7 +2,7 @@ package io.troupe.lsm.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.lsm.memory.MemoryBudget;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +15,7 @@ class ReadAheadBufferPoolTest {
   /** Otherwise writers would wait for memory held by idle buffers. */
   @Test
   void dropsIdleBuffersUnderMemoryPressure() {
-    var budget = new MemoryBudget(BUFFERS * ReadAheadBufferPool.BUFFER_BYTES);
+    var budget = new LsmNativeMemoryBudget(BUFFERS * ReadAheadBufferPool.BUFFER_BYTES);
     var buffers = new ReadAheadBufferPool(budget);
     List<ByteBuffer> taken = new ArrayList<>();
     for (ByteBuffer b = buffers.acquire(); b != null; b = buffers.acquire()) {

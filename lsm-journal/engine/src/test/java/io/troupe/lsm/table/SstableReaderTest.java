@@ -36,10 +36,10 @@ class SstableReaderTest {
     var disk = new SimLsmDisk(seed, 1L << 30);
     SstableMetadata meta = write(disk, entries, 256 << random.nextInt(6), compression);
     var blocks = new BlockCache(random.nextBoolean() ? 0 : random.nextInt(120_000));
-    var tables = new TableCache(disk, blocks, 1);
+    var tables = new OpenSstableCache(disk, blocks, 1);
 
     assertThat(meta.entries()).isEqualTo(entries.size());
-    assertThat(meta.bytes()).isEqualTo(disk.bytes(TableFormat.fileName(NUMBER)).length);
+    assertThat(meta.bytes()).isEqualTo(disk.bytes(SstableFormat.fileName(NUMBER)).length);
     assertThat(meta.smallest()).isEqualTo(entries.getFirst().key());
     assertThat(meta.largest()).isEqualTo(entries.getLast().key());
     for (int i = 0; i < 200; i++) {
@@ -79,7 +79,7 @@ class SstableReaderTest {
     var disk = new SimLsmDisk(1, 1L << 30);
     write(disk, entries, 1024, Compression.LZ4);
     var blocks = new BlockCache(1 << 20);
-    var tables = new TableCache(disk, blocks, 4);
+    var tables = new OpenSstableCache(disk, blocks, 4);
 
     try (CloseableTable table = new CloseableTable(SstableReader.open(disk, NUMBER, tables))) {
       assertThat(table.sstableReader().fence().parts()).isBetween(3, 200);
@@ -92,7 +92,7 @@ class SstableReaderTest {
       var found = new PointLookupResult();
       assertThat(
               tables.find(
-                  NUMBER, entry.key(), TableCache.hash(entry.key()), entry.sequence(), found))
+                  NUMBER, entry.key(), OpenSstableCache.hash(entry.key()), entry.sequence(), found))
           .isTrue();
       assertThat(found.copyValue()).isEqualTo(entry.value());
       found.release();
@@ -121,7 +121,7 @@ class SstableReaderTest {
   void reportsEveryFlippedByte() throws IOException {
     var disk = new SimLsmDisk(2, 1L << 30);
     var random = new Random(2);
-    try (var writer = new TableWriter(disk, NUMBER, 1, 512, Compression.LZ4)) {
+    try (var writer = new SstableWriter(disk, NUMBER, 1, 512, Compression.LZ4)) {
       for (int i = 0; i < 300; i++) {
         add(
             writer,
@@ -131,11 +131,12 @@ class SstableReaderTest {
       writer.addRange(new byte[] {3}, new byte[] {4}, 9);
       writer.finish();
     }
-    String name = TableFormat.fileName(NUMBER);
+    String name = SstableFormat.fileName(NUMBER);
     int size = disk.bytes(name).length;
     for (int at = 0; at < size; at++) {
       disk.corrupt(name, at);
-      var tables = new TableCache(disk, new BlockCache(random.nextBoolean() ? 0 : 100_000), 2);
+      var tables =
+          new OpenSstableCache(disk, new BlockCache(random.nextBoolean() ? 0 : 100_000), 2);
       int flipped = at;
       assertThatThrownBy(() -> tables.verify(NUMBER))
           .as("offset %s", at)
@@ -148,7 +149,7 @@ class SstableReaderTest {
       tables.close();
       disk.corrupt(name, at);
     }
-    new TableCache(disk, new BlockCache(0), 2).verify(NUMBER);
+    new OpenSstableCache(disk, new BlockCache(0), 2).verify(NUMBER);
   }
 
   @Test
@@ -159,10 +160,10 @@ class SstableReaderTest {
         List.of(new Entry(new byte[] {1}, 1, LsmEntryType.PUT, new byte[1])),
         4096,
         Compression.NONE);
-    String name = TableFormat.fileName(NUMBER);
-    disk.corrupt(name, disk.bytes(name).length - TableFormat.FOOTER_BYTES + 7);
+    String name = SstableFormat.fileName(NUMBER);
+    disk.corrupt(name, disk.bytes(name).length - SstableFormat.FOOTER_BYTES + 7);
 
-    assertThatThrownBy(() -> new TableCache(disk, new BlockCache(0), 2).verify(NUMBER))
+    assertThatThrownBy(() -> new OpenSstableCache(disk, new BlockCache(0), 2).verify(NUMBER))
         .isInstanceOf(CorruptionException.class)
         .hasMessageContaining("format version 19, but this release reads only version 3");
   }
@@ -171,13 +172,13 @@ class SstableReaderTest {
   void storesRangeTombstonesWithEntries() throws IOException {
     var disk = new SimLsmDisk(2, 1L << 30);
     SstableMetadata meta;
-    try (var writer = new TableWriter(disk, NUMBER, 1, 4096, Compression.LZ4)) {
+    try (var writer = new SstableWriter(disk, NUMBER, 1, 4096, Compression.LZ4)) {
       writer.addRange(new byte[] {5}, new byte[] {9}, 12);
       add(writer, new Entry(new byte[] {6}, 10, LsmEntryType.PUT, new byte[] {1}));
       writer.addRange(new byte[] {2}, new byte[] {3}, 8);
       meta = writer.finish();
     }
-    var tables = new TableCache(disk, new BlockCache(1 << 16), 2);
+    var tables = new OpenSstableCache(disk, new BlockCache(1 << 16), 2);
 
     List<RangeTombstone> ranges = tables.ranges(NUMBER).all();
     assertThat(ranges).extracting(RangeTombstone::sequence).containsExactly(8L, 12L);
@@ -200,11 +201,11 @@ class SstableReaderTest {
   void mayConsistOfRangesOnly() throws IOException {
     var disk = new SimLsmDisk(2, 1L << 30);
     SstableMetadata meta;
-    try (var writer = new TableWriter(disk, NUMBER, 1, 4096, Compression.NONE)) {
+    try (var writer = new SstableWriter(disk, NUMBER, 1, 4096, Compression.NONE)) {
       writer.addRange(new byte[] {5}, new byte[] {9}, 12);
       meta = writer.finish();
     }
-    var tables = new TableCache(disk, new BlockCache(1 << 16), 2);
+    var tables = new OpenSstableCache(disk, new BlockCache(1 << 16), 2);
 
     assertThat(meta.entries()).isZero();
     assertThat(meta.smallest()).containsExactly(5);
@@ -245,7 +246,7 @@ class SstableReaderTest {
   private static SstableMetadata write(
       SimLsmDisk disk, List<Entry> entries, int blockBytes, Compression compression)
       throws IOException {
-    try (var writer = new TableWriter(disk, NUMBER, 3, blockBytes, compression)) {
+    try (var writer = new SstableWriter(disk, NUMBER, 3, blockBytes, compression)) {
       for (Entry entry : entries) {
         add(writer, entry);
       }
@@ -253,7 +254,7 @@ class SstableReaderTest {
     }
   }
 
-  private static void add(TableWriter writer, Entry entry) throws IOException {
+  private static void add(SstableWriter writer, Entry entry) throws IOException {
     writer.add(
         entry.key(),
         entry.key().length,
@@ -264,14 +265,14 @@ class SstableReaderTest {
         entry.value().length);
   }
 
-  private static void checkFind(TableCache tables, List<Entry> entries, byte[] key, long sequence)
-      throws IOException {
+  private static void checkFind(
+      OpenSstableCache tables, List<Entry> entries, byte[] key, long sequence) throws IOException {
     var expected =
         entries.stream()
             .filter(e -> Arrays.equals(e.key(), key) && e.sequence() <= sequence)
             .findFirst();
     var found = new PointLookupResult();
-    boolean there = tables.find(NUMBER, key, TableCache.hash(key), sequence, found);
+    boolean there = tables.find(NUMBER, key, OpenSstableCache.hash(key), sequence, found);
     assertThat(there).isEqualTo(expected.isPresent());
     if (there) {
       assertThat(found.copyValue()).isEqualTo(expected.orElseThrow().value());

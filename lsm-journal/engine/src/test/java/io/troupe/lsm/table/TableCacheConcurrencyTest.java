@@ -41,7 +41,7 @@ class TableCacheConcurrencyTest {
     for (int table = 1; table <= TABLES; table++) {
       write(disk, table);
     }
-    var tables = new TableCache(counted(disk), new BlockCache(0), MAX_OPEN);
+    var tables = new OpenSstableCache(counted(disk), new BlockCache(0), MAX_OPEN);
     try (ExecutorService pool = Executors.newFixedThreadPool(THREADS)) {
       List<Future<?>> done = new ArrayList<>();
       for (int thread = 0; thread < THREADS; thread++) {
@@ -77,13 +77,14 @@ class TableCacheConcurrencyTest {
         proxy(
             Disk.class,
             (self, method, arguments) -> {
-              if (method.getName().equals("open") && arguments[0].equals(TableFormat.fileName(1))) {
+              if (method.getName().equals("open")
+                  && arguments[0].equals(SstableFormat.fileName(1))) {
                 opens.countDown();
                 slow.await();
               }
               return call(() -> method.invoke(disk, arguments));
             });
-    var tables = new TableCache(held, new BlockCache(0), MAX_OPEN);
+    var tables = new OpenSstableCache(held, new BlockCache(0), MAX_OPEN);
     try (ExecutorService pool = Executors.newFixedThreadPool(2)) {
       Future<Boolean> first = pool.submit(() -> has(tables, 1));
       opens.await();
@@ -98,27 +99,27 @@ class TableCacheConcurrencyTest {
     tables.close();
   }
 
-  private static boolean has(TableCache tables, int table) throws IOException {
+  private static boolean has(OpenSstableCache tables, int table) throws IOException {
     byte[] key = key(table);
     var found = new PointLookupResult();
-    boolean there = tables.find(table, key, TableCache.hash(key), 9, found);
+    boolean there = tables.find(table, key, OpenSstableCache.hash(key), 9, found);
     found.release();
     return there;
   }
 
-  private static void read(TableCache tables, Random random) throws IOException {
+  private static void read(OpenSstableCache tables, Random random) throws IOException {
     for (int i = 0; i < 2_000; i++) {
       int table = 1 + random.nextInt(TABLES);
       byte[] key = key(table);
       var found = new PointLookupResult();
-      assertThat(tables.find(table, key, TableCache.hash(key), 9, found)).isTrue();
+      assertThat(tables.find(table, key, OpenSstableCache.hash(key), 9, found)).isTrue();
       assertThat(found.copyValue()).isEqualTo(key);
       found.release();
     }
   }
 
   private static void write(Disk disk, int table) throws IOException {
-    try (var writer = new TableWriter(disk, table, 1, 4096, Compression.NONE)) {
+    try (var writer = new SstableWriter(disk, table, 1, 4096, Compression.NONE)) {
       byte[] key = key(table);
       writer.add(key, key.length, 5, LsmEntryType.PUT, MemorySegment.ofArray(key), 0, key.length);
       writer.finish();

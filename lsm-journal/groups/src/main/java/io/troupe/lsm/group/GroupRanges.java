@@ -28,7 +28,7 @@ public record GroupRanges(List<Owned> ranges) {
           "a replication group cannot own " + ranges.size() + " key ranges");
     }
     for (Owned owned : ranges) {
-      if (owned.index().startsWith(GroupLogStore.RESERVED)) {
+      if (owned.index().startsWith(ReplicatedLogStore.RESERVED)) {
         throw new IllegalArgumentException("index " + owned.index() + " is reserved");
       }
     }

@@ -20,10 +20,10 @@ final class LogApplier {
 
   private static final long BATCH_BYTES = 1 << 20;
 
-  private final ReplicationGroupStore store;
+  private final ReplicationGroupBackingStore store;
   private final GroupMemberExecutor thread;
-  private final GroupLogStore log;
-  private final ResolvedKeyRanges ranges;
+  private final ReplicatedLogStore log;
+  private final LocalGroupKeyRanges ranges;
   private final ReplicatedLog core;
   private final LogEntryCache logEntryCache;
   private final SerialBatchCommitter committer;
@@ -35,10 +35,10 @@ final class LogApplier {
   private @Nullable Runnable whenIdle;
 
   LogApplier(
-      ReplicationGroupStore store,
+      ReplicationGroupBackingStore store,
       GroupMemberExecutor thread,
-      GroupLogStore log,
-      ResolvedKeyRanges ranges,
+      ReplicatedLogStore log,
+      LocalGroupKeyRanges ranges,
       ReplicatedLog core,
       LogEntryCache logEntryCache,
       SerialBatchCommitter committer,

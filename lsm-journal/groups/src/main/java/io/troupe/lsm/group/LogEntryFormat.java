@@ -19,7 +19,7 @@ import java.nio.ByteOrder;
  *   | epoch u64 | kind u8 | content |
  * </pre>
  *
- * <p>The content is the proposed bytes for a batch, as in {@link GroupMetadataFormat} for a
+ * <p>The content is the proposed bytes for a batch, as in {@link ReplicatedLogMetadataFormat} for a
  * membership, and empty for a barrier.
  */
 final class LogEntryFormat {
@@ -51,7 +51,7 @@ final class LogEntryFormat {
       }
       case Members(var membership) -> {
         kind = MEMBERS;
-        content = GroupMetadataFormat.membership(membership);
+        content = ReplicatedLogMetadataFormat.membership(membership);
       }
     }
     return ByteBuffer.allocate(Long.BYTES + 1 + content.length)
@@ -72,7 +72,7 @@ final class LogEntryFormat {
             checkedByteReader.expectEnd();
             yield new Barrier();
           }
-          case MEMBERS -> new Members(GroupMetadataFormat.membership(checkedByteReader));
+          case MEMBERS -> new Members(ReplicatedLogMetadataFormat.membership(checkedByteReader));
           default -> throw checkedByteReader.malformed("log entry of unknown kind " + kind);
         };
     return new ReplicatedLogEntry(epoch, index, content);
@@ -95,7 +95,8 @@ final class LogEntryFormat {
         + switch (entry.content()) {
           case Batch(byte[] bytes) -> (long) bytes.length;
           case Barrier() -> 0L;
-          case Members(var membership) -> (long) GroupMetadataFormat.membership(membership).length;
+          case Members(var membership) ->
+              (long) ReplicatedLogMetadataFormat.membership(membership).length;
         };
   }
 }

@@ -41,20 +41,20 @@ final class LogShipper {
     }
   }
 
-  private final ReplicationGroupStore store;
+  private final ReplicationGroupBackingStore store;
   private final GroupMemberExecutor thread;
-  private final GroupLogStore log;
+  private final ReplicatedLogStore log;
   private final LogEntryCache logEntryCache;
-  private final GroupMemberEffects groupMemberEffects;
+  private final GroupMemberOutputListener groupMemberEffects;
   private final int messageBytes;
   private final Map<GroupMemberId, ArrayDeque<Shipment>> shipments = new HashMap<>();
 
   LogShipper(
-      ReplicationGroupStore store,
+      ReplicationGroupBackingStore store,
       GroupMemberExecutor thread,
-      GroupLogStore log,
+      ReplicatedLogStore log,
       LogEntryCache logEntryCache,
-      GroupMemberEffects groupMemberEffects,
+      GroupMemberOutputListener groupMemberEffects,
       int messageBytes) {
     this.store = store;
     this.thread = thread;

@@ -15,7 +15,7 @@ final class LogTrimmer {
    */
   private static final int SNAPSHOT_RETENTION_FACTOR = 8;
 
-  private final GroupLogStore log;
+  private final ReplicatedLogStore log;
   private final LogSizeTracker sizes;
   private final ReplicatedLog core;
   private final SnapshotSender sender;
@@ -23,7 +23,7 @@ final class LogTrimmer {
   private final Consumer<ReplicatedLogInput> inputs;
 
   LogTrimmer(
-      GroupLogStore log,
+      ReplicatedLogStore log,
       LogSizeTracker sizes,
       ReplicatedLog core,
       SnapshotSender sender,

@@ -36,7 +36,7 @@ final class LogWriteQueue {
   private record Install(LogPositionWithMembership at, boolean keepSuffix, Runnable then)
       implements Item {}
 
-  private final GroupLogStore log;
+  private final ReplicatedLogStore log;
   private final SnapshotStagingArea staging;
   private final SerialBatchCommitter committer;
   private final LongConsumer persisted;
@@ -52,7 +52,7 @@ final class LogWriteQueue {
    * @param persisted receives the tickets of completed writes
    */
   LogWriteQueue(
-      GroupLogStore log,
+      ReplicatedLogStore log,
       SnapshotStagingArea staging,
       SerialBatchCommitter committer,
       long written,

@@ -11,10 +11,10 @@ import java.util.List;
  * store's reserve to catch up, so that at least deletes work again.
  */
 final class LowSpaceAdmission {
-  private final ReplicationGroupStore store;
+  private final ReplicationGroupBackingStore store;
   private final ReplicatedLog core;
 
-  LowSpaceAdmission(ReplicationGroupStore store, ReplicatedLog core) {
+  LowSpaceAdmission(ReplicationGroupBackingStore store, ReplicatedLog core) {
     this.store = store;
     this.core = core;
   }

@@ -5,12 +5,12 @@ package io.troupe.lsm.group;
  * when it became master.
  */
 final class MasterServingState {
-  private final GroupMemberEffects groupMemberEffects;
+  private final GroupMemberOutputListener groupMemberEffects;
   private long epoch; // 0 unless this member is master
   private long readyIndex; // serving starts once this index is applied
   private boolean serving;
 
-  MasterServingState(GroupMemberEffects groupMemberEffects) {
+  MasterServingState(GroupMemberOutputListener groupMemberEffects) {
     this.groupMemberEffects = groupMemberEffects;
   }
 

@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
  * dropped and retransmitted), the entry cache, sends per member, chunks in flight and concurrent
  * snapshots.
  *
- * <p>A store failure or an inconsistency stops the member, and {@link GroupMemberEffects#failed}
- * reports the cause. A full or busy store only makes the member wait.
+ * <p>A store failure or an inconsistency stops the member, and {@link
+ * GroupMemberOutputListener#failed} reports the cause. A full or busy store only makes the member
+ * wait.
  */
 public final class ReplicationGroupMember implements AutoCloseable {
 
@@ -39,13 +40,13 @@ public final class ReplicationGroupMember implements AutoCloseable {
   public static final int MAX_CAUGHT_UP_LAG = 64;
 
   private final ReplicationGroupSettings settings;
-  private final ReplicationGroupStore store;
+  private final ReplicationGroupBackingStore store;
   private final LongSupplier nanoClock;
-  private final GroupMemberEffects groupMemberEffects;
+  private final GroupMemberOutputListener groupMemberEffects;
   private final GroupMemberExecutor thread;
   private final ReplicatedLog core;
   private final LogEntryCache logEntryCache;
-  private final LogCacheUpdater logCacheUpdater;
+  private final LogEntryCacheUpdater logCacheUpdater;
   private final MasterServingState masterServingState;
   private final LogEntryValidator check;
   private final LowSpaceAdmission lowSpaceAdmission;
@@ -74,21 +75,21 @@ public final class ReplicationGroupMember implements AutoCloseable {
    * @param transferIds supplies ids that are unique even across restarts
    */
   public ReplicationGroupMember(
-      GroupMemberStorage start,
+      GroupMemberStorageLifecycle start,
       Executor self,
       Executor reader,
       LongSupplier nanoClock,
       LongSupplier transferIds,
-      GroupMemberEffects groupMemberEffects) {
+      GroupMemberOutputListener groupMemberEffects) {
     this.settings = start.settings();
     this.store = start.store();
     this.nanoClock = nanoClock;
     this.groupMemberEffects = groupMemberEffects;
     this.thread = new GroupMemberExecutor(self, reader, this::fail);
-    GroupLogStore log = start.log();
+    ReplicatedLogStore log = start.log();
     SnapshotStagingArea staging = start.staging();
-    ResolvedKeyRanges ranges = start.ranges();
-    LoadedLogState loaded = start.loaded();
+    LocalGroupKeyRanges ranges = start.ranges();
+    ReplicatedLogStartupState loaded = start.loaded();
     LogSizeTracker sizes = start.sizes();
     this.masterServingState = new MasterServingState(groupMemberEffects);
     this.core =
@@ -123,7 +124,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
         new LogShipper(
             store, thread, log, logEntryCache, groupMemberEffects, settings.messageBytes());
     this.logCacheUpdater =
-        new LogCacheUpdater(
+        new LogEntryCacheUpdater(
             core,
             logEntryCache,
             sizes,

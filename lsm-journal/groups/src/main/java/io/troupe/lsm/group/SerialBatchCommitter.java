@@ -17,7 +17,7 @@ final class SerialBatchCommitter {
 
   private record Job(WriteBatch batch, Durability durability, Runnable then) {}
 
-  private final ReplicationGroupStore store;
+  private final ReplicationGroupBackingStore store;
   private final GroupMemberExecutor thread;
   private final BooleanSupplier mayUseReserve;
   private @Nullable Job refused;
@@ -26,7 +26,7 @@ final class SerialBatchCommitter {
   private boolean inFlight;
   private CompletionStage<Long> last = CompletableFuture.completedStage(0L);
 
-  SerialBatchCommitter(ReplicationGroupStore store, GroupMemberExecutor thread) {
+  SerialBatchCommitter(ReplicationGroupBackingStore store, GroupMemberExecutor thread) {
     this(store, thread, () -> false);
   }
 
@@ -36,7 +36,9 @@ final class SerialBatchCommitter {
    * @param mayUseReserve whether batches that need space may use the reserve of a nearly full store
    */
   SerialBatchCommitter(
-      ReplicationGroupStore store, GroupMemberExecutor thread, BooleanSupplier mayUseReserve) {
+      ReplicationGroupBackingStore store,
+      GroupMemberExecutor thread,
+      BooleanSupplier mayUseReserve) {
     this.store = store;
     this.thread = thread;
     this.mayUseReserve = mayUseReserve;

@@ -19,8 +19,8 @@ final class SnapshotChunkReader implements AutoCloseable {
   record Part(byte[] bytes, boolean last) {}
 
   private final Snapshot pinned;
-  private final GroupLogStore log;
-  private final ResolvedKeyRanges ranges;
+  private final ReplicatedLogStore log;
+  private final LocalGroupKeyRanges ranges;
   private final int chunkBytes;
   private @Nullable Cursor cursor;
   private int range;
@@ -28,7 +28,7 @@ final class SnapshotChunkReader implements AutoCloseable {
   private boolean closed;
 
   SnapshotChunkReader(
-      Snapshot pinned, GroupLogStore log, ResolvedKeyRanges ranges, int chunkBytes) {
+      Snapshot pinned, ReplicatedLogStore log, LocalGroupKeyRanges ranges, int chunkBytes) {
     this.pinned = pinned;
     this.log = log;
     this.ranges = ranges;

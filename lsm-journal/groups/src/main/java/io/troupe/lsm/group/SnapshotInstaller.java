@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotInstaller {
 
-  private final ReplicationGroupStore store;
+  private final ReplicationGroupBackingStore store;
   private final GroupMemberExecutor thread;
-  private final GroupLogStore log;
+  private final ReplicatedLogStore log;
   private final SnapshotStagingArea staging;
-  private final ResolvedKeyRanges ranges;
+  private final LocalGroupKeyRanges ranges;
   private final ReplicatedLog core;
   private final LogApplier applier;
   private final LogWriteQueue persist;
@@ -30,11 +30,11 @@ final class SnapshotInstaller {
   private boolean finalizing;
 
   SnapshotInstaller(
-      ReplicationGroupStore store,
+      ReplicationGroupBackingStore store,
       GroupMemberExecutor thread,
-      GroupLogStore log,
+      ReplicatedLogStore log,
       SnapshotStagingArea staging,
-      ResolvedKeyRanges ranges,
+      LocalGroupKeyRanges ranges,
       ReplicatedLog core,
       LogApplier applier,
       LogWriteQueue persist,
@@ -137,7 +137,7 @@ final class SnapshotInstaller {
   }
 
   private static Optional<WriteBatch> chunk(
-      SnapshotStagingArea staging, ResolvedKeyRanges ranges, Snapshot now, long number) {
+      SnapshotStagingArea staging, LocalGroupKeyRanges ranges, Snapshot now, long number) {
     return staging
         .read(now, number)
         .map(
@@ -150,11 +150,11 @@ final class SnapshotInstaller {
 
   /** Finishes an interrupted installation. Blocks. */
   static void finish(
-      ReplicationGroupStore store,
-      GroupLogStore log,
+      ReplicationGroupBackingStore store,
+      ReplicatedLogStore log,
       SnapshotStagingArea staging,
-      ResolvedKeyRanges ranges,
-      LoadedLogState loaded) {
+      LocalGroupKeyRanges ranges,
+      ReplicatedLogStartupState loaded) {
     LogPositionWithMembership at = loaded.installing().orElseThrow();
     var clear = new WriteBatch();
     ranges.delete(clear);

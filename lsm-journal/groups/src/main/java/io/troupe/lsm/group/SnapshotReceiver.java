@@ -39,10 +39,10 @@ final class SnapshotReceiver {
 
   private final ReplicatedLog core;
   private final SnapshotStagingArea staging;
-  private final ResolvedKeyRanges ranges;
+  private final LocalGroupKeyRanges ranges;
   private final SnapshotInstaller snapshotInstaller;
   private final SerialBatchCommitter committer;
-  private final GroupMemberEffects groupMemberEffects;
+  private final GroupMemberOutputListener groupMemberEffects;
   private final long retryNanos;
   private @Nullable IncomingTransfer current;
 
@@ -52,10 +52,10 @@ final class SnapshotReceiver {
   SnapshotReceiver(
       ReplicatedLog core,
       SnapshotStagingArea staging,
-      ResolvedKeyRanges ranges,
+      LocalGroupKeyRanges ranges,
       SnapshotInstaller snapshotInstaller,
       SerialBatchCommitter committer,
-      GroupMemberEffects groupMemberEffects,
+      GroupMemberOutputListener groupMemberEffects,
       long retryNanos) {
     this.core = core;
     this.staging = staging;

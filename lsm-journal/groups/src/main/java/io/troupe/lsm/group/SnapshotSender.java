@@ -47,22 +47,22 @@ final class SnapshotSender {
     }
   }
 
-  private final ReplicationGroupStore store;
+  private final ReplicationGroupBackingStore store;
   private final GroupMemberExecutor thread;
-  private final GroupLogStore log;
-  private final ResolvedKeyRanges ranges;
+  private final ReplicatedLogStore log;
+  private final LocalGroupKeyRanges ranges;
   private final ReplicationGroupSettings settings;
-  private final GroupMemberEffects groupMemberEffects;
+  private final GroupMemberOutputListener groupMemberEffects;
   private final LongSupplier transferIds;
   private final Map<GroupMemberId, OutgoingTransfer> transfers = new HashMap<>();
 
   SnapshotSender(
-      ReplicationGroupStore store,
+      ReplicationGroupBackingStore store,
       GroupMemberExecutor thread,
-      GroupLogStore log,
-      ResolvedKeyRanges ranges,
+      ReplicatedLogStore log,
+      LocalGroupKeyRanges ranges,
       ReplicationGroupSettings settings,
-      GroupMemberEffects groupMemberEffects,
+      GroupMemberOutputListener groupMemberEffects,
       LongSupplier transferIds) {
     this.store = store;
     this.thread = thread;

@@ -18,12 +18,12 @@ import java.util.Optional;
  */
 final class SnapshotStagingArea {
 
-  private static final String STAGING = GroupLogStore.RESERVED + "staging";
+  private static final String STAGING = ReplicatedLogStore.RESERVED + "staging";
 
   private final ReplicationGroupId group;
   private final Index index;
 
-  SnapshotStagingArea(ReplicationGroupStore store, ReplicationGroupId group) {
+  SnapshotStagingArea(ReplicationGroupBackingStore store, ReplicationGroupId group) {
     this.group = group;
     this.index = store.index(STAGING);
   }

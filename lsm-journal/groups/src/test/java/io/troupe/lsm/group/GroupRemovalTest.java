@@ -41,13 +41,13 @@ class GroupRemovalTest {
       var batch = new WriteBatch();
       GroupSimWorkload.neighbours(batch, store::index);
       for (ReplicationGroupId other : OTHERS) {
-        GroupMemberStorage.create(store, other, FIRST);
-        new GroupLogStore(store, other)
+        GroupMemberStorageLifecycle.create(store, other, FIRST);
+        new ReplicatedLogStore(store, other)
             .put(batch, new ReplicatedLogEntry(1, 1, new ReplicatedLogEntry.Barrier()));
         new SnapshotStagingArea(store, other).put(batch, 0, new byte[] {1});
       }
-      GroupMemberStorage.create(store, GROUP, FIRST);
-      var log = new GroupLogStore(store, GROUP);
+      GroupMemberStorageLifecycle.create(store, GROUP, FIRST);
+      var log = new ReplicatedLogStore(store, GROUP);
       log.promise(batch, 7);
       for (int i = 1; i <= 20; i++) {
         log.put(batch, new ReplicatedLogEntry(3, i, new ReplicatedLogEntry.Batch(new byte[100])));
@@ -102,7 +102,7 @@ class GroupRemovalTest {
     SimLsmStore store = SimLsmStore.open(disk);
     disk.losePowerAt(disk.operations() + within);
     try {
-      GroupMemberStorage.remove(store, GROUP, GroupSimWorkload.RANGES);
+      GroupMemberStorageLifecycle.remove(store, GROUP, GroupSimWorkload.RANGES);
       return !disk.isDead();
     } catch (StoreException e) {
       assertThat(disk.isDead()).isTrue();
@@ -121,22 +121,22 @@ class GroupRemovalTest {
       try (SimLsmStore store = SimLsmStore.open(disk.afterPowerLoss())) {
         boolean exists;
         try (Snapshot now = store.snapshot()) {
-          exists = new GroupLogStore(store, GROUP).exists(now);
+          exists = new ReplicatedLogStore(store, GROUP).exists(now);
         }
         if (loads(store)) {
           before++;
         } else if (exists) {
           half++;
-          assertThatThrownBy(() -> GroupMemberStorage.load(store, SETTINGS))
+          assertThatThrownBy(() -> GroupMemberStorageLifecycle.load(store, SETTINGS))
               .isInstanceOf(IllegalStateException.class)
               .hasMessageContaining("no longer exists in this store");
-          assertThatThrownBy(() -> GroupMemberStorage.create(store, GROUP, FIRST))
+          assertThatThrownBy(() -> GroupMemberStorageLifecycle.create(store, GROUP, FIRST))
               .isInstanceOf(IllegalStateException.class)
               .hasMessageContaining("not finished");
         }
-        GroupMemberStorage.remove(store, GROUP, GroupSimWorkload.RANGES);
+        GroupMemberStorageLifecycle.remove(store, GROUP, GroupSimWorkload.RANGES);
         assertFullyRemoved(store);
-        assertThatThrownBy(() -> GroupMemberStorage.load(store, SETTINGS))
+        assertThatThrownBy(() -> GroupMemberStorageLifecycle.load(store, SETTINGS))
             .isInstanceOf(IllegalStateException.class)
             .hasMessageContaining("not created");
       }
@@ -147,9 +147,9 @@ class GroupRemovalTest {
 
   /** Returns whether the group loads, and if so asserts that it is complete. */
   private static boolean loads(SimLsmStore store) {
-    LoadedLogState loaded;
+    ReplicatedLogStartupState loaded;
     try {
-      loaded = new GroupLogStore(store, GROUP).load(new LogSizeTracker(SETTINGS.limits()));
+      loaded = new ReplicatedLogStore(store, GROUP).load(new LogSizeTracker(SETTINGS.limits()));
     } catch (IllegalStateException e) {
       return false;
     }
@@ -163,12 +163,12 @@ class GroupRemovalTest {
   @Test
   void removingAbsentGroupLeavesItsRangesAlone() throws IOException {
     try (SimLsmStore store = SimLsmStore.open(filled(1))) {
-      GroupMemberStorage.remove(store, GROUP, GroupSimWorkload.RANGES);
+      GroupMemberStorageLifecycle.remove(store, GROUP, GroupSimWorkload.RANGES);
       store.commitAndWait(
           new WriteBatch().put(store.index("b"), new byte[] {5, 1}, new byte[] {1}),
           Durability.SYNC);
 
-      GroupMemberStorage.remove(store, GROUP, GroupSimWorkload.RANGES);
+      GroupMemberStorageLifecycle.remove(store, GROUP, GroupSimWorkload.RANGES);
 
       assertThat(inside(store)).hasSize(1); // the key has another owner by now
     }
@@ -177,11 +177,11 @@ class GroupRemovalTest {
   @Test
   void removedGroupCanBeRecreated() throws IOException {
     try (SimLsmStore store = SimLsmStore.open(filled(2))) {
-      GroupMemberStorage.remove(store, GROUP, GroupSimWorkload.RANGES);
+      GroupMemberStorageLifecycle.remove(store, GROUP, GroupSimWorkload.RANGES);
 
-      GroupMemberStorage.create(store, GROUP, FIRST);
+      GroupMemberStorageLifecycle.create(store, GROUP, FIRST);
 
-      LoadedLogState loaded = GroupMemberStorage.load(store, SETTINGS).loaded();
+      ReplicatedLogStartupState loaded = GroupMemberStorageLifecycle.load(store, SETTINGS).loaded();
       assertThat(loaded.logSummary().last()).isEqualTo(LogPosition.START);
       assertThat(loaded.promised()).isZero();
       assertThat(loaded.applied().index()).isZero();
@@ -192,15 +192,16 @@ class GroupRemovalTest {
   void newestViewIsReadWithoutRunningMember() throws IOException {
     SimLsmDisk disk = filled(1);
     try (SimLsmStore store = SimLsmStore.open(disk)) {
-      assertThat(GroupMemberStorage.newestView(store, GROUP)).isEqualTo(1);
-      assertThat(GroupMemberStorage.newestView(store, new ReplicationGroupId(77))).isEqualTo(-1);
+      assertThat(GroupMemberStorageLifecycle.newestView(store, GROUP)).isEqualTo(1);
+      assertThat(GroupMemberStorageLifecycle.newestView(store, new ReplicationGroupId(77)))
+          .isEqualTo(-1);
 
       var batch = new WriteBatch();
       var more = new ReplicatedLogEntry.Members(FIRST.with(new GroupMemberId("b")));
-      new GroupLogStore(store, GROUP).put(batch, new ReplicatedLogEntry(3, 21, more));
+      new ReplicatedLogStore(store, GROUP).put(batch, new ReplicatedLogEntry(3, 21, more));
       store.commitAndWait(batch, Durability.SYNC);
 
-      assertThat(GroupMemberStorage.newestView(store, GROUP)).isEqualTo(2);
+      assertThat(GroupMemberStorageLifecycle.newestView(store, GROUP)).isEqualTo(2);
     }
   }
 }

@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated node with its own store, in which the group under test is one of several. */
-final class GroupSimNode implements GroupMemberEffects {
+final class GroupSimNode implements GroupMemberOutputListener {
 
   /** The simulator, as a node sees it. */
   interface Environment {
@@ -105,12 +105,12 @@ final class GroupSimNode implements GroupMemberEffects {
   /** The first start, on a disk that does not fail. */
   void create() throws IOException {
     try (SimLsmStore made = SimLsmStore.open(disk)) {
-      GroupMemberStorage.create(made, GROUP, first);
+      GroupMemberStorageLifecycle.create(made, GROUP, first);
       var batch = new WriteBatch();
       GroupSimWorkload.neighbours(batch, made::index);
       for (ReplicationGroupId other : OTHERS) {
-        GroupMemberStorage.create(made, other, first);
-        new GroupLogStore(made, other)
+        GroupMemberStorageLifecycle.create(made, other, first);
+        new ReplicatedLogStore(made, other)
             .put(batch, new ReplicatedLogEntry(1, 1, new ReplicatedLogEntry.Barrier()));
         new SnapshotStagingArea(made, other).put(batch, 0, new byte[] {1});
       }
@@ -130,7 +130,7 @@ final class GroupSimNode implements GroupMemberEffects {
       store = opened;
       watchFrom(opened);
       opened.watch(this::watch);
-      GroupMemberStorage start = GroupMemberStorage.load(opened, settings);
+      GroupMemberStorageLifecycle start = GroupMemberStorageLifecycle.load(opened, settings);
       assertThat(start.loaded().promised())
           .as("promise of %s", id)
           .isGreaterThanOrEqualTo(announcedPromise);
@@ -150,8 +150,8 @@ final class GroupSimNode implements GroupMemberEffects {
 
   /** Records the log on disk before the member loads it. */
   private void watchFrom(SimLsmStore opened) {
-    var records = new GroupLogStore(opened, GROUP);
-    LoadedLogState loaded = records.load(new LogSizeTracker(settings.limits()));
+    var records = new ReplicatedLogStore(opened, GROUP);
+    ReplicatedLogStartupState loaded = records.load(new LogSizeTracker(settings.limits()));
     base = loaded.logSummary().base();
     applied = loaded.applied().index();
     log = new TreeMap<>();
@@ -212,9 +212,9 @@ final class GroupSimNode implements GroupMemberEffects {
               long at = ByteBuffer.wrap(key).getLong(8);
               records.add(() -> written(LogEntryFormat.decode(at, value)));
             } else if (index.name().equals("group.state") && key[8] == 'a') {
-              claim[0] = GroupMetadataFormat.position(value).position();
+              claim[0] = ReplicatedLogMetadataFormat.position(value).position();
             } else if (index.name().equals("group.state") && key[8] == 'b') {
-              LogPosition newBase = GroupMetadataFormat.position(value).position();
+              LogPosition newBase = ReplicatedLogMetadataFormat.position(value).position();
               records.add(() -> base = newBase);
             } else if (index.name().equals("group.state") && key[8] == 'i') {
               environment.installing(GroupSimNode.this);
@@ -279,7 +279,7 @@ final class GroupSimNode implements GroupMemberEffects {
    */
   void check() {
     try (Snapshot now = store().snapshot()) {
-      Optional<LogPositionWithMembership> at = new GroupLogStore(store(), GROUP).applied(now);
+      Optional<LogPositionWithMembership> at = new ReplicatedLogStore(store(), GROUP).applied(now);
       if (at.isPresent()) {
         assertThat(at.get().position()).isEqualTo(truth.position(at.get().index()));
         assertThat(GroupSimWorkload.inside(now, store()::index))
@@ -288,7 +288,7 @@ final class GroupSimNode implements GroupMemberEffects {
       }
       assertThat(GroupSimWorkload.outside(now, store()::index)).isEqualTo(neighbours);
       for (ReplicationGroupId other : OTHERS) {
-        assertThat(new GroupLogStore(store(), other).read(now, 1, 9, 100)).hasSize(1);
+        assertThat(new ReplicatedLogStore(store(), other).read(now, 1, 9, 100)).hasSize(1);
         assertThat(new SnapshotStagingArea(store(), other).isEmpty(now)).isFalse();
       }
     }

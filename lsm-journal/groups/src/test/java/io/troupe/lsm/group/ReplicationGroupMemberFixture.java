@@ -20,7 +20,7 @@ import java.util.Optional;
 /**
  * One member of a group of three. The test plays the other two, and decides when tasks and I/O run.
  */
-final class ReplicationGroupMemberFixture implements GroupMemberEffects {
+final class ReplicationGroupMemberFixture implements GroupMemberOutputListener {
 
   static final ReplicationGroupId GROUP = new ReplicationGroupId(5);
   static final GroupMemberId A = new GroupMemberId("a");
@@ -58,13 +58,18 @@ final class ReplicationGroupMemberFixture implements GroupMemberEffects {
 
   ReplicationGroupMemberFixture() throws IOException {
     store = SimLsmStore.open(disk);
-    GroupMemberStorage.create(store, GROUP, ALL);
+    GroupMemberStorageLifecycle.create(store, GROUP, ALL);
     member = start();
   }
 
   private ReplicationGroupMember start() {
     return new ReplicationGroupMember(
-        GroupMemberStorage.load(store, SETTINGS), tasks::add, reads::add, () -> now, () -> 1, this);
+        GroupMemberStorageLifecycle.load(store, SETTINGS),
+        tasks::add,
+        reads::add,
+        () -> now,
+        () -> 1,
+        this);
   }
 
   /** Restarts the member after a power failure. */
@@ -116,8 +121,8 @@ final class ReplicationGroupMemberFixture implements GroupMemberEffects {
   }
 
   /** Loads the log state from the store. */
-  LoadedLogState loaded() {
-    return new GroupLogStore(store, GROUP).load(new LogSizeTracker(SETTINGS.limits()));
+  ReplicatedLogStartupState loaded() {
+    return new ReplicatedLogStore(store, GROUP).load(new LogSizeTracker(SETTINGS.limits()));
   }
 
   NavigableMap<String, String> state() {

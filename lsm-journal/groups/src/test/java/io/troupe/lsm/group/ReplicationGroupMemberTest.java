@@ -44,7 +44,7 @@ class ReplicationGroupMemberTest {
   private Index files;
   private ReplicationGroupMember member;
 
-  private final class RecordingEffects implements GroupMemberEffects {
+  private final class RecordingEffects implements GroupMemberOutputListener {
     @Override
     public void send(GroupMemberId to, ReplicationGroupMessage message) {}
 
@@ -69,11 +69,12 @@ class ReplicationGroupMemberTest {
   void start() throws IOException {
     store = Store.open(directory, StoreOptions.small());
     files = store.index("files");
-    ReplicationGroupStore groups = ReplicationGroupStore.of(store);
-    GroupMemberStorage.create(groups, GROUP, VoterConfiguration.of(SELF));
+    ReplicationGroupBackingStore groups = ReplicationGroupBackingStore.of(store);
+    GroupMemberStorageLifecycle.create(groups, GROUP, VoterConfiguration.of(SELF));
     member =
         new ReplicationGroupMember(
-            GroupMemberStorage.load(groups, ReplicationGroupSettings.of(GROUP, SELF, RANGES)),
+            GroupMemberStorageLifecycle.load(
+                groups, ReplicationGroupSettings.of(GROUP, SELF, RANGES)),
             self,
             reader,
             System::nanoTime,

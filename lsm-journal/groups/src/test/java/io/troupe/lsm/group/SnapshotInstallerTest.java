@@ -60,7 +60,7 @@ class SnapshotInstallerTest {
     assertThat(member.member().applied()).isEqualTo(5);
     assertThat(member.loaded().logSummary().last()).isEqualTo(new LogPosition(2, 5));
     try (Snapshot now = member.store().snapshot()) {
-      assertThat(new GroupLogStore(member.store(), GROUP).read(now, 6, 9, 1000)).isEmpty();
+      assertThat(new ReplicatedLogStore(member.store(), GROUP).read(now, 6, 9, 1000)).isEmpty();
     }
     assertThat(member.isStaged()).isFalse();
 
@@ -152,7 +152,7 @@ class SnapshotInstallerTest {
   void installationResumedAtStartupKeepsOnlyMatchingSuffix(long at, long lastEpoch, long lastIndex)
       throws IOException {
     SimLsmStore store = member.store();
-    var log = new GroupLogStore(store, GROUP);
+    var log = new ReplicatedLogStore(store, GROUP);
     var batch = new WriteBatch();
     for (ReplicatedLogEntry entry : ReplicationGroupMemberFixture.entries(1, 1, 8)) {
       log.put(batch, entry);
@@ -165,7 +165,7 @@ class SnapshotInstallerTest {
 
     member.restart();
 
-    LoadedLogState loaded = member.loaded();
+    ReplicatedLogStartupState loaded = member.loaded();
     assertThat(loaded.installing()).isEmpty();
     assertThat(loaded.applied().position()).isEqualTo(new LogPosition(at, 5));
     assertThat(loaded.logSummary().base()).isEqualTo(new LogPosition(at, 5));

@@ -36,7 +36,7 @@ public interface CommitRoute {
    * queries do not see states in another index than the default one.
    */
   default String stateIndex() {
-    return DurableStateIndices.STATES;
+    return DurableStateIndexLayout.STATES;
   }
 
   /**

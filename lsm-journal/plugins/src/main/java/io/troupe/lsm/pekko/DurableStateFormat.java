@@ -20,9 +20,9 @@ final class DurableStateFormat {
   private static final int ORDINAL_AT = 9;
   private static final int FIXED_BYTES = 25;
 
-  private final PayloadCodec payload;
+  private final PersistencePayloadSerializer payload;
 
-  DurableStateFormat(PayloadCodec payload) {
+  DurableStateFormat(PersistencePayloadSerializer payload) {
     this.payload = payload;
   }
 

@@ -16,7 +16,7 @@ import org.apache.pekko.persistence.query.UpdatedDurableState;
 /** The blocking read side of the durable state store's queries. */
 final class DurableStateQueryReader {
   private final Store store;
-  private final DurableStateIndices indices;
+  private final DurableStateIndexLayout indices;
   private final DurableStateFormat format;
   private final QueryOffsetSequencer order;
   private final Signals signals;
@@ -29,7 +29,7 @@ final class DurableStateQueryReader {
       Signals signals,
       boolean indexed) {
     this.store = store;
-    this.indices = DurableStateIndices.of(store);
+    this.indices = DurableStateIndexLayout.of(store);
     this.format = format;
     this.order = order;
     this.signals = signals;
@@ -105,7 +105,7 @@ final class DurableStateQueryReader {
         store, order, index, range, entry, new QueryPageLimit(pageSize), live);
   }
 
-  private DurableStateIndices indexed() {
+  private DurableStateIndexLayout indexed() {
     if (!indexed) {
       throw new IllegalStateException(
           "lsm-journal.query-index is off: this query needs that index, which covers only what is written while the setting is on");

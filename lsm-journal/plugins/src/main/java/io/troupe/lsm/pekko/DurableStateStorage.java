@@ -28,11 +28,11 @@ final class DurableStateStorage {
   private static final Executor INLINE = Runnable::run;
 
   private final Store store;
-  private final DurableStateIndices indices;
+  private final DurableStateIndexLayout indices;
   private final DurableStateFormat format;
   private final QueryOffsetSequencer order;
   private final Signals signals;
-  private final CommitRouteRegistry commitRouteRegistry;
+  private final EntityCommitRouteRegistry commitRouteRegistry;
   private final Executor blocking;
   private final boolean indexed;
   private final PerEntityTaskQueue perEntityTaskQueue;
@@ -48,11 +48,11 @@ final class DurableStateStorage {
       DurableStateFormat format,
       QueryOffsetSequencer order,
       Signals signals,
-      CommitRouteRegistry commitRouteRegistry,
+      EntityCommitRouteRegistry commitRouteRegistry,
       Executor blocking,
       boolean indexed) {
     this.store = store;
-    this.indices = DurableStateIndices.of(store);
+    this.indices = DurableStateIndexLayout.of(store);
     this.format = format;
     this.order = order;
     this.signals = signals;

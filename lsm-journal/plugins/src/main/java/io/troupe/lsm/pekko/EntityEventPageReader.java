@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 /** Reads one persistence id's events in pages. Positions are sequence numbers. */
 final class EntityEventPageReader implements Pages<StoredEvent> {
   private final Store store;
-  private final EventIndices indices;
+  private final EventJournalIndexLayout indices;
   private final JournalEventFormat format;
   private final String id;
   private final long to;
@@ -22,7 +22,7 @@ final class EntityEventPageReader implements Pages<StoredEvent> {
 
   EntityEventPageReader(
       Store store,
-      EventIndices indices,
+      EventJournalIndexLayout indices,
       JournalEventFormat format,
       String id,
       long to,

@@ -26,7 +26,7 @@ import scala.jdk.javaapi.OptionConverters;
  *   snapshots.data  persistence id, nr   the snapshot
  * </pre>
  *
- * <p>Metadata and snapshots are encoded by {@link PayloadCodec}.
+ * <p>Metadata and snapshots are encoded by {@link PersistencePayloadSerializer}.
  */
 final class EntitySnapshotStorage {
   private static final byte FORMAT = 2;
@@ -36,10 +36,10 @@ final class EntitySnapshotStorage {
   private final Store store;
   private final Index headers;
   private final Index data;
-  private final PayloadCodec payload;
+  private final PersistencePayloadSerializer payload;
   private final Executor blocking;
 
-  EntitySnapshotStorage(Store store, PayloadCodec payload, Executor blocking) {
+  EntitySnapshotStorage(Store store, PersistencePayloadSerializer payload, Executor blocking) {
     this.store = store;
     this.headers = store.index("snapshots");
     this.data = store.index("snapshots.data");

@@ -14,7 +14,7 @@ import java.util.Optional;
  */
 public final class EventLog {
   private final Store store;
-  private final EventIndices indices;
+  private final EventJournalIndexLayout indices;
   private final JournalEventFormat format;
   private final QueryOffsetSequencer order;
   private final Signals signals;
@@ -27,7 +27,7 @@ public final class EventLog {
       Signals signals,
       boolean indexed) {
     this.store = store;
-    this.indices = EventIndices.of(store);
+    this.indices = EventJournalIndexLayout.of(store);
     this.format = format;
     this.order = order;
     this.signals = signals;
@@ -126,7 +126,7 @@ public final class EventLog {
         store, order, index, range, entry, new QueryPageLimit(pageSize), live);
   }
 
-  private EventIndices indexed() {
+  private EventJournalIndexLayout indexed() {
     if (!indexed) {
       throw new IllegalStateException(
           "lsm-journal.query-index is off: this query needs that index, which covers only what is written while the setting is on");

@@ -17,8 +17,8 @@ import scala.jdk.javaapi.OptionConverters;
  *            | tags (u16) | tag (text) … | length of metadata (u32) | metadata | payload … |
  * </pre>
  *
- * <p>The metadata (absent if its length is 0) and the payload are encoded by {@link PayloadCodec}.
- * The ordinal is filled in at commit time.
+ * <p>The metadata (absent if its length is 0) and the payload are encoded by {@link
+ * PersistencePayloadSerializer}. The ordinal is filled in at commit time.
  */
 final class JournalEventFormat {
   private static final byte FORMAT = 2;
@@ -26,9 +26,9 @@ final class JournalEventFormat {
   private static final int FIXED_BYTES = 17;
   private static final byte[] NONE = new byte[0];
 
-  private final PayloadCodec payload;
+  private final PersistencePayloadSerializer payload;
 
-  JournalEventFormat(PayloadCodec payload) {
+  JournalEventFormat(PersistencePayloadSerializer payload) {
     this.payload = payload;
   }
 

@@ -28,11 +28,11 @@ import org.apache.pekko.persistence.AtomicWrite;
  */
 final class JournalEventStorage {
   private final Store store;
-  private final EventIndices indices;
+  private final EventJournalIndexLayout indices;
   private final JournalEventFormat format;
   private final QueryOffsetSequencer order;
   private final Signals signals;
-  private final CommitRouteRegistry commitRouteRegistry;
+  private final EntityCommitRouteRegistry commitRouteRegistry;
   private final Executor blocking;
   private final boolean indexed;
   private final PerEntityTaskQueue perEntityTaskQueue;
@@ -48,11 +48,11 @@ final class JournalEventStorage {
       JournalEventFormat format,
       QueryOffsetSequencer order,
       Signals signals,
-      CommitRouteRegistry commitRouteRegistry,
+      EntityCommitRouteRegistry commitRouteRegistry,
       Executor blocking,
       boolean indexed) {
     this.store = store;
-    this.indices = EventIndices.of(store);
+    this.indices = EventJournalIndexLayout.of(store);
     this.format = format;
     this.order = order;
     this.signals = signals;
@@ -70,11 +70,12 @@ final class JournalEventStorage {
   CompletionStage<List<Optional<Exception>>> write(Iterable<AtomicWrite> writes) {
     long now = System.currentTimeMillis();
     List<Optional<Exception>> rejections = new ArrayList<>();
-    Map<String, List<SerializedAtomicWrite>> byId = new LinkedHashMap<>();
+    Map<String, List<SerializedJournalEventBatch>> byId = new LinkedHashMap<>();
     for (AtomicWrite write : writes) {
       Optional<Exception> rejection = Optional.empty();
       try {
-        SerializedAtomicWrite prepared = SerializedAtomicWrite.of(store, format, write, now);
+        SerializedJournalEventBatch prepared =
+            SerializedJournalEventBatch.of(store, format, write, now);
         byId.computeIfAbsent(write.persistenceId(), id -> new ArrayList<>(1)).add(prepared);
       } catch (Exception e) {
         // Pekko's journal contract: reject serialization failures, and nothing else.
@@ -96,7 +97,7 @@ final class JournalEventStorage {
     };
   }
 
-  private CompletionStage<Long> commit(String id, List<SerializedAtomicWrite> writes) {
+  private CompletionStage<Long> commit(String id, List<SerializedJournalEventBatch> writes) {
     return perEntityTaskQueue.submit(
         id,
         () ->
@@ -108,7 +109,10 @@ final class JournalEventStorage {
   }
 
   private CompletionStage<Long> commit(
-      String id, Optional<CommitRoute> route, List<SerializedAtomicWrite> writes, long before) {
+      String id,
+      Optional<CommitRoute> route,
+      List<SerializedJournalEventBatch> writes,
+      long before) {
     long lowest = writes.getFirst().lowestSequenceNr();
     if (lowest <= before) {
       // Only a second writer can send a stale sequence number. Accepting it would overwrite an
@@ -125,7 +129,8 @@ final class JournalEventStorage {
     long highest = writes.getLast().highestSequenceNr();
     Runnable notifyQueries = () -> notifyQueries(id, writes);
     if (route.isPresent()) {
-      List<RecordChangeSet> changes = writes.stream().map(SerializedAtomicWrite::changes).toList();
+      List<RecordChangeSet> changes =
+          writes.stream().map(SerializedJournalEventBatch::changes).toList();
       return RecordChangeSet.commit(route.get(), batch(id, writes, before, 0), changes)
           .thenApply(
               sequence -> {
@@ -163,13 +168,13 @@ final class JournalEventStorage {
   }
 
   private WriteBatch batch(
-      String id, List<SerializedAtomicWrite> writes, long before, long firstOrdinal) {
+      String id, List<SerializedJournalEventBatch> writes, long before, long firstOrdinal) {
     WriteBatch batch = new WriteBatch();
     long ordinal = firstOrdinal;
     byte[] plain = PersistenceKeyCodec.plain(id);
     int slice = EntitySliceRange.of(id);
-    for (SerializedAtomicWrite write : writes) {
-      for (SerializedAtomicWrite.Event event : write.events()) {
+    for (SerializedJournalEventBatch write : writes) {
+      for (SerializedJournalEventBatch.Event event : write.events()) {
         if (indexed) {
           JournalEventFormat.setOrdinal(event.record(), ordinal);
           batch.put(
@@ -194,14 +199,14 @@ final class JournalEventStorage {
         PersistenceKeyCodec.ordinal(writes.getLast().highestSequenceNr()));
   }
 
-  private void notifyQueries(String id, List<SerializedAtomicWrite> writes) {
+  private void notifyQueries(String id, List<SerializedJournalEventBatch> writes) {
     if (signals.isIdle()) {
       return;
     }
     signals.raise(new Topic.Anything());
     signals.raise(new Topic.OfId(id));
-    for (SerializedAtomicWrite write : writes) {
-      for (SerializedAtomicWrite.Event event : write.events()) {
+    for (SerializedJournalEventBatch write : writes) {
+      for (SerializedJournalEventBatch.Event event : write.events()) {
         event.tags().forEach(tag -> signals.raise(new Topic.OfTag(tag)));
       }
     }
@@ -279,6 +284,6 @@ final class JournalEventStorage {
             .orElse(order::delete);
     // Resume after the previous deletion, to avoid scanning its tombstones.
     long from = number(indices.deleted(), id) + 1;
-    return new EventDeletion(store, indices, commit, id, to, blocking).runFrom(from);
+    return new JournalEventDeleter(store, indices, commit, id, to, blocking).runFrom(from);
   }
 }

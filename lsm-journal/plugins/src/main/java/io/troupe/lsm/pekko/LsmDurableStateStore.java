@@ -39,7 +39,9 @@ public final class LsmDurableStateStore
   private final QueryStreamSettings streams;
 
   LsmDurableStateStore(
-      ExtendedActorSystem system, SharedPluginStore shared, QueryStreamSettings streams) {
+      ExtendedActorSystem system,
+      PersistencePluginSharedStore shared,
+      QueryStreamSettings streams) {
     this.system = system;
     this.durableStateStorage = shared.durableStateStorage();
     this.log = shared.durableStateQueryReader();

@@ -11,7 +11,7 @@ public final class LsmDurableStateStoreProvider implements DurableStateStoreProv
 
   /** Called by Pekko with the plugin's configuration. */
   public LsmDurableStateStoreProvider(ExtendedActorSystem system, Config config) {
-    SharedPluginStore shared = LsmStores.get(system).shared(config);
+    PersistencePluginSharedStore shared = LsmStores.get(system).shared(config);
     Config common = system.settings().config().getConfig("lsm-journal");
     this.store =
         new LsmDurableStateStore(

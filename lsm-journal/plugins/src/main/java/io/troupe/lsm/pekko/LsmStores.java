@@ -26,13 +26,13 @@ public final class LsmStores implements Extension {
 
   private final ExtendedActorSystem system;
   private final Config settings;
-  private final CommitRouteRegistry commitRouteRegistry;
-  private final Map<Path, SharedPluginStore> open = new HashMap<>();
+  private final EntityCommitRouteRegistry commitRouteRegistry;
+  private final Map<Path, PersistencePluginSharedStore> open = new HashMap<>();
 
   private LsmStores(ExtendedActorSystem system) {
     this.system = system;
     this.settings = system.settings().config().getConfig("lsm-journal");
-    this.commitRouteRegistry = new CommitRouteRegistry(settings.getBoolean("query-index"));
+    this.commitRouteRegistry = new EntityCommitRouteRegistry(settings.getBoolean("query-index"));
     // Runs after all actors have stopped but before termination completes, so that a caller that
     // awaits termination can reopen the directory.
     system.registerOnTermination(this::close);
@@ -93,12 +93,12 @@ public final class LsmStores implements Extension {
   }
 
   /** Returns the store in a plugin's own directory, or else in the default directory. */
-  SharedPluginStore shared(Config plugin) {
+  PersistencePluginSharedStore shared(Config plugin) {
     String own = plugin.hasPath("directory") ? plugin.getString("directory") : "";
     return shared(own.isEmpty() ? settings.getString("directory") : own);
   }
 
-  private synchronized SharedPluginStore shared(String directory) {
+  private synchronized PersistencePluginSharedStore shared(String directory) {
     if (directory.isEmpty()) {
       throw new IllegalArgumentException(
           "lsm-journal.directory is not set: name the directory in which this ActorSystem, and no"
@@ -107,7 +107,7 @@ public final class LsmStores implements Extension {
     return open.computeIfAbsent(Path.of(directory).toAbsolutePath().normalize(), this::open);
   }
 
-  private SharedPluginStore open(Path directory) {
+  private PersistencePluginSharedStore open(Path directory) {
     Store store;
     try {
       store = Store.open(directory, options(settings.getConfig("store")));
@@ -115,7 +115,7 @@ public final class LsmStores implements Extension {
       throw new UncheckedIOException("cannot open the store in " + directory, e);
     }
     try {
-      return SharedPluginStore.on(store, system, settings, commitRouteRegistry);
+      return PersistencePluginSharedStore.on(store, system, settings, commitRouteRegistry);
     } catch (RuntimeException e) {
       store.close();
       throw e;

@@ -27,9 +27,9 @@ public final class PersistenceRanges {
 
   private static List<GroupRanges.Owned> of(KeyRange numbered, KeyRange plain) {
     return List.of(
-        new GroupRanges.Owned(EventIndices.EVENTS, numbered),
-        new GroupRanges.Owned(EventIndices.HIGHEST, plain),
-        new GroupRanges.Owned(EventIndices.DELETED, plain),
-        new GroupRanges.Owned(DurableStateIndices.STATES, plain));
+        new GroupRanges.Owned(EventJournalIndexLayout.EVENTS, numbered),
+        new GroupRanges.Owned(EventJournalIndexLayout.HIGHEST, plain),
+        new GroupRanges.Owned(EventJournalIndexLayout.DELETED, plain),
+        new GroupRanges.Owned(DurableStateIndexLayout.STATES, plain));
   }
 }

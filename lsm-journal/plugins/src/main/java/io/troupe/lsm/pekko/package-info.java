@@ -5,10 +5,11 @@
  * <p>An event or state that implements {@link io.troupe.lsm.pekko.RecordedEvent} is committed in
  * one atomic batch with the records that it changes.
  *
- * <p>Start at {@code SharedPluginStore}, which assembles the components. {@code
+ * <p>Start at {@code PersistencePluginSharedStore}, which assembles the components. {@code
  * JournalEventStorage}, {@code DurableStateStorage} and {@code EntitySnapshotStorage} implement the
- * plugins. The key layouts are in {@code EventIndices}, {@code DurableStateIndices} and {@code
- * EntitySnapshotStorage}. {@code QueryOffsetSequencer} explains why no query misses an event.
+ * plugins. The key layouts are in {@code EventJournalIndexLayout}, {@code DurableStateIndexLayout}
+ * and {@code EntitySnapshotStorage}. {@code QueryOffsetSequencer} explains why no query misses an
+ * event.
  */
 @NullMarked
 package io.troupe.lsm.pekko;

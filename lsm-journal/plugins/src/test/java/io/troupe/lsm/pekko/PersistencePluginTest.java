@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
-import io.troupe.testkit.Eventually;
+import io.troupe.testkit.TestConditionPoller;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -114,7 +114,8 @@ final class PersistencePluginTest {
       add(ledger, "e" + i);
     }
     KeyRange events = PersistenceKeyCodec.range("b", 0, Long.MAX_VALUE);
-    Eventually.holds("a deletion", TIMEOUT, () -> values("journal.events", events).size() < 230);
+    TestConditionPoller.holds(
+        "a deletion", TIMEOUT, () -> values("journal.events", events).size() < 230);
 
     restart();
 

@@ -14,7 +14,10 @@ import net.jqwik.api.constraints.LongRange;
 /** Checks that the ranges of different ids are disjoint, even if one id is a prefix of another. */
 final class PersistenceRangesTest {
   private static final List<String> PLAIN =
-      List.of(EventIndices.HIGHEST, EventIndices.DELETED, DurableStateIndices.STATES);
+      List.of(
+          EventJournalIndexLayout.HIGHEST,
+          EventJournalIndexLayout.DELETED,
+          DurableStateIndexLayout.STATES);
 
   /** Generates short ids from a small alphabet that includes NUL, which is escaped. */
   @Provide
@@ -36,8 +39,9 @@ final class PersistenceRangesTest {
     List<GroupRanges.Owned> one = PersistenceRanges.ofId(owner);
     List<GroupRanges.Owned> all = PersistenceRanges.ofPrefix(owner);
 
-    assertThat(holds(one, EventIndices.EVENTS, numbered)).isEqualTo(id.equals(owner));
-    assertThat(holds(all, EventIndices.EVENTS, numbered)).isEqualTo(id.startsWith(owner));
+    assertThat(holds(one, EventJournalIndexLayout.EVENTS, numbered)).isEqualTo(id.equals(owner));
+    assertThat(holds(all, EventJournalIndexLayout.EVENTS, numbered))
+        .isEqualTo(id.startsWith(owner));
     for (String index : PLAIN) {
       assertThat(holds(one, index, plain)).isEqualTo(id.equals(owner));
       assertThat(holds(all, index, plain)).isEqualTo(id.startsWith(owner));

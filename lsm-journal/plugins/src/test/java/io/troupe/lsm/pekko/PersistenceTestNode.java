@@ -75,7 +75,7 @@ public final class PersistenceTestNode implements AutoCloseable {
     return LsmStores.get(system).store();
   }
 
-  SharedPluginStore shared() {
+  PersistencePluginSharedStore shared() {
     return LsmStores.get(system)
         .shared(system.settings().config().getConfig("lsm-journal.journal"));
   }

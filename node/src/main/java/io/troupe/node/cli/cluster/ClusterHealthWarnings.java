@@ -10,7 +10,7 @@ import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.node.cli.output.ByteSize;
-import io.troupe.node.runtime.ReplicationGroupInfo;
+import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -82,7 +82,7 @@ public final class ClusterHealthWarnings {
   private void offline(ServiceRecord r) {
     String replace = "troupe node replace %s NEW".formatted(r.node());
     boolean isMember =
-        ReplicationGroupInfo.active(view)
+        ReplicationGroupCatalogEntry.active(view)
             .anyMatch(
                 g ->
                     g.role() != Role.OSD
@@ -112,7 +112,7 @@ public final class ClusterHealthWarnings {
   /** Points to the forced recovery of groups without a quorum that have a replica online. */
   private void lostQuorums() {
     String survivors =
-        ReplicationGroupInfo.active(view)
+        ReplicationGroupCatalogEntry.active(view)
             .filter(g -> g.role() != Role.DIR && !g.hasQuorum(view))
             .flatMap(
                 g ->

@@ -33,7 +33,7 @@ public sealed class DecommissionCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
-      NodeId node = PartitionName.resolveLostNode(troupe.await(troupe.admin().status()), name);
+      NodeId node = PartitionArgument.resolveLostNode(troupe.await(troupe.admin().status()), name);
       troupe.awaitWithRetry(() -> troupe.admin().giveUpNode(node));
       System.out.println("node " + node + " is " + outcome());
     }

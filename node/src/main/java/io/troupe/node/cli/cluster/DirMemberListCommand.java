@@ -30,7 +30,7 @@ final class DirMemberListCommand implements Callable<Integer> {
     try (CliConnection troupe =
         CliConnection.connectAdmin(
             cluster, DirMembershipCommand.of(parent).load(ConfigFactory.empty()))) {
-      DirMemberTable table = DirMemberTable.of(troupe);
+      DirServiceMemberReport table = DirServiceMemberReport.of(troupe);
       if (json) {
         System.out.println(JsonOutput.of(table.json()));
       } else {

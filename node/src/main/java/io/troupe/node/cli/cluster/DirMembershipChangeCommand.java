@@ -11,7 +11,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
 /** {@code troupe directory move|add|remove|replace}. */
-abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
+abstract class DirMembershipChangeCommand extends AbstractMembershipChangeCommand {
   @ParentCommand private @Nullable DirMembershipCommand parent;
 
   @Override
@@ -31,7 +31,7 @@ abstract class DirMembershipChangeCommand extends MembershipChangeCommand {
 
   @Override
   State fetchState(CliConnection troupe) throws InterruptedException {
-    DirMemberTable table = DirMemberTable.of(troupe);
+    DirServiceMemberReport table = DirServiceMemberReport.of(troupe);
     return new State(List.of(table.membership()), table.text());
   }
 

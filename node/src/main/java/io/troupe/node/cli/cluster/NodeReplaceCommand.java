@@ -8,10 +8,10 @@ import io.troupe.actors.errors.Done;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CliProgressPoller;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
-import io.troupe.node.cli.output.ProgressPoller;
-import io.troupe.node.runtime.ReplicationGroupInfo;
+import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
 import java.io.PrintStream;
 import java.util.Map;
 import java.util.Objects;
@@ -71,22 +71,22 @@ public final class NodeReplaceCommand implements Callable<Integer> {
       NodeReplacementStatus start =
           new NodeReplacementStatus(
               view,
-              PartitionName.resolveReplacedNode(view, oldName),
-              PartitionName.resolveRunningNode(view, newName));
+              PartitionArgument.resolveReplacedNode(view, oldName),
+              PartitionArgument.resolveRunningNode(view, newName));
       Optional<String> refusal = start.refusalReason();
       if (refusal.isPresent()) {
-        throw new CommandFailure(refusal.get());
+        throw new CommandFailedException(refusal.get());
       }
       request(troupe, start);
       AtomicReference<NodeReplacementStatus> latest = new AtomicReference<>(start);
-      ProgressPoller.untilDone(
+      CliProgressPoller.untilDone(
           progress(),
           () -> {
             NodeReplacementStatus now =
                 new NodeReplacementStatus(
                     troupe.awaitWithRetry(troupe.admin()::status), start.old(), start.successor());
             latest.set(now);
-            return new ProgressPoller.Progress(
+            return new CliProgressPoller.Progress(
                 now.progress(troupe.awaitWithRetry(troupe.admin()::partitions)),
                 noWait || now.pending().isEmpty());
           });
@@ -102,7 +102,7 @@ public final class NodeReplaceCommand implements Callable<Integer> {
   private void request(CliConnection troupe, NodeReplacementStatus start)
       throws InterruptedException {
     PartitionChange change = new PartitionChange.Replace(start.old(), start.successor());
-    for (ReplicationGroupInfo group : start.toRequest()) {
+    for (ReplicationGroupCatalogEntry group : start.toRequest()) {
       send(
           troupe,
           group.name() + ": replacement requested",
@@ -128,11 +128,11 @@ public final class NodeReplaceCommand implements Callable<Integer> {
   /** Repeats an idempotent request while the DIR pauses for its own membership change. */
   private void send(CliConnection troupe, String done, Supplier<CompletionStage<Done>> request)
       throws InterruptedException {
-    ProgressPoller.untilDone(
+    CliProgressPoller.untilDone(
         progress(),
         () -> {
           troupe.awaitWithRetry(request);
-          return new ProgressPoller.Progress(done, true);
+          return new CliProgressPoller.Progress(done, true);
         });
   }
 
@@ -146,7 +146,7 @@ public final class NodeReplaceCommand implements Callable<Integer> {
                   "new",
                   end.successor().toString(),
                   "pending",
-                  end.pending().stream().map(ReplicationGroupInfo::name).toList(),
+                  end.pending().stream().map(ReplicationGroupCatalogEntry::name).toList(),
                   "blocked",
                   end.blocked())));
     } else {

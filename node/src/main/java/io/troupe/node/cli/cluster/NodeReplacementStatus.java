@@ -8,7 +8,7 @@ import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.node.cli.output.Pluralizer;
-import io.troupe.node.runtime.ReplicationGroupInfo;
+import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -33,8 +33,10 @@ record NodeReplacementStatus(DirectoryView view, NodeId old, NodeId successor) {
     if (!view.isOnline(successor)) {
       return Optional.of("node " + name(successor) + " is offline: start it first");
     }
-    for (ReplicationGroupInfo group :
-        ReplicationGroupInfo.active(view).filter(g -> g.record().wanted().contains(old)).toList()) {
+    for (ReplicationGroupCatalogEntry group :
+        ReplicationGroupCatalogEntry.active(view)
+            .filter(g -> g.record().wanted().contains(old))
+            .toList()) {
       if (!group.hasQuorum(view)) {
         if (!isBeyondRecovery(group)) {
           return Optional.of(
@@ -54,7 +56,7 @@ record NodeReplacementStatus(DirectoryView view, NodeId old, NodeId successor) {
     return Optional.empty();
   }
 
-  private boolean isBeyondRecovery(ReplicationGroupInfo group) {
+  private boolean isBeyondRecovery(ReplicationGroupCatalogEntry group) {
     return group.record().members().stream()
         .allMatch(n -> n.equals(old) || group.witnesses().contains(n) || isDecommissioned(n));
   }
@@ -67,38 +69,38 @@ record NodeReplacementStatus(DirectoryView view, NodeId old, NodeId successor) {
    * Returns the DIR and the partitions whose desired members still include the old node. The DIR
    * reassigns replica sets itself.
    */
-  List<ReplicationGroupInfo> toRequest() {
-    return ReplicationGroupInfo.active(view)
+  List<ReplicationGroupCatalogEntry> toRequest() {
+    return ReplicationGroupCatalogEntry.active(view)
         .filter(g -> g.role() != Role.OSD && g.hasQuorum(view) && g.record().wanted().contains(old))
         .toList();
   }
 
   /** The groups that are still changing their members. */
-  List<ReplicationGroupInfo> pending() {
-    return ReplicationGroupInfo.active(view)
+  List<ReplicationGroupCatalogEntry> pending() {
+    return ReplicationGroupCatalogEntry.active(view)
         .filter(g -> isAffected(g) && obstacle(g).isEmpty())
         .toList();
   }
 
   /** The groups that cannot finish without the operator, each with the reason. */
   List<String> blocked() {
-    return ReplicationGroupInfo.active(view)
+    return ReplicationGroupCatalogEntry.active(view)
         .filter(this::isAffected)
         .flatMap(g -> obstacle(g).map(reason -> g.name() + " " + reason).stream())
         .toList();
   }
 
-  private boolean isAffected(ReplicationGroupInfo group) {
+  private boolean isAffected(ReplicationGroupCatalogEntry group) {
     return group.record().keepers().contains(old)
         || joining(group)
             .anyMatch(n -> n.equals(successor) || (group.role() == Role.OSD && view.isOnline(n)));
   }
 
-  private static Stream<NodeId> joining(ReplicationGroupInfo group) {
+  private static Stream<NodeId> joining(ReplicationGroupCatalogEntry group) {
     return group.record().wanted().stream().filter(n -> !group.record().members().contains(n));
   }
 
-  private Optional<String> obstacle(ReplicationGroupInfo group) {
+  private Optional<String> obstacle(ReplicationGroupCatalogEntry group) {
     if (!group.hasQuorum(view)) {
       return isBeyondRecovery(group) ? Optional.of("has no replica left") : Optional.empty();
     }
@@ -117,7 +119,7 @@ record NodeReplacementStatus(DirectoryView view, NodeId old, NodeId successor) {
 
   /** One line with the groups that are left, and the average progress of their new members. */
   String progress(List<PartitionStatus> reports) {
-    List<ReplicationGroupInfo> pending = pending();
+    List<ReplicationGroupCatalogEntry> pending = pending();
     if (pending.isEmpty()) {
       return "no replicas are left to rebuild";
     }

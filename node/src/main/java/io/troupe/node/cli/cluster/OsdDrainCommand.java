@@ -5,7 +5,7 @@ import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.Pluralizer;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
             + " OSDs, unreplicated files are migrated, and the OSD is replaced in one"
             + " replica set after another.",
     mixinStandardHelpOptions = true)
-final class OsdDrainCommand extends OsdEvacuationCommand {
+final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
   /**
    * How long to wait for the OSD's file count. It takes a few seconds, but older versions never
    * report it.
@@ -30,7 +30,7 @@ final class OsdDrainCommand extends OsdEvacuationCommand {
 
   @Override
   NodeId resolveNode(DirectoryView view, String nodeName) {
-    return PartitionName.resolveRunningNode(view, nodeName);
+    return PartitionArgument.resolveRunningNode(view, nodeName);
   }
 
   @Override
@@ -65,7 +65,7 @@ final class OsdDrainCommand extends OsdEvacuationCommand {
     remainingManualStep(now)
         .ifPresent(
             left -> {
-              throw new CommandFailure(left);
+              throw new CommandFailedException(left);
             });
     return "OSD " + now.node() + " is empty: stop it, then run troupe osd remove";
   }

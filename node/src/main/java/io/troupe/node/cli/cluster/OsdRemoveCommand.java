@@ -8,7 +8,7 @@ import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.node.cli.connection.CliConnection;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.Pluralizer;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
         "Remove an OSD that is permanently lost, or drained and stopped. Its replicas are"
             + " recreated on other OSDs immediately. Refuses if data would be lost.",
     mixinStandardHelpOptions = true)
-final class OsdRemoveCommand extends OsdEvacuationCommand {
+final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
   /** Exceeds the time after which a silent node counts as offline. */
   private static final Duration OFFLINE_TIMEOUT = Duration.ofSeconds(8);
 
@@ -32,7 +32,7 @@ final class OsdRemoveCommand extends OsdEvacuationCommand {
 
   @Override
   NodeId resolveNode(DirectoryView view, String nodeName) {
-    return PartitionName.resolveLeavingOsd(view, nodeName);
+    return PartitionArgument.resolveLeavingOsd(view, nodeName);
   }
 
   @Override
@@ -41,7 +41,7 @@ final class OsdRemoveCommand extends OsdEvacuationCommand {
     refusalReason(now, awaitFailover(troupe, now, node), node)
         .ifPresent(
             reason -> {
-              throw new CommandFailure("OSD " + node + " was not removed: " + reason);
+              throw new CommandFailedException("OSD " + node + " was not removed: " + reason);
             });
     troupe.awaitWithRetry(() -> troupe.client().giveUpNode(node));
   }

@@ -36,7 +36,8 @@ final class OsdUndrainCommand implements Callable<Integer> {
     try (CliConnection troupe =
         CliConnection.connectAdmin(
             cluster, OsdAdminCommand.of(parent).load(ConfigFactory.empty()))) {
-      NodeId node = PartitionName.resolveRunningNode(troupe.await(troupe.admin().status()), name);
+      NodeId node =
+          PartitionArgument.resolveRunningNode(troupe.await(troupe.admin().status()), name);
       troupe.awaitWithRetry(() -> troupe.admin().drainOsd(node, false));
       System.out.println(
           json

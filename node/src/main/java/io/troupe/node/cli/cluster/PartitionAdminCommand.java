@@ -16,10 +16,10 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     subcommands = {
       PartitionListCommand.class,
-      PartitionChangeCommand.Move.class,
-      PartitionChangeCommand.Add.class,
-      PartitionChangeCommand.Remove.class,
-      PartitionChangeCommand.Replace.class
+      PartitionMembershipChangeCommand.Move.class,
+      PartitionMembershipChangeCommand.Add.class,
+      PartitionMembershipChangeCommand.Remove.class,
+      PartitionMembershipChangeCommand.Replace.class
     })
 public final class PartitionAdminCommand implements Runnable {
   @ParentCommand private CommonOptions.@Nullable Provider parent;

@@ -4,7 +4,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -39,7 +39,7 @@ final class PartitionListCommand implements Callable<Integer> {
             cluster, PartitionAdminCommand.of(parent).load(ConfigFactory.empty()))) {
       DirectoryView view = troupe.await(troupe.admin().status());
       if (volume != null && view.volume(volume).isEmpty()) {
-        throw new CommandFailure("no volume " + volume + "; troupe lsvol lists them");
+        throw new CommandFailedException("no volume " + volume + "; troupe lsvol lists them");
       }
       List<PartitionTableRow> rows =
           PartitionTableRow.of(view, troupe.await(troupe.admin().partitions())).stream()

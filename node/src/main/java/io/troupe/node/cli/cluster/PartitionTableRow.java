@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A partition and its members, as shown by {@code troupe partition list}. */
-record PartitionTableRow(PartitionName name, MembershipStatus membership, DirectoryView view) {
+record PartitionTableRow(
+    PartitionArgument name, GroupMembershipStatus membership, DirectoryView view) {
   static final String HEADER =
       "%-24s %-36s  %-7s  %-7s %6s%n".formatted("PARTITION", "NODE", "STATUS", "ROLE", "HAS");
 
@@ -24,8 +25,8 @@ record PartitionTableRow(PartitionName name, MembershipStatus membership, Direct
             reports.stream().filter(s -> s.partition().equals(id)).findFirst();
         rows.add(
             new PartitionTableRow(
-                new PartitionName(volume.name(), id.number()),
-                MembershipStatus.of(
+                new PartitionArgument(volume.name(), id.number()),
+                GroupMembershipStatus.of(
                     volume.partitions().get(id.number()),
                     report.map(PartitionStatus::master),
                     report.map(PartitionStatus::members).orElse(List.of())),
@@ -41,7 +42,7 @@ record PartitionTableRow(PartitionName name, MembershipStatus membership, Direct
     row.put("partition", name.number());
     membership.master().ifPresent(m -> row.put("master", m.toString()));
     row.put("settled", membership.settled());
-    row.put("members", membership.members().stream().map(MembershipStatus::json).toList());
+    row.put("members", membership.members().stream().map(GroupMembershipStatus::json).toList());
     return row;
   }
 

@@ -8,7 +8,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.node.runtime.QuorumLossRecovery;
@@ -78,7 +78,8 @@ public final class RecoverCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (json && !yes && !dryRun) {
-      throw new CommandFailure("--json cannot ask for confirmation: add --yes or --dry-run");
+      throw new CommandFailedException(
+          "--json cannot ask for confirmation: add --yes or --dry-run");
     }
     Config config = CommonOptions.of(parent).load(ConfigFactory.empty());
     try (QuorumLossRecovery survivor = QuorumLossRecovery.open(data, config)) {
@@ -87,8 +88,8 @@ public final class RecoverCommand implements Callable<Integer> {
       if (node == null) {
         requireNoLiveDir(survivor.node(), catalog, lost.keySet());
       }
-      RecoveryReport report =
-          new RecoveryReport(
+      QuorumLossRecoveryReport report =
+          new QuorumLossRecoveryReport(
               catalog, lost, survivor.examine(catalog, lost.keySet()), survivor.wasRepaired());
       if (!json) {
         report.plan().forEach(System.out::println);
@@ -106,7 +107,7 @@ public final class RecoverCommand implements Callable<Integer> {
         report.nextSteps().forEach(step -> System.out.println("  - " + step));
       }
       if (report.recoverable().isEmpty() && !report.findings().isEmpty()) {
-        throw new CommandFailure(
+        throw new CommandFailedException(
             "this node cannot recover any of these groups of replicas; nothing was" + " changed");
       }
     }
@@ -120,7 +121,7 @@ public final class RecoverCommand implements Callable<Integer> {
           .catalog()
           .orElseThrow(
               () ->
-                  new CommandFailure(
+                  new CommandFailedException(
                       "this node has no replica of the DIR: add --node with the address of a"
                           + " running node, after recovering the DIR if necessary"));
     }
@@ -129,7 +130,7 @@ public final class RecoverCommand implements Callable<Integer> {
     try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
       DirectoryView view = troupe.awaitWithRetry(troupe.admin()::status);
       if (view.service(survivor.node()).isEmpty()) {
-        throw new CommandFailure(
+        throw new CommandFailedException(
             data
                 + " does not belong to the cluster at "
                 + cluster.node
@@ -150,7 +151,7 @@ public final class RecoverCommand implements Callable<Integer> {
         .isEmpty()) {
       return;
     }
-    throw new CommandFailure(
+    throw new CommandFailedException(
         "the DIR has a majority on other nodes, so this node's replica of it may be outdated:"
             + " add --node with the address of a running node");
   }
@@ -163,23 +164,25 @@ public final class RecoverCommand implements Callable<Integer> {
             .map(r -> r.node() + " (" + r.address() + ")")
             .collect(Collectors.joining(", "));
     if (names.isEmpty()) {
-      throw new CommandFailure("name the lost nodes; the other nodes are: " + others);
+      throw new CommandFailedException("name the lost nodes; the other nodes are: " + others);
     }
     Map<NodeId, String> lost = new LinkedHashMap<>(survivor.fenced());
     for (String name : names) {
       NodeId id;
       try {
-        id = PartitionName.resolveReplacedNode(catalog, name);
-      } catch (CommandFailure e) {
-        throw new CommandFailure("'" + name + "' does not identify one of the nodes " + others, e);
+        id = PartitionArgument.resolveReplacedNode(catalog, name);
+      } catch (CommandFailedException e) {
+        throw new CommandFailedException(
+            "'" + name + "' does not identify one of the nodes " + others, e);
       }
       if (id.equals(survivor.node())) {
-        throw new CommandFailure(name + " is the surviving node itself; name only the lost nodes");
+        throw new CommandFailedException(
+            name + " is the surviving node itself; name only the lost nodes");
       }
       String address = catalog.service(id).orElseThrow().record().address();
       if (lost.put(id, address) == null
           && (catalog.isOnline(id) || mayBeListening(catalog, address))) {
-        throw new CommandFailure(
+        throw new CommandFailedException(
             "node "
                 + address
                 + " appears to be running; if it is lost, stop the process at that address"
@@ -210,7 +213,8 @@ public final class RecoverCommand implements Callable<Integer> {
     String answer =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
     if (answer == null || !answer.strip().equals("yes")) {
-      throw new CommandFailure("not confirmed, so nothing was changed; type yes, or use --yes");
+      throw new CommandFailedException(
+          "not confirmed, so nothing was changed; type yes, or use --yes");
     }
   }
 }

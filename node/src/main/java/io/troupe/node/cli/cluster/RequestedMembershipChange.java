@@ -9,30 +9,31 @@ import java.util.function.Predicate;
  * A requested change of the members or master of a partition or the DIR, with a test for its
  * completion. Nodes are named by UUID, UUID prefix or address.
  */
-record RequestedMembershipChange(PartitionChange change, Predicate<MembershipStatus> isApplied) {
+record RequestedMembershipChange(
+    PartitionChange change, Predicate<GroupMembershipStatus> isApplied) {
   static RequestedMembershipChange move(DirectoryView view, String node) {
-    NodeId to = PartitionName.resolveRunningNode(view, node);
+    NodeId to = PartitionArgument.resolveRunningNode(view, node);
     return new RequestedMembershipChange(
         new PartitionChange.MoveMaster(to), now -> now.master().filter(to::equals).isPresent());
   }
 
   static RequestedMembershipChange add(DirectoryView view, String node) {
     return new RequestedMembershipChange(
-        new PartitionChange.Add(PartitionName.resolveRunningNode(view, node)),
-        MembershipStatus::isComplete);
+        new PartitionChange.Add(PartitionArgument.resolveRunningNode(view, node)),
+        GroupMembershipStatus::isComplete);
   }
 
   static RequestedMembershipChange remove(DirectoryView view, String node) {
     return new RequestedMembershipChange(
-        new PartitionChange.Remove(PartitionName.resolveNode(view, node)),
-        MembershipStatus::isComplete);
+        new PartitionChange.Remove(PartitionArgument.resolveNode(view, node)),
+        GroupMembershipStatus::isComplete);
   }
 
   static RequestedMembershipChange replace(DirectoryView view, String old, String replacement) {
     return new RequestedMembershipChange(
         new PartitionChange.Replace(
-            PartitionName.resolveLostNode(view, old),
-            PartitionName.resolveRunningNode(view, replacement)),
-        MembershipStatus::isComplete);
+            PartitionArgument.resolveLostNode(view, old),
+            PartitionArgument.resolveRunningNode(view, replacement)),
+        GroupMembershipStatus::isComplete);
   }
 }

@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import io.troupe.gateway.client.TroupeAdmin;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.rpc.SuspendExcludingClock;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.config.SettingsSection;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -55,7 +55,7 @@ public final class CliConnection implements AutoCloseable {
     try {
       return await(stage, TIMEOUT_SECONDS);
     } catch (TimeoutException e) {
-      throw new CommandFailure(
+      throw new CommandFailedException(
           NO_ANSWER + "; the request may still take effect, so check before you repeat it", e);
     }
   }
@@ -70,7 +70,7 @@ public final class CliConnection implements AutoCloseable {
         return await(request.get(), ATTEMPT_SECONDS);
       } catch (TimeoutException e) {
         if (waited >= TIMEOUT_SECONDS) {
-          throw new CommandFailure(NO_ANSWER, e);
+          throw new CommandFailedException(NO_ANSWER, e);
         }
       }
     }

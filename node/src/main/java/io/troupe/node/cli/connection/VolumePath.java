@@ -4,7 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 
 /** A directory of a volume on the command line: {@code home} or {@code home:/projects/a}. */
 public record VolumePath(String volume, String path) {
@@ -22,7 +22,8 @@ public record VolumePath(String volume, String path) {
       return troupe.await(troupe.client().openVolume(volume));
     } catch (FsException e) {
       if (e.errno() == Errno.ENOENT && volume.matches(".*[:/].*")) {
-        throw new CommandFailure("no volume " + volume + "; name a directory as VOLUME:/PATH", e);
+        throw new CommandFailedException(
+            "no volume " + volume + "; name a directory as VOLUME:/PATH", e);
       }
       throw e;
     }
@@ -35,12 +36,13 @@ public record VolumePath(String volume, String path) {
       found = troupe.await(opened.stat(path));
     } catch (FsException e) {
       if (e.errno() == Errno.ENOENT) {
-        throw new CommandFailure("volume " + volume + " has no " + path + ": create it first", e);
+        throw new CommandFailedException(
+            "volume " + volume + " has no " + path + ": create it first", e);
       }
       throw e;
     }
     if (!found.isDirectory()) {
-      throw new CommandFailure(this + " is not a directory");
+      throw new CommandFailedException(this + " is not a directory");
     }
     return found.inode();
   }

@@ -1,11 +1,11 @@
 package io.troupe.node.cli.keys;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.node.cli.connection.CommonOptions;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.keys.CaRequestHandler;
 import io.troupe.sharding.security.CaMessageCodec;
 import java.io.IOException;
@@ -35,7 +35,7 @@ import picocli.CommandLine.ParentCommand;
     mixinStandardHelpOptions = true)
 final class ClientKeyCreateCommand implements Callable<Integer> {
   @ParentCommand private @Nullable ClientKeyCommand parent;
-  @Mixin private final CertificateAuthorityOptions caOptions = new CertificateAuthorityOptions();
+  @Mixin private final CaAddressOptions caOptions = new CaAddressOptions();
   @Mixin private final KeyRestrictionOptions limits = new KeyRestrictionOptions();
 
   @Parameters(paramLabel = "NAME", description = "name under which the key is listed and revoked")
@@ -54,19 +54,20 @@ final class ClientKeyCreateCommand implements Callable<Integer> {
             .toAbsolutePath();
     // Check the file first, because issuing the key uses up the name.
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new CommandFailure(file + " already exists; choose another file with --out");
+      throw new CommandFailedException(file + " already exists; choose another file with --out");
     }
     if (!Files.isWritable(file.resolveSibling("."))) {
-      throw new CommandFailure("cannot create " + file + "; choose another file with --out");
+      throw new CommandFailedException(
+          "cannot create " + file + "; choose another file with --out");
     }
     CommonOptions common = ClientKeyCommand.of(parent);
-    Optional<KeyPermissions> grant = limits.grant(() -> caOptions.connect(common));
+    Optional<ClientKeyPermissions> grant = limits.grant(() -> caOptions.connect(common));
     KeyPair pair = TlsCredentials.generateKeyPair();
     Stream<String> fields =
         Stream.concat(
             Stream.of(
                 CaRequestHandler.CREATE, name, CaMessageCodec.encodePublicKey(pair.getPublic())),
-            grant.map(KeyPermissions::words).stream());
+            grant.map(ClientKeyPermissions::words).stream());
     List<String> reply = caOptions.request(common, fields.toArray(String[]::new));
     new TlsKeyFile(file).write(CaMessageCodec.key(pair, reply.getFirst()));
     System.out.printf(

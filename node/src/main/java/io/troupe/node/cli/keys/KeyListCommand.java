@@ -1,6 +1,6 @@
 package io.troupe.node.cli.keys;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.keys.CaRequestHandler;
@@ -24,7 +24,7 @@ final class KeyListCommand implements Callable<Integer> {
   private static final String ROW = "%-36s  %-20s %-10s %s%n";
 
   @ParentCommand private @Nullable KeyManagementCommand parent;
-  @Mixin private final CertificateAuthorityOptions caOptions = new CertificateAuthorityOptions();
+  @Mixin private final CaAddressOptions caOptions = new CaAddressOptions();
 
   @Option(names = "--json", description = "print JSON")
   private boolean json;
@@ -71,7 +71,7 @@ final class KeyListCommand implements Callable<Integer> {
   private static String allows(IssuedKeyRegistry.Entry e) {
     return e.certificateSubject()
         .grant()
-        .map(KeyPermissions::toString)
+        .map(ClientKeyPermissions::toString)
         .orElse("all that a node does");
   }
 }

@@ -1,6 +1,6 @@
 package io.troupe.node.cli.keys;
 
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.FileId;
@@ -8,7 +8,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.VolumePath;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -82,30 +82,32 @@ final class KeyRestrictionOptions {
    * Returns the restriction, or empty for a trusted key. A directory given with {@code --volume}
    * becomes the root of a subtree.
    */
-  Optional<KeyPermissions> grant(Supplier<CliConnection> cluster) throws InterruptedException {
-    Optional<KeyPermissions.Users> idMapping = users();
+  Optional<ClientKeyPermissions> grant(Supplier<CliConnection> cluster)
+      throws InterruptedException {
+    Optional<ClientKeyPermissions.Users> idMapping = users();
     if (isTrusted && (volume != null || rights == Mode.RO || idMapping.isPresent())) {
-      throw new CommandFailure("--trusted cannot be combined with options that restrict the key");
+      throw new CommandFailedException(
+          "--trusted cannot be combined with options that restrict the key");
     }
     if (isTrusted) {
       return Optional.empty();
     }
-    Optional<KeyPermissions.Place> place = Optional.empty();
+    Optional<ClientKeyPermissions.Place> place = Optional.empty();
     if (volume != null || idMapping.isPresent()) {
       try (CliConnection troupe = cluster.get()) {
         place = volume == null ? place : Optional.of(place(troupe, VolumePath.parse(volume)));
         if (idMapping.isPresent() && place.filter(p -> p.root() != FileId.ROOT_INODE).isEmpty()) {
-          recordParentDirectories(troupe, place.map(KeyPermissions.Place::volume));
+          recordParentDirectories(troupe, place.map(ClientKeyPermissions.Place::volume));
         }
       }
     }
-    return Optional.of(new KeyPermissions(rights == Mode.RW, place, idMapping, false));
+    return Optional.of(new ClientKeyPermissions(rights == Mode.RW, place, idMapping, false));
   }
 
-  private Optional<KeyPermissions.Users> users() {
+  private Optional<ClientKeyPermissions.Users> users() {
     if (users == null && !squashesRoot) {
       if (groups != null) {
-        throw new CommandFailure(
+        throw new CommandFailedException(
             "--map-groups requires --map-users or --squash-root, because root can act as any"
                 + " group");
       }
@@ -113,17 +115,17 @@ final class KeyRestrictionOptions {
     }
     UidGidMap uids = users == null ? UidGidMap.WITHOUT_ROOT : users;
     if (squashesRoot && (uids.reaches(0) || uids.find(0).isPresent())) {
-      throw new CommandFailure("--map-users maps root, which conflicts with --squash-root");
+      throw new CommandFailedException("--map-users maps root, which conflicts with --squash-root");
     }
-    return Optional.of(new KeyPermissions.Users(uids, groups == null ? uids : groups));
+    return Optional.of(new ClientKeyPermissions.Users(uids, groups == null ? uids : groups));
   }
 
-  private static KeyPermissions.Place place(CliConnection troupe, VolumePath named)
+  private static ClientKeyPermissions.Place place(CliConnection troupe, VolumePath named)
       throws InterruptedException {
     try (TroupeVolume opened = named.open(troupe)) {
       long root = named.directory(troupe, opened);
       opened.quotas().enclose(root);
-      return KeyPermissions.Place.called(named.toString(), opened.id(), root);
+      return ClientKeyPermissions.Place.called(named.toString(), opened.id(), root);
     }
   }
 

@@ -17,7 +17,7 @@ import picocli.CommandLine.ParentCommand;
     mixinStandardHelpOptions = true)
 public sealed class KeyRevokeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable KeyManagementCommand parent;
-  @Mixin private final CertificateAuthorityOptions caOptions = new CertificateAuthorityOptions();
+  @Mixin private final CaAddressOptions caOptions = new CaAddressOptions();
 
   @Parameters(paramLabel = "NAME", description = "name of a client, or UUID of a node")
   private String name = "";

@@ -3,15 +3,15 @@ package io.troupe.node.cli.keys;
 import com.sun.security.auth.module.UnixSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.access.KeyPermissions;
+import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.node.cli.connection.CommonOptions;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
+import io.troupe.node.keys.LoginConnectionString;
 import io.troupe.node.keys.LoginRequestHandler;
-import io.troupe.node.keys.LoginString;
 import io.troupe.sharding.security.CaMessageCodec;
 import io.troupe.sharding.security.CertificateAuthorityClient;
 import io.troupe.sharding.security.LocalNodeKeyLocator;
@@ -57,7 +57,7 @@ public final class LoginCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    LoginString at = LoginString.decode(loginString);
+    LoginConnectionString at = LoginConnectionString.decode(loginString);
     Config config = CommonOptions.of(parent).load(ConfigFactory.empty());
     Path accessFile = LocalNodeKeyLocator.file(config, at.node()).toAbsolutePath();
     TlsKeyFile file = new TlsKeyFile(out == null ? keyPathFor(accessFile) : out.toAbsolutePath());
@@ -80,7 +80,7 @@ public final class LoginCommand implements Callable<Integer> {
           CertificateAuthorityClient.request(
               at.loginAddress(), at.trust(), clientCertificate, fields.toArray(String[]::new));
     } catch (IOException e) {
-      throw new CommandFailure("cannot log in: " + e.getMessage(), e);
+      throw new CommandFailedException("cannot log in: " + e.getMessage(), e);
     }
     TlsCredentials tlsCredentials = CaMessageCodec.key(pair, reply.getFirst());
     requireReplaceable(file);
@@ -123,11 +123,12 @@ public final class LoginCommand implements Callable<Integer> {
    */
   private static void requireReplaceable(TlsKeyFile file) throws IOException {
     if (!Files.isWritable(file.path().resolveSibling("."))) {
-      throw new CommandFailure("cannot create " + file.path() + "; choose another file with --out");
+      throw new CommandFailedException(
+          "cannot create " + file.path() + "; choose another file with --out");
     }
     if (Files.exists(file.path())
         && !(isLoginKey(file) && file.isOwnedByUserOrRoot(Files.getOwner(Path.of("/proc/self"))))) {
-      throw new CommandFailure(
+      throw new CommandFailedException(
           file.path()
               + " exists and is not one of your login keys; choose another file with --out");
     }
@@ -140,7 +141,7 @@ public final class LoginCommand implements Callable<Integer> {
           || file.read()
               .subject()
               .flatMap(CertificateSubject::grant)
-              .filter(KeyPermissions::isLogin)
+              .filter(ClientKeyPermissions::isLogin)
               .isPresent();
     } catch (IOException e) {
       return false;

@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.security.TlsKeyFile;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.keys.LoginRequestHandler;
 import java.io.ByteArrayOutputStream;
 import java.io.Console;
@@ -70,14 +70,14 @@ final class LoginCredentialOptions {
       char[] typed = console.readPassword("Password of %s: ", subject);
       password = typed == null ? "" : new String(typed);
     } else if (isStdinTerminal()) {
-      throw new CommandFailure(
+      throw new CommandFailedException(
           "cannot hide the password while the output is redirected: remove the redirection,"
               + " or pipe the password in");
     } else {
       password = firstLine(System.in);
     }
     if (password.isEmpty()) {
-      throw new CommandFailure(ifEmpty);
+      throw new CommandFailedException(ifEmpty);
     }
     return password;
   }
@@ -111,13 +111,15 @@ final class LoginCredentialOptions {
       return text(in.readNBytes(MAX_SECRET_BYTES + 1), "token").strip();
     } catch (IOException e) {
       // Omit the file name and the cause: the user may have passed the token itself.
-      throw new CommandFailure("cannot read the file given with --token; use - for standard input");
+      throw new CommandFailedException(
+          "cannot read the file given with --token; use - for standard input");
     }
   }
 
   private static String text(byte[] bytes, String what) {
     if (bytes.length > MAX_SECRET_BYTES) {
-      throw new CommandFailure("a " + what + " can have at most " + MAX_SECRET_BYTES + " bytes");
+      throw new CommandFailedException(
+          "a " + what + " can have at most " + MAX_SECRET_BYTES + " bytes");
     }
     return new String(bytes, StandardCharsets.UTF_8);
   }
@@ -137,7 +139,7 @@ final class LoginCredentialOptions {
     Optional<String> invalid =
         TlsCredentials.validityError(tlsCredentials.certificate(), Instant.now());
     if (invalid.isPresent()) {
-      throw new CommandFailure("the certificate " + file.path() + " " + invalid.get());
+      throw new CommandFailedException("the certificate " + file.path() + " " + invalid.get());
     }
     return Optional.of(tlsCredentials);
   }

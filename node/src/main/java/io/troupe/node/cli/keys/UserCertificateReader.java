@@ -2,7 +2,7 @@ package io.troupe.node.cli.keys;
 
 import io.troupe.actors.security.TlsCredentials;
 import io.troupe.actors.security.TlsKeyFile;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
@@ -51,10 +51,11 @@ final class UserCertificateReader {
     try {
       return text.contains("-----BEGIN ") ? pem(text, password) : pkcs12(bytes, password);
     } catch (UnrecoverableKeyException e) {
-      throw new CommandFailure(
+      throw new CommandFailedException(
           "cannot decrypt " + file + ": the password is wrong, or the cipher is not supported", e);
     } catch (GeneralSecurityException e) {
-      throw new CommandFailure("cannot use the certificate " + file + ": " + e.getMessage(), e);
+      throw new CommandFailedException(
+          "cannot use the certificate " + file + ": " + e.getMessage(), e);
     }
   }
 

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.lsm.tool.Dump;
 import io.troupe.lsm.tool.Entry;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.concurrent.Callable;
@@ -19,7 +19,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true)
 final class LsmDumpCommand implements Callable<Integer> {
   @Mixin
-  private LsmCommand.StoreDirectoryArgument directory = new LsmCommand.StoreDirectoryArgument();
+  private OfflineLsmToolsCommand.StoreDirectoryArgument directory =
+      new OfflineLsmToolsCommand.StoreDirectoryArgument();
 
   @Option(
       names = "--index",
@@ -82,7 +83,7 @@ final class LsmDumpCommand implements Callable<Integer> {
           ? HexFormat.of().parseHex(text.substring(2))
           : text.getBytes(UTF_8);
     } catch (IllegalArgumentException e) {
-      throw new CommandFailure("--prefix " + text + " is not hexadecimal", e);
+      throw new CommandFailedException("--prefix " + text + " is not hexadecimal", e);
     }
   }
 

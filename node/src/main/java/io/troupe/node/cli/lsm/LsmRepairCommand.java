@@ -25,7 +25,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true)
 final class LsmRepairCommand implements Callable<Integer> {
   @Mixin
-  private LsmCommand.StoreDirectoryArgument directory = new LsmCommand.StoreDirectoryArgument();
+  private OfflineLsmToolsCommand.StoreDirectoryArgument directory =
+      new OfflineLsmToolsCommand.StoreDirectoryArgument();
 
   @Option(names = "--dry-run", description = "report what would be done without changing anything")
   private boolean dryRun;
@@ -47,7 +48,7 @@ final class LsmRepairCommand implements Callable<Integer> {
       return 2;
     }
     report.losses().forEach(System.out::println);
-    StoreLossExplainer.explain(report.losses())
+    RepairDataLossExplainer.explain(report.losses())
         .forEach(what -> System.out.println("MEANS   " + what));
     report.notes().forEach(note -> System.out.println("NOTE    " + note));
     report.steps().forEach(step -> System.out.println((dryRun ? "would   " : "did     ") + step));

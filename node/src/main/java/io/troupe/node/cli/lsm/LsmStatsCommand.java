@@ -13,7 +13,8 @@ import picocli.CommandLine.Mixin;
     mixinStandardHelpOptions = true)
 final class LsmStatsCommand implements Callable<Integer> {
   @Mixin
-  private LsmCommand.StoreDirectoryArgument directory = new LsmCommand.StoreDirectoryArgument();
+  private OfflineLsmToolsCommand.StoreDirectoryArgument directory =
+      new OfflineLsmToolsCommand.StoreDirectoryArgument();
 
   @Override
   public Integer call() throws IOException {

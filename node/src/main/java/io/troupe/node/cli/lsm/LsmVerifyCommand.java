@@ -18,7 +18,8 @@ final class LsmVerifyCommand implements Callable<Integer> {
   private static final String OWNER = "owner";
 
   @Mixin
-  private LsmCommand.StoreDirectoryArgument directory = new LsmCommand.StoreDirectoryArgument();
+  private OfflineLsmToolsCommand.StoreDirectoryArgument directory =
+      new OfflineLsmToolsCommand.StoreDirectoryArgument();
 
   @Override
   public Integer call() throws IOException {

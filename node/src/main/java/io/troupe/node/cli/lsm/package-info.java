@@ -1,6 +1,6 @@
 /**
  * The subcommands that inspect and repair a store that no process has open. Start with {@link
- * LsmCommand}.
+ * OfflineLsmToolsCommand}.
  */
 @NullMarked
 package io.troupe.node.cli.lsm;

@@ -2,7 +2,7 @@ package io.troupe.node.cli.output;
 
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.node.config.SpellingNormalizer;
+import io.troupe.node.config.ConfigSpellingNormalizer;
 import java.util.Map;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -35,7 +35,7 @@ public final class ByteSize {
 
   private static long parse(String value) {
     try {
-      return ConfigFactory.parseMap(Map.of("size", SpellingNormalizer.size(value)))
+      return ConfigFactory.parseMap(Map.of("size", ConfigSpellingNormalizer.size(value)))
           .getBytes("size");
     } catch (ConfigException | IllegalArgumentException e) {
       throw invalidSize(value);

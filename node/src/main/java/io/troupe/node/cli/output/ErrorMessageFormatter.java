@@ -30,7 +30,7 @@ public final class ErrorMessageFormatter {
   public static Optional<String> of(Throwable failure) {
     return Optional.ofNullable(
             switch (failure) {
-              case CommandFailure f -> f.getMessage();
+              case CommandFailedException f -> f.getMessage();
               case ConfigurationException f -> f.getMessage();
               case FsException f -> ofFsException(f);
               case CorruptionException f -> ofCorruption(f);

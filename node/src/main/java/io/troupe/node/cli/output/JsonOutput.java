@@ -5,7 +5,7 @@ import com.typesafe.config.ConfigValueFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumeRecord;
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.VolumeFeature;
 import java.util.LinkedHashMap;
@@ -21,15 +21,15 @@ public final class JsonOutput {
   }
 
   /**
-   * Adds a path made by {@link FileNameEncoding#decode}. Strict JSON parsers accept only valid
+   * Adds a path made by {@link FileNameTextEncoding#decode}. Strict JSON parsers accept only valid
    * Unicode, so a path that is not UTF-8 gets replacement characters, and a second field has its
    * exact form.
    */
   public static void putPath(Map<String, Object> object, String key, String path) {
-    String valid = FileNameEncoding.replaceInvalid(path);
+    String valid = FileNameTextEncoding.replaceInvalid(path);
     object.put(key, valid);
     if (!valid.equals(path)) {
-      object.put(key + "Escaped", FileNameEncoding.escape(path));
+      object.put(key + "Escaped", FileNameTextEncoding.escape(path));
     }
   }
 

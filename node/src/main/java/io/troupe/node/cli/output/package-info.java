@@ -1,6 +1,6 @@
 /**
  * The output of subcommands: JSON, sizes, progress lines and error messages. A subcommand reports a
- * failure by throwing {@link CommandFailure}.
+ * failure by throwing {@link CommandFailedException}.
  */
 @NullMarked
 package io.troupe.node.cli.output;

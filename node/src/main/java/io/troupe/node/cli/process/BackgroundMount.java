@@ -3,7 +3,7 @@ package io.troupe.node.cli.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.fuse.libc.Daemonizer;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.FileOutputStream;
@@ -57,7 +57,7 @@ final class BackgroundMount {
     if (status == 1 && !detached) {
       return status; // the child has printed the cause
     }
-    throw new CommandFailure(
+    throw new CommandFailedException(
         "the mount process exited with status %d; run troupe mount in the foreground to see why"
             .formatted(status));
   }

@@ -59,7 +59,7 @@ public final class DoctorCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Config config = CommonOptions.of(parent).load(ConfigFactory.empty());
-    PrerequisiteChecks prerequisiteChecks = new PrerequisiteChecks();
+    HostPrerequisiteChecks prerequisiteChecks = new HostPrerequisiteChecks();
     machine(prerequisiteChecks);
     prerequisiteChecks.sharedMemory(Path.of(config.getString("troupe.stream.directory")));
     prerequisiteChecks.clock();
@@ -79,7 +79,7 @@ public final class DoctorCommand implements Callable<Integer> {
     return prerequisiteChecks.isHealthy() ? 0 : 1;
   }
 
-  private static void machine(PrerequisiteChecks prerequisiteChecks) throws IOException {
+  private static void machine(HostPrerequisiteChecks prerequisiteChecks) throws IOException {
     String user = System.getProperty("user.name");
     prerequisiteChecks.require(
         Runtime.version().feature() >= 25, "Java " + Runtime.version(), "needs 25 or newer");
@@ -102,7 +102,7 @@ public final class DoctorCommand implements Callable<Integer> {
     }
   }
 
-  private static void cluster(PrerequisiteChecks prerequisiteChecks, String node, Config config)
+  private static void cluster(HostPrerequisiteChecks prerequisiteChecks, String node, Config config)
       throws InterruptedException {
     ClusterAddressOptions cluster = new ClusterAddressOptions();
     cluster.node = node;

@@ -1,6 +1,6 @@
 package io.troupe.node.cli.process;
 
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.runtime.NodeRuntime;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -45,7 +45,7 @@ final class ForegroundNode implements AutoCloseable {
   /**
    * Waits until the node should be closed. An interrupt has the same effect as SIGTERM.
    *
-   * @throws CommandFailure with the reason, if the node failed
+   * @throws CommandFailedException with the reason, if the node failed
    */
   void awaitEnd() {
     try {
@@ -54,7 +54,7 @@ final class ForegroundNode implements AutoCloseable {
       // Not restored: the interrupt asks for the orderly stop that follows.
     }
     if (!failure.isEmpty()) {
-      throw new CommandFailure(failure);
+      throw new CommandFailedException(failure);
     }
   }
 

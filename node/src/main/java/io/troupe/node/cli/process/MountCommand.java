@@ -5,18 +5,18 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.fuse.FuseMount;
 import io.troupe.fuse.FuseSettings;
-import io.troupe.fuse.TakeoverOutageResponder;
-import io.troupe.fuse.takeover.HandoverDescriptors;
+import io.troupe.fuse.TakeoverTimeoutErrorResponder;
+import io.troupe.fuse.takeover.HandoverFileDescriptors;
 import io.troupe.fuse.takeover.MountRestartAttempt;
-import io.troupe.fuse.takeover.MountRestartCommand;
+import io.troupe.fuse.takeover.MountRestartCommandLine;
 import io.troupe.fuse.takeover.MountSelfAccessGuard;
-import io.troupe.fuse.takeover.RemountStandby;
+import io.troupe.fuse.takeover.StandbyMountProcess;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ public final class MountCommand implements Callable<Integer> {
   @ParentCommand private CommonOptions.@Nullable Provider parent;
   @Spec private @Nullable CommandSpec spec;
 
-  @Mixin private final ConsistencyOption consistency = new ConsistencyOption();
+  @Mixin private final ReadConsistencyOption consistency = new ReadConsistencyOption();
   @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
 
   @Parameters(index = "0", paramLabel = "VOLUME", description = "name of the volume")
@@ -75,15 +75,15 @@ public final class MountCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     try {
-      if (LegacyRemount.isTrial()) {
+      if (OldReleaseRemounter.isTrial()) {
         trial(loadSettings());
         return 0;
       }
-      Optional<RemountStandby> standby = RemountStandby.ofThisProcess();
+      Optional<StandbyMountProcess> standby = StandbyMountProcess.ofThisProcess();
       if (standby.isPresent()) {
         return standby.get().isSpare() ? runAsSpare(standby.get()) : remount(standby.get());
       }
-      Optional<HandoverDescriptors> inherited = HandoverDescriptors.ofThisProcess();
+      Optional<HandoverFileDescriptors> inherited = HandoverFileDescriptors.ofThisProcess();
       return inherited.isPresent() ? recover(inherited.get()) : mountFirst();
     } finally {
       closed.countDown();
@@ -114,14 +114,14 @@ public final class MountCommand implements Callable<Integer> {
   }
 
   /** Waits as the spare process, without a connection, and takes over after a crash. */
-  private int runAsSpare(RemountStandby spare) throws IOException, InterruptedException {
+  private int runAsSpare(StandbyMountProcess spare) throws IOException, InterruptedException {
     Config config = MountTakeoverSettings.loadSaved(CommonOptions.of(parent));
     Thread.ofPlatform().daemon().name("warm-up").start(() -> warmUp(config));
     if (!spare.awaitCrash()) {
       return 0;
     }
     attempt = Optional.of(MountRestartAttempt.beginningNow());
-    return recover(HandoverDescriptors.ofThisProcess().orElseThrow());
+    return recover(HandoverFileDescriptors.ofThisProcess().orElseThrow());
   }
 
   /** Loads and compiles the code that connects, which is half of a new JVM's takeover. */
@@ -129,13 +129,13 @@ public final class MountCommand implements Callable<Integer> {
     try {
       trial(config);
       LOG.info("pid={} event=spare-process-ready", ProcessHandle.current().pid());
-    } catch (FsException | CommandFailure | InterruptedException e) {
+    } catch (FsException | CommandFailedException | InterruptedException e) {
       LOG.debug("event=warm-up-failed", e); // the takeover reports a cause that persists
     }
   }
 
   /** Does everything that can fail while the old process still serves, and then takes over. */
-  private int remount(RemountStandby standby) throws IOException, InterruptedException {
+  private int remount(StandbyMountProcess standby) throws IOException, InterruptedException {
     TakeoverPhaseLogger phases = new TakeoverPhaseLogger(Optional.empty());
     try {
       Path mountPoint = standby.mountPoint();
@@ -143,14 +143,14 @@ public final class MountCommand implements Callable<Integer> {
       Optional<String> obstacle =
           MountTakeoverSettings.obstacle(new MountSelfAccessGuard(mountPoint), command(), config);
       if (obstacle.isPresent()) {
-        throw new CommandFailure(obstacle.get());
+        throw new CommandFailedException(obstacle.get());
       }
       phases.finished("start");
       try (CliConnection troupe = CliConnection.connect(cluster, config)) {
         phases.finished("connect");
         VolumeFileSystem fs = open(troupe, config);
         var unused = troupe.await(fs.getAttributes(fs.root())).orThrow();
-        MountRestartCommand mountRestartCommand = successor(mountPoint, config);
+        MountRestartCommandLine mountRestartCommand = successor(mountPoint, config);
         phases.finished("open");
         if (!standby.awaitTurn()) {
           return 0;
@@ -160,7 +160,7 @@ public final class MountCommand implements Callable<Integer> {
             takeOver(
                 troupe,
                 fs,
-                HandoverDescriptors.ofThisProcess().orElseThrow(),
+                HandoverFileDescriptors.ofThisProcess().orElseThrow(),
                 config,
                 mountRestartCommand,
                 phases.elapsed());
@@ -176,7 +176,7 @@ public final class MountCommand implements Callable<Integer> {
   }
 
   /** Takes over after a crash. The supervisor repeats this if it fails. */
-  private int recover(HandoverDescriptors inherited) throws IOException, InterruptedException {
+  private int recover(HandoverFileDescriptors inherited) throws IOException, InterruptedException {
     TakeoverPhaseLogger phases = new TakeoverPhaseLogger(attempt);
     if (!inherited.isMounted()) {
       return 0;
@@ -203,7 +203,7 @@ public final class MountCommand implements Callable<Integer> {
       }
       phases.finished("recover");
       return serve(mount, false, Optional.empty());
-    } catch (FsException | CommandFailure e) {
+    } catch (FsException | CommandFailedException e) {
       // The cluster can return and a key can be renewed, but a removed volume is gone.
       if (attempt.isEmpty() || (e instanceof FsException f && f.errno() == Errno.ENOENT)) {
         throw e;
@@ -215,7 +215,7 @@ public final class MountCommand implements Callable<Integer> {
       if (!gateway.isHard()
           && !inherited.channels().isEmpty()
           && attempt.get().sinceCrash().compareTo(gateway.metadataTimeout()) > 0) {
-        TakeoverOutageResponder.failWaitingCalls(inherited);
+        TakeoverTimeoutErrorResponder.failWaitingCalls(inherited);
       }
       return MountRestartAttempt.TEMPORARY_FAILURE;
     }
@@ -224,9 +224,9 @@ public final class MountCommand implements Callable<Integer> {
   private FuseMount takeOver(
       CliConnection troupe,
       VolumeFileSystem fs,
-      HandoverDescriptors inherited,
+      HandoverFileDescriptors inherited,
       Config config,
-      MountRestartCommand mountRestartCommand,
+      MountRestartCommandLine mountRestartCommand,
       Duration sinceCrash)
       throws IOException, InterruptedException {
     try {
@@ -247,7 +247,7 @@ public final class MountCommand implements Callable<Integer> {
     return FuseSettings.parse(config.getConfig("troupe.fuse"), volume);
   }
 
-  private MountRestartCommand successor(Path mountPoint, Config config) throws IOException {
+  private MountRestartCommandLine successor(Path mountPoint, Config config) throws IOException {
     return MountTakeoverSettings.save(
         new MountSelfAccessGuard(mountPoint),
         command(),
@@ -321,7 +321,7 @@ public final class MountCommand implements Callable<Integer> {
   }
 
   /** The supervisor of an earlier version gives up after six attempts, so this process retries. */
-  private CliConnection reconnect(Config config, HandoverDescriptors inherited)
+  private CliConnection reconnect(Config config, HandoverFileDescriptors inherited)
       throws IOException, InterruptedException {
     while (true) {
       try {

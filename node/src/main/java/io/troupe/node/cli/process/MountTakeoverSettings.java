@@ -5,9 +5,9 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import io.troupe.actors.security.TlsKeyFile;
-import io.troupe.fuse.libc.MemoryFile;
+import io.troupe.fuse.libc.MemfdFile;
 import io.troupe.fuse.takeover.MountRestartAttempt;
-import io.troupe.fuse.takeover.MountRestartCommand;
+import io.troupe.fuse.takeover.MountRestartCommandLine;
 import io.troupe.fuse.takeover.MountSelfAccessGuard;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.config.ConfigurationException;
@@ -101,7 +101,7 @@ final class MountTakeoverSettings {
    *
    * @param nodes the value of {@code --node}
    */
-  static MountRestartCommand save(
+  static MountRestartCommandLine save(
       MountSelfAccessGuard mount,
       List<String> command,
       Config config,
@@ -109,14 +109,14 @@ final class MountTakeoverSettings {
       String nodes)
       throws IOException {
     Config saved = withLocalKey(mount, config, nodes);
-    List<MemoryFile> files = new ArrayList<>();
+    List<MemfdFile> files = new ArrayList<>();
     for (String key : List.of(TlsKeyFile.KEY, TlsKeyFile.AUTHORITIES, TlsKeyFile.PASSWORD)) {
       Path path = Path.of(saved.getString(key));
       if (needsCopy(mount, path) && Files.isRegularFile(path)) {
         LOG.warn(
             "file={} event=key-copied hint=\"keep it outside the mount point, or it cannot be renewed\"",
             path);
-        files.add(MemoryFile.of("troupe-key", Files.readAllBytes(path)));
+        files.add(MemfdFile.of("troupe-key", Files.readAllBytes(path)));
         saved = with(saved, key, files.getLast().path().toString());
       }
     }
@@ -124,7 +124,7 @@ final class MountTakeoverSettings {
         files.isEmpty()
             && !saved.getString(LOCAL_NODES).equals(NO_DIRECTORY)
             && configFile.filter(mount::contains).isEmpty();
-    files.add(MemoryFile.of("troupe-settings", overrides(saved).getBytes(StandardCharsets.UTF_8)));
+    files.add(MemfdFile.of("troupe-settings", overrides(saved).getBytes(StandardCharsets.UTF_8)));
     Map<String, String> variables =
         Map.of(
             SETTINGS_VARIABLE,
@@ -133,12 +133,12 @@ final class MountTakeoverSettings {
             Boolean.toString(mayReread),
             "JAVA_HOME",
             System.getProperty("java.home"));
-    return new MountRestartCommand(
+    return new MountRestartCommandLine(
         command, variables, files, START_LIMIT, config.getBoolean("troupe.fuse.spare-process"));
   }
 
   private static boolean needsCopy(MountSelfAccessGuard mount, Path path) {
-    return !path.toString().isEmpty() && (MemoryFile.isDescriptor(path) || mount.contains(path));
+    return !path.toString().isEmpty() && (MemfdFile.isDescriptor(path) || mount.contains(path));
   }
 
   /** Names the key of a local node, if the search for it would enter the mount. */

@@ -3,7 +3,7 @@ package io.troupe.node.cli.process;
 import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.fuse.takeover.RemountProtocol;
 import io.troupe.node.cli.connection.TroupeMountTable;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
 import io.troupe.node.cli.output.JsonOutput;
 import java.io.IOException;
@@ -34,7 +34,7 @@ public final class RemountCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Path mount = directory.toRealPath();
     if (TroupeMountTable.read().at(mount).isEmpty()) {
-      throw new CommandFailure("no Troupe volume is mounted on " + directory);
+      throw new CommandFailedException("no Troupe volume is mounted on " + directory);
     }
     MountProcessId before =
         server(
@@ -46,13 +46,13 @@ public final class RemountCommand implements Callable<Integer> {
       failure =
           RemountProtocol.isSupportedBy(mount)
               ? RemountProtocol.send(mount, before)
-              : LegacyRemount.run(mount, before);
+              : OldReleaseRemounter.run(mount, before);
     } catch (IOException e) {
       failure =
           Optional.of(ErrorMessageFormatter.of(e).orElse(e.toString()) + "; see the mount's log");
     }
     if (failure.isPresent()) {
-      throw new CommandFailure("cannot remount " + directory + ": " + failure.get());
+      throw new CommandFailedException("cannot remount " + directory + ": " + failure.get());
     }
     MountProcessId now = server(mount, "was not taken over (see its log)");
     if (json) {
@@ -67,7 +67,7 @@ public final class RemountCommand implements Callable<Integer> {
     try {
       return MountProcessId.of(mount);
     } catch (IOException e) {
-      throw new CommandFailure(
+      throw new CommandFailedException(
           "the mount on %s %s; unmount it and mount it again".formatted(directory, otherwise), e);
     }
   }

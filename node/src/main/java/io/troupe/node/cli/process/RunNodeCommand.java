@@ -5,7 +5,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.fuse.FuseMount;
 import io.troupe.node.cli.cluster.NodeReplaceCommand;
 import io.troupe.node.cli.connection.CommonOptions;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.keys.JoinToken;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
 public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Provider {
   @ParentCommand private CommonOptions.@Nullable Provider parent;
   @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final ConsistencyOption consistency = new ConsistencyOption();
+  @Mixin private final ReadConsistencyOption consistency = new ReadConsistencyOption();
 
   @Option(
       names = "--roles",
@@ -113,7 +113,7 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
       roles = token.orElseThrow().roles().stream().sorted().toList();
     }
     if (!mounts.isEmpty() && !roles.contains(Role.GATEWAY)) {
-      throw new CommandFailure("--mount requires role gateway");
+      throw new CommandFailedException("--mount requires role gateway");
     }
     Map<String, Object> overrides = new HashMap<>();
     if (host != null) {
@@ -151,7 +151,7 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
           node.runtime().address());
       System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
       systemd.notifyReady("Running");
-      CatchUpReporter.start(node.runtime());
+      CatchUpProgressPrinter.start(node.runtime());
       node.awaitEnd();
     }
     return 0;
@@ -162,7 +162,8 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
     data = data == null ? SingleNodeUpCommand.defaultData() : data;
     StoredClusterJoinInfo joined =
         StoredClusterJoinInfo.read(data)
-            .orElseThrow(() -> new CommandFailure(TokenFileExpander.missing(tokenFile)));
+            .orElseThrow(
+                () -> new CommandFailedException(TokenFileArgumentExpander.missing(tokenFile)));
     seeds.addAll(joined.peers());
     if (roles.isEmpty()) {
       roles = joined.roles().stream().sorted().toList();

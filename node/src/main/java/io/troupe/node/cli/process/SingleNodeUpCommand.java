@@ -30,7 +30,7 @@ import picocli.CommandLine.ParentCommand;
     mixinStandardHelpOptions = true)
 public final class SingleNodeUpCommand implements Callable<Integer> {
   @ParentCommand private CommonOptions.@Nullable Provider parent;
-  @Mixin private final ConsistencyOption consistency = new ConsistencyOption();
+  @Mixin private final ReadConsistencyOption consistency = new ReadConsistencyOption();
 
   @Option(names = "--mount", paramLabel = "DIR", required = true, description = "mount point")
   private Path mount = Path.of("");

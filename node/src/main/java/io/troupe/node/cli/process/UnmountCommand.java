@@ -1,7 +1,7 @@
 package io.troupe.node.cli.process;
 
 import io.troupe.node.cli.connection.TroupeMountTable;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -23,7 +23,8 @@ public final class UnmountCommand implements Callable<Integer> {
     TroupeMountTable.Mount mount =
         TroupeMountTable.read()
             .at(directory.toAbsolutePath().normalize())
-            .orElseThrow(() -> new CommandFailure("no Troupe volume is mounted on " + directory));
+            .orElseThrow(
+                () -> new CommandFailedException("no Troupe volume is mounted on " + directory));
     // Root can use umount(8); other users need the setuid helper of libfuse.
     String[] command =
         "root".equals(System.getProperty("user.name"))
@@ -32,7 +33,7 @@ public final class UnmountCommand implements Callable<Integer> {
     Process p = new ProcessBuilder(command).inheritIO().start();
     if (!p.waitFor(30, TimeUnit.SECONDS)) {
       p.destroyForcibly();
-      throw new CommandFailure(
+      throw new CommandFailedException(
           ("%s of %s took longer than 30 s: the volume is not responding; stop the process"
                   + " that serves it, or detach it with umount -l %s")
               .formatted(command[0], directory, directory));

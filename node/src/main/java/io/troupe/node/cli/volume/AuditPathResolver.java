@@ -3,7 +3,7 @@ package io.troupe.node.cli.volume;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.gateway.fs.VolumeFileSystem;
@@ -65,13 +65,13 @@ final class AuditPathResolver {
   String resolve(AuditEntry.Target target) throws InterruptedException {
     Deque<String> parts = new ArrayDeque<>();
     if (!target.name().equals(Name.NONE)) {
-      parts.push("/" + FileNameEncoding.decode(target.name().bytes()));
+      parts.push("/" + FileNameTextEncoding.decode(target.name().bytes()));
     }
     long at = target.inode();
     for (AuditEntry.Target name = names.get(at);
         name != null && parts.size() < MAX_DEPTH;
         name = names.get(at)) {
-      parts.push("/" + FileNameEncoding.decode(name.name().bytes()));
+      parts.push("/" + FileNameTextEncoding.decode(name.name().bytes()));
       at = name.inode();
     }
     parts.push(at == FileId.ROOT_INODE ? "" : currentPaths.pathOf(at).orElse("#" + at));

@@ -4,7 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.DirectoryEntry;
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.volume.DirectoryPage;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -69,7 +69,7 @@ final class DirectoryTreeWalker {
   }
 
   private void entry(Directory d, DirectoryEntry e) throws InterruptedException {
-    String name = FileNameEncoding.decode(e.name().bytes());
+    String name = FileNameTextEncoding.decode(e.name().bytes());
     String path = (d.path().endsWith("/") ? d.path() : d.path() + "/") + name;
     long inode = e.attributes().inode();
     switch (e.attributes().type()) {
@@ -93,7 +93,7 @@ final class DirectoryTreeWalker {
   }
 
   static FsException failure(String path, Result.Failed<?> f) {
-    String shown = FileNameEncoding.escape(path);
+    String shown = FileNameTextEncoding.escape(path);
     return new FsException(f.errno(), f.detail().isEmpty() ? shown : shown + ": " + f.detail());
   }
 

@@ -1,7 +1,7 @@
 package io.troupe.node.cli.volume;
 
 import io.troupe.node.cli.connection.TroupeMountTable;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -47,7 +47,8 @@ public final class FileInfoCommand implements Callable<Integer> {
     TroupeMountTable.Mount mount =
         TroupeMountTable.read()
             .containing(real)
-            .orElseThrow(() -> new CommandFailure(path + " is not in a mounted Troupe volume"));
+            .orElseThrow(
+                () -> new CommandFailedException(path + " is not in a mounted Troupe volume"));
     UserDefinedFileAttributeView view =
         Files.getFileAttributeView(real, UserDefinedFileAttributeView.class);
     // The value may grow between the size query and the read.
@@ -70,6 +71,6 @@ public final class FileInfoCommand implements Callable<Integer> {
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }
-    throw new CommandFailure("no file below " + below + " has inode " + inode);
+    throw new CommandFailedException("no file below " + below + " has inode " + inode);
   }
 }

@@ -12,7 +12,7 @@ import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.ByteSize;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.node.runtime.ProcessUser;
 import java.util.Locale;
@@ -135,7 +135,7 @@ public final class MakeVolumeCommand implements Callable<Integer> {
         policy = policy.with(durability);
       }
     } catch (IllegalArgumentException e) {
-      throw new CommandFailure(String.valueOf(e.getMessage()), e);
+      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
     int parts = partitions != null ? partitions : config.getInt("troupe.volume.partitions");
     try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
@@ -165,7 +165,7 @@ public final class MakeVolumeCommand implements Callable<Integer> {
       throws InterruptedException {
     try {
       return FaultToleranceSummary.of(volume, troupe.awaitWithRetry(troupe.admin()::status));
-    } catch (FsException | CommandFailure | IllegalStateException e) {
+    } catch (FsException | CommandFailedException | IllegalStateException e) {
       return "The DIR did not report where the replicas are: see troupe status";
     }
   }

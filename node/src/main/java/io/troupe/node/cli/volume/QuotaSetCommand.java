@@ -8,10 +8,10 @@ import io.troupe.actors.quota.Quota;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
-import io.troupe.node.cli.connection.MountedPath;
+import io.troupe.node.cli.connection.PathInMountedVolume;
 import io.troupe.node.cli.connection.VolumePath;
 import io.troupe.node.cli.output.ByteSize;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
 public final class QuotaSetCommand implements Callable<Integer> {
   private static final long LOOKUP_SECONDS = 10;
 
-  @ParentCommand private @Nullable QuotaCommand parent;
+  @ParentCommand private @Nullable QuotaListCommand parent;
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
 
@@ -83,8 +83,8 @@ public final class QuotaSetCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     boolean isLocal = place.matches("\\.{1,2}|\\.{0,2}/.*");
-    Optional<MountedPath> mounted =
-        isLocal ? Optional.of(MountedPath.of(Path.of(place))) : Optional.empty();
+    Optional<PathInMountedVolume> mounted =
+        isLocal ? Optional.of(PathInMountedVolume.of(Path.of(place))) : Optional.empty();
     VolumePath named =
         mounted
             .map(m -> new VolumePath(m.mount().volume(), m.inVolume()))
@@ -102,7 +102,8 @@ public final class QuotaSetCommand implements Callable<Integer> {
     }
     Optional<Account> owner = owner();
     try (CliConnection troupe =
-            CliConnection.connect(cluster(), QuotaCommand.of(parent).load(ConfigFactory.empty()));
+            CliConnection.connect(
+                cluster(), QuotaListCommand.of(parent).load(ConfigFactory.empty()));
         TroupeVolume volume = named.open(troupe)) {
       if (mounted.isPresent()) {
         var unused = mounted.get().verifyAndStat(troupe, volume);
@@ -178,7 +179,7 @@ public final class QuotaSetCommand implements Callable<Integer> {
     String[] fields =
         new String(getent.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split(":", -1);
     if (getent.waitFor() != 0 || fields.length < 3 || !fields[0].equals(name)) {
-      throw new CommandFailure(
+      throw new CommandFailedException(
           "this machine has no "
               + (database.equals("group") ? "group " : "user ")
               + name

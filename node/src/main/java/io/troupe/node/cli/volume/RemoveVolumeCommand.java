@@ -6,7 +6,7 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -51,7 +51,7 @@ public final class RemoveVolumeCommand implements Callable<Integer> {
       if (e.errno() != Errno.ENOTEMPTY) {
         throw e;
       }
-      throw new CommandFailure(
+      throw new CommandFailedException(
           "volume " + name + " is not empty; --force deletes it with all its files", e);
     }
   }

@@ -44,7 +44,8 @@ public final class ScrubCommand implements Callable<Integer> {
         start = troupe.await(v.stat(path));
       }
       VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume));
-      TreeScrubber tree = new TreeScrubber(fs::readDirectory, fs::check, System.out::println);
+      DirectoryTreeScrubber tree =
+          new DirectoryTreeScrubber(fs::readDirectory, fs::check, System.out::println);
       if (start.isDirectory()) {
         tree.scrubDirectory(start.inode(), path);
       } else {

@@ -12,9 +12,9 @@ import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.cli.cluster.FaultToleranceSummary;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
-import io.troupe.node.cli.connection.MountedPath;
+import io.troupe.node.cli.connection.PathInMountedVolume;
 import io.troupe.node.cli.connection.TroupeMountTable;
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
 import java.io.IOException;
@@ -81,14 +81,14 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (copies < 1 || copies > 7) {
-      throw new CommandFailure("the number of replicas must be 1 to 7, not " + copies);
+      throw new CommandFailedException("the number of replicas must be 1 to 7, not " + copies);
     }
 
     Path real = path.toRealPath();
     if (!Files.isDirectory(real) && !Files.isRegularFile(real)) {
-      throw new CommandFailure(path + " is neither a regular file nor a directory");
+      throw new CommandFailedException(path + " is neither a regular file nor a directory");
     }
-    MountedPath mounted = MountedPath.of(path);
+    PathInMountedVolume mounted = PathInMountedVolume.of(path);
     TroupeMountTable.Mount mount = mounted.mount();
     try (CliConnection troupe =
             CliConnection.connect(
@@ -124,7 +124,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
    */
   public static void requireProtocol(DirectoryView view, int needed) {
     if (view.protocol() < needed) {
-      throw new CommandFailure(
+      throw new CommandFailedException(
           ("some nodes run an earlier version of Troupe: %s; upgrade them, or run troupe"
                   + " decommission for those that are permanently lost")
               .formatted(

@@ -159,7 +159,7 @@ class ClusterHealthWarningsTest {
             "node h:3 was decommissioned but is still a member: troupe node replace "
                 + node(3)
                 + " NEW");
-    assertThat(PartitionName.resolveLostNode(view, "h:3")).isEqualTo(node(3));
+    assertThat(PartitionArgument.resolveLostNode(view, "h:3")).isEqualTo(node(3));
   }
 
   @Test

@@ -209,14 +209,15 @@ final class OsdAdminCommandTest {
             0);
     List<ServiceStatus> both = List.of(decommissioned, next);
 
-    assertThat(PartitionName.resolveLeavingOsd(view(both, SET), "h1:2551")).isEqualTo(node(1));
-    assertThat(PartitionName.resolveLeavingOsd(view(both), "h1:2551")).isEqualTo(node(4));
+    assertThat(PartitionArgument.resolveLeavingOsd(view(both, SET), "h1:2551")).isEqualTo(node(1));
+    assertThat(PartitionArgument.resolveLeavingOsd(view(both), "h1:2551")).isEqualTo(node(4));
     assertThat(OsdRemoveCommand.refusalReason(view(both), List.of(), node(4)))
         .hasValueSatisfying(
             t -> assertThat(t).startsWith("the previous OSD at this address is already removed"));
     ServiceStatus stopped = new ServiceStatus(next.record(), false, 0);
     assertThat(
-            PartitionName.resolveLeavingOsd(view(List.of(decommissioned, stopped), SET), "h1:2551"))
+            PartitionArgument.resolveLeavingOsd(
+                view(List.of(decommissioned, stopped), SET), "h1:2551"))
         .isEqualTo(node(4));
   }
 

@@ -3,7 +3,7 @@ package io.troupe.node.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.node.cli.output.CommandFailure;
+import io.troupe.node.cli.output.CommandFailedException;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -30,7 +30,7 @@ final class BackgroundMountTest {
   void explainsAnyOtherExit() {
     for (String child : List.of("exit 0", "exit 137", "echo DETACHED; exit 1")) {
       assertThatThrownBy(() -> start(child))
-          .isInstanceOf(CommandFailure.class)
+          .isInstanceOf(CommandFailedException.class)
           .hasMessageStartingWith("the mount process exited with status ");
     }
   }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.security.TlsKeyFile;
-import io.troupe.fuse.libc.MemoryFile;
-import io.troupe.fuse.takeover.MountRestartCommand;
+import io.troupe.fuse.libc.MemfdFile;
+import io.troupe.fuse.takeover.MountRestartCommandLine;
 import io.troupe.fuse.takeover.MountSelfAccessGuard;
 import io.troupe.node.config.ConfigurationLoader;
 import java.io.IOException;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class MountTakeoverSettingsTest {
   @TempDir Path dir;
-  private final List<MemoryFile> openFiles = new ArrayList<>();
+  private final List<MemfdFile> openFiles = new ArrayList<>();
   private MountSelfAccessGuard mount;
 
   @BeforeEach
@@ -34,7 +34,7 @@ final class MountTakeoverSettingsTest {
 
   @AfterEach
   void closeFiles() {
-    openFiles.forEach(MemoryFile::close);
+    openFiles.forEach(MemfdFile::close);
   }
 
   @Test
@@ -57,12 +57,12 @@ final class MountTakeoverSettingsTest {
   void aKeyInsideTheMountIsCopiedForTheNextProcess() throws IOException {
     Path key = Files.writeString(mount.root().resolve("client.pem"), "the key");
 
-    MountRestartCommand restart = save(key);
+    MountRestartCommandLine restart = save(key);
     Files.delete(key); // the next process cannot reach it
 
     Path copy = savedKey(restart);
     assertThat(Files.readString(copy)).isEqualTo("the key");
-    assertThat(restart.files().stream().map(MemoryFile::path).toList()).contains(copy);
+    assertThat(restart.files().stream().map(MemfdFile::path).toList()).contains(copy);
     assertThat(restart.variables()).containsEntry("TROUPE_MAY_REREAD", "false");
   }
 
@@ -70,7 +70,7 @@ final class MountTakeoverSettingsTest {
   void aKeyOutsideTheMountIsNotCopied() throws IOException {
     Path key = Files.writeString(dir.resolve("client.pem"), "the key");
 
-    MountRestartCommand restart = save(key);
+    MountRestartCommandLine restart = save(key);
 
     assertThat(savedKey(restart)).isEqualTo(key);
     assertThat(restart.variables()).containsEntry("TROUPE_MAY_REREAD", "true");
@@ -78,7 +78,7 @@ final class MountTakeoverSettingsTest {
 
   @Test
   void aRenamedSettingIsSavedUnderTheNameThatOlderReleasesAccept() throws IOException {
-    MountRestartCommand restart = save("troupe.fuse.metadata-write-back", "false");
+    MountRestartCommandLine restart = save("troupe.fuse.metadata-write-back", "false");
 
     assertThat(savedSettings(restart).getObject("troupe.fuse").unwrapped())
         .isEqualTo(Map.of("defer", "false"));
@@ -89,14 +89,14 @@ final class MountTakeoverSettingsTest {
         mount, List.of(launcher.toString(), "mount"), config(Map.of()));
   }
 
-  private MountRestartCommand save(Path key) throws IOException {
+  private MountRestartCommandLine save(Path key) throws IOException {
     return save(TlsKeyFile.KEY, key.toString());
   }
 
-  private MountRestartCommand save(String setting, String value) throws IOException {
+  private MountRestartCommandLine save(String setting, String value) throws IOException {
     String localNodes = dir.resolve("nodes").toString();
     Config config = config(Map.of(setting, value, "troupe.tls.local-nodes", localNodes));
-    MountRestartCommand restart =
+    MountRestartCommandLine restart =
         MountTakeoverSettings.save(mount, List.of("troupe"), config, Optional.empty(), "127.0.0.1");
     openFiles.addAll(restart.files());
     return restart;
@@ -107,11 +107,11 @@ final class MountTakeoverSettingsTest {
   }
 
   /** The key file that the saved settings name. */
-  private static Path savedKey(MountRestartCommand restart) throws IOException {
+  private static Path savedKey(MountRestartCommandLine restart) throws IOException {
     return Path.of(savedSettings(restart).getString(TlsKeyFile.KEY));
   }
 
-  private static Config savedSettings(MountRestartCommand restart) throws IOException {
+  private static Config savedSettings(MountRestartCommandLine restart) throws IOException {
     String settings = Objects.requireNonNull(restart.variables().get("TROUPE_SAVED_SETTINGS"));
     return ConfigFactory.parseString(Files.readString(Path.of(settings)));
   }

@@ -3,7 +3,7 @@ package io.troupe.node.cli.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.audit.AuditEntry;
-import io.troupe.actors.fs.FileNameEncoding;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.gateway.watch.FileChange;
@@ -39,35 +39,35 @@ final class FileNameEscapingTest {
     JsonOutput.putPath(json, "path", auditPath(Name.of(name)));
 
     assertThat(json).isEqualTo(Map.of("path", "/" + name));
-    assertThat(FileNameEncoding.escape(name)).isEqualTo(name);
+    assertThat(FileNameTextEncoding.escape(name)).isEqualTo(name);
   }
 
   @Test
   void aNameStaysOneValueOfALogLine() {
-    assertThat(FileNameEncoding.quote("a\n\"\\")).isEqualTo("\"a\\x0a\\x22\\x5c\"");
-    assertThat(FileNameEncoding.escape(Character.toString(0x85))).isEqualTo("\\xc2\\x85");
+    assertThat(FileNameTextEncoding.quote("a\n\"\\")).isEqualTo("\"a\\x0a\\x22\\x5c\"");
+    assertThat(FileNameTextEncoding.escape(Character.toString(0x85))).isEqualTo("\\xc2\\x85");
   }
 
   @Test
   void watchReplacesATruncatedSequenceByOneCharacter() {
     byte[] bytes = {(byte) 0xc3, (byte) 0xa4, (byte) 0xe2, (byte) 0x82};
-    String path = FileNameEncoding.decode(bytes);
+    String path = FileNameTextEncoding.decode(bytes);
     FileChange change =
         new FileChange(FileChange.Kind.CREATED, path, Optional.empty(), 2, Instant.EPOCH, "c");
 
-    assertThat(FileNameEncoding.encode(path)).isEqualTo(bytes);
+    assertThat(FileNameTextEncoding.encode(path)).isEqualTo(bytes);
     assertThat(change.withValidPaths().path()).isEqualTo(Name.of(bytes).toString());
   }
 
   @Test
   void watchKeepsInvalidBytes() {
-    String path = FileNameEncoding.decode(new byte[] {'x', (byte) 0xff});
+    String path = FileNameTextEncoding.decode(new byte[] {'x', (byte) 0xff});
     FileChange change =
         new FileChange(FileChange.Kind.MOVED, path, Optional.of("a\\b"), 2, Instant.EPOCH, "c");
 
     assertThat(change.withValidPaths().path()).isEqualTo("x\uFFFD");
-    assertThat(new WatchCommand().line(change)).endsWith("/a\\b -> /x\\xff");
-    assertThat(new WatchCommand().json(change))
+    assertThat(new WatchDirectoryCommand().line(change)).endsWith("/a\\b -> /x\\xff");
+    assertThat(new WatchDirectoryCommand().json(change))
         .contains("\"pathEscaped\":\"/x\\\\xff\"")
         .doesNotContain("fromEscaped");
   }

@@ -1,0 +1,324 @@
+package io.troupe.actors.stream;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import java.lang.foreign.MemorySegment;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client's state machine for one connection to an OSD: the handshake, then requests and
+ * replies. The caller supplies the time, and frames go to a {@link FrameSink}. Except for {@link
+ * #submit} and {@link #endReason}, only the client's polling thread may use it.
+ */
+final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
+  /**
+   * HELLO is repeated, since the first ones may precede the setup of the OSD's end of the stream.
+   */
+  static final long HELLO_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private enum Phase {
+    /** There is no stream yet. */
+    SILENT,
+    /** HELLO is repeated until the OSD replies. */
+    GREETING,
+    OPEN
+  }
+
+  /**
+   * Identifies a connection.
+   *
+   * @param client the client's id; the OSD serves only its newest connection
+   * @param number increases with each connection of the client
+   * @param replyStream the stream id on which the client receives
+   * @param address the OSD's address, for messages
+   */
+  record ConnectionIdentity(
+      long client, long number, long connection, int replyStream, String address) {}
+
+  private final ConnectionIdentity identity;
+  private final ObjectStreamSettings settings;
+  private final LongSupplier clock;
+  private final OsdFlowControlWindow window;
+  private final long begunNanos;
+
+  /** Why the connection has ended; null until then. */
+  private volatile @Nullable String endReason;
+
+  private volatile Phase phase = Phase.SILENT;
+
+  /** While the connection is open, only the window sends through this sink. */
+  private @Nullable FrameSink out;
+
+  private MemorySegment greeting = MemorySegment.NULL;
+  private boolean timedOut;
+  private long lastReceivedNanos;
+  private long lastHelloNanos;
+  private long lastPingNanos;
+
+  ObjectStreamClientProtocol(
+      ConnectionIdentity identity, ObjectStreamSettings settings, LongSupplier clock) {
+    long now = clock.getAsLong();
+    this.identity = identity;
+    this.settings = settings;
+    this.clock = clock;
+    this.window = new OsdFlowControlWindow(identity.connection(), settings, now);
+    this.begunNanos = now;
+    this.lastReceivedNanos = now;
+    this.lastPingNanos = now;
+  }
+
+  // ---- any thread
+
+  OsdFlowControlWindow.SubmitResult submit(PendingClientObjectRequest pending, long now) {
+    OsdFlowControlWindow.SubmitResult s = window.submit(pending, now);
+    switch (s) {
+      case UNDER_WAY, QUEUED, RETIRED -> {}
+      case REFUSED ->
+          pending.fail(Errno.EBUSY, "too many requests wait for the OSD at " + identity.address());
+      case ENDED -> pending.fail(Errno.ETIMEDOUT, endReason());
+    }
+    return s;
+  }
+
+  boolean hasEnded() {
+    return endReason != null;
+  }
+
+  String endReason() {
+    return String.valueOf(endReason);
+  }
+
+  boolean isRetired() {
+    return window.isRetired();
+  }
+
+  // ---- the polling thread
+
+  boolean isOpen() {
+    return phase == Phase.OPEN;
+  }
+
+  OsdFlowControlWindow window() {
+    return window;
+  }
+
+  /**
+   * Starts the handshake, once streams exist in both directions.
+   *
+   * @param helloPayload the result of {@link ObjectStreamFrameHeader#greeting}
+   */
+  void begin(FrameSink to, MemorySegment helloPayload, long now) {
+    out = to;
+    greeting = helloPayload;
+    lastHelloNanos = now - HELLO_INTERVAL_NANOS;
+    phase = Phase.GREETING;
+  }
+
+  /** Sends a HELLO, or the queued requests. */
+  void sendPending(long now) {
+    if (phase == Phase.OPEN) {
+      window.pump(now);
+    } else if (phase == Phase.GREETING
+        && out != null
+        && now - lastHelloNanos >= HELLO_INTERVAL_NANOS) {
+      lastHelloNanos = now;
+      // If the stream is not connected yet or is full, the next HELLO retries.
+      FrameSink.SendResult unused =
+          out.trySend(
+              ObjectStreamFrameHeader.hello(
+                  identity.connection(),
+                  identity.client(),
+                  identity.number(),
+                  identity.replyStream(),
+                  greeting),
+              greeting);
+    }
+  }
+
+  /** Records that data has arrived from the OSD. */
+  void onReceived(long now) {
+    lastReceivedNanos = now;
+  }
+
+  /** Fails expired requests, sends pings, and ends a dead or idle connection. */
+  void tick(long now) {
+    for (PendingClientObjectRequest p : window.expire(now)) {
+      p.fail(
+          Errno.ETIMEDOUT,
+          "the OSD at "
+              + identity.address()
+              + (phase == Phase.OPEN ? " did not answer in time" : " cannot be reached"));
+    }
+    if (phase != Phase.OPEN) {
+      if (now - begunNanos > settings.connectTimeout().toNanos()) {
+        timeOut("no answer within " + settings.connectTimeout().toMillis() + " ms");
+      }
+    } else if (now - lastReceivedNanos > settings.silenceTimeout().toNanos()) {
+      timeOut("nothing was received for " + settings.silenceTimeout().toMillis() + " ms");
+    } else if (window.isLost(now)) {
+      timeOut("the OSD has stopped accepting requests");
+    } else if (window.retire(now, settings.keepIdle().toNanos())) {
+      fail("idle timeout");
+    } else if (now - lastPingNanos > settings.pingInterval().toNanos()) {
+      lastPingNanos = now;
+      if (window.trySend(ObjectStreamFrameHeader.ping(identity.connection(), now))
+          == FrameSink.SendResult.GONE) {
+        fail("its stream has ended");
+      }
+    }
+  }
+
+  private void timeOut(String reason) {
+    timedOut |= !hasEnded();
+    fail(reason);
+  }
+
+  /** Whether it has ended because the OSD did not answer. */
+  boolean hasTimedOut() {
+    return timedOut;
+  }
+
+  void fail(String reason) {
+    if (endReason == null) {
+      boolean open = phase == Phase.OPEN;
+      endReason =
+          (open ? "the connection to the OSD at " : "cannot connect to the OSD at ")
+              + identity.address()
+              + (open ? " is lost: " : ": ")
+              + reason;
+    }
+  }
+
+  /** Fails all pending requests and notifies the OSD. No caller's memory is written afterwards. */
+  void close(String reason) {
+    fail(reason);
+    String text = endReason();
+    window.end().forEach(p -> p.fail(Errno.ETIMEDOUT, text));
+    if (out != null && phase == Phase.OPEN) {
+      ObjectStreamFrameHeader bye =
+          ObjectStreamFrameHeader.control(
+              ObjectStreamFrameHeader.Kind.BYE, identity.connection(), 0, 0, MemorySegment.NULL);
+      FrameSink.SendResult unused = out.trySend(bye, MemorySegment.NULL);
+    }
+  }
+
+  // ---- incoming frames
+
+  @Override
+  public Optional<FrameAssembler.PayloadReceiver> begin(
+      ObjectStreamFrameHeader frame, int session) {
+    if (frame.connection() != identity.connection() || hasEnded()) {
+      return Optional.empty();
+    }
+    return switch (frame.kind()) {
+      case WELCOME -> {
+        window.onOsdClock(frame.stamp(), clock.getAsLong());
+        updateWindow(frame);
+        yield Optional.empty();
+      }
+      case PONG -> {
+        window.onOsdClock(frame.stamp(), frame.correlation(), clock.getAsLong());
+        updateWindow(frame);
+        yield Optional.empty();
+      }
+      case REPLY, BATCH_REPLY -> reply(frame);
+      case HELLO, READ, WRITE, REWRITE, SHOW, BATCH, PING, BYE -> Optional.empty();
+    };
+  }
+
+  @Override
+  public void malformed(int session, String reason) {
+    fail("it sent " + reason);
+  }
+
+  /** Applies the window of a WELCOME or PONG; each may change it. */
+  private void updateWindow(ObjectStreamFrameHeader frame) {
+    if (out != null && phase != Phase.SILENT) {
+      phase = Phase.OPEN;
+      window.open(out, frame.length(), frame.offset(), clock.getAsLong());
+    }
+  }
+
+  private Optional<FrameAssembler.PayloadReceiver> reply(ObjectStreamFrameHeader frame) {
+    Optional<PendingClientObjectRequest> pendingRequest = window.find(frame.correlation());
+    if (pendingRequest.isEmpty()) {
+      // The request was abandoned, but its reply frees window space.
+      var unused = window.finish(frame.correlation(), clock.getAsLong());
+      return Optional.empty();
+    }
+    PendingClientObjectRequest p = pendingRequest.get();
+    if (frame.errno() != 0) {
+      return Optional.of(
+          new ReplyReceiver(frame, p, MemorySegment.ofArray(new byte[frame.payloadLength()])));
+    }
+    ReplyReceiver reply = new ReplyReceiver(frame, p, p.destination(frame.payloadLength()));
+    if (frame.payloadLength() != reply.memory().byteSize()) {
+      reply.unusable("its length differs from the requested length");
+      return Optional.empty();
+    }
+    return Optional.of(reply);
+  }
+
+  private final class ReplyReceiver implements FrameAssembler.PayloadReceiver {
+    private final ObjectStreamFrameHeader frame;
+    private final PendingClientObjectRequest pending;
+    private final MemorySegment memory;
+
+    ReplyReceiver(
+        ObjectStreamFrameHeader frame, PendingClientObjectRequest pending, MemorySegment memory) {
+      this.frame = frame;
+      this.pending = pending;
+      this.memory = memory;
+    }
+
+    @Override
+    public MemorySegment memory() {
+      return memory;
+    }
+
+    @Override
+    public boolean isWanted() {
+      return window.find(frame.correlation()).isPresent();
+    }
+
+    @Override
+    public void complete() {
+      if (window.finish(frame.correlation(), clock.getAsLong()).isEmpty()) {
+        return;
+      }
+      if (frame.errno() == 0) {
+        pending
+            .done()
+            .complete(
+                Result.ok(
+                    new ObjectIoResult(
+                        pending.transferred(frame.payloadLength()),
+                        frame.stamp(),
+                        frame.end(),
+                        frame.sequence())));
+      } else {
+        pending.fail(frame.failure(), ObjectStreamFrameHeader.text(memory));
+      }
+    }
+
+    /** Treats a damaged reply as a lost one, so that the caller retries. */
+    @Override
+    public void damaged(String reason) {
+      failed(Errno.ETIMEDOUT, "is damaged: " + reason);
+    }
+
+    @Override
+    public void unusable(String reason) {
+      failed(Errno.EIO, "is unusable: " + reason);
+    }
+
+    private void failed(Errno errno, String detail) {
+      if (window.finish(frame.correlation(), clock.getAsLong()).isPresent()) {
+        pending.fail(errno, "the reply of " + identity.address() + " " + detail);
+      }
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package io.troupe.actors.stream;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** One request of a client, waiting for its reply. */
+final class PendingClientObjectRequest {
+  private final ObjectRequest request;
+
+  /** The caller's buffer: the source of a write or the destination of a read. */
+  private final MemorySegment memory;
+
+  private final Duration timeout;
+  private final CompletableFuture<Result<ObjectIoResult>> done = new CompletableFuture<>();
+
+  /** Guarded by the window that holds this request. */
+  long deadlineNanos;
+
+  PendingClientObjectRequest(ObjectRequest request, MemorySegment memory, Duration timeout) {
+    this.request = request;
+    this.memory = memory;
+    this.timeout = timeout;
+    ObjectStreamFrameHeader.checkRange(
+        request.object(), request.offsetInObject(), request.lengthBytes());
+    if (memory.byteSize() != request.lengthBytes()) {
+      throw new IllegalArgumentException(
+          "a request of " + request.lengthBytes() + " bytes has a buffer of a different size");
+    }
+  }
+
+  ObjectRequest request() {
+    return request;
+  }
+
+  /** Returns the bytes to send to the OSD. */
+  MemorySegment payload() {
+    return switch (request.kind()) {
+      case READ -> MemorySegment.NULL;
+      case WRITE, PUNCH, SHOW -> memory;
+      case BATCH -> SmallIoBatchCodec.payloadOf(memory);
+    };
+  }
+
+  /** Where the payload of a successful reply goes. Only that of a batch varies in length. */
+  MemorySegment destination(long replyBytes) {
+    return switch (request.kind()) {
+      case READ -> memory;
+      case WRITE, PUNCH, SHOW -> MemorySegment.NULL;
+      case BATCH -> memory.asSlice(0, Math.min(replyBytes, memory.byteSize()));
+    };
+  }
+
+  /** The value for {@link ObjectIoResult#bytes}: of a batch, the length of its reply. */
+  int transferred(long replyBytes) {
+    return request.kind() == ObjectRequest.Kind.BATCH ? (int) replyBytes : bytes();
+  }
+
+  long timeoutNanos() {
+    return timeout.toNanos();
+  }
+
+  CompletableFuture<Result<ObjectIoResult>> done() {
+    return done;
+  }
+
+  int bytes() {
+    return request.lengthBytes();
+  }
+
+  void fail(Errno errno, String detail) {
+    done.complete(Result.failed(errno, detail));
+  }
+}

@@ -1,8 +1,0 @@
-package io.troupe.bench.report;
-
-/**
- * One value that a pass has measured.
- *
- * @param name distinguishes the values of a pass; empty if there is only one
- */
-public record Measurement(String name, MeasurementUnit unit, double value) {}

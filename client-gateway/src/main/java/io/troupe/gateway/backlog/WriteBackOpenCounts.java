@@ -1,0 +1,36 @@
+package io.troupe.gateway.backlog;
+
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.SessionEvent;
+import java.util.Collection;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * The write-back queue's interface to the client's record of the opens that the MRC has counted.
+ */
+public interface WriteBackOpenCounts {
+  /** Returns the session that owns the opens. */
+  ActorRef<SessionEvent> session();
+
+  /**
+   * Called before the MRC is asked to count an open. The returned callback receives whether it did.
+   */
+  Consumer<Boolean> beginOpen(long inode);
+
+  /** Completes when the OSDs have the buffered writes of those files, or with EIO. */
+  default CompletionStage<Result<Done>> awaitDataSent(Collection<Long> inodes) {
+    return done();
+  }
+
+  /** Releases a counted open. */
+  void close(long inode);
+
+  /** Sends the pending closes, because the MRC deletes a file faster if it is not open. */
+  void flushCloses(PartitionId partition);
+}

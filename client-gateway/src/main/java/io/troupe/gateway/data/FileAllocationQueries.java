@@ -1,0 +1,108 @@
+package io.troupe.gateway.data;
+
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/** Finds out which ranges of a file are allocated, and whether its OSDs have free space. */
+public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient mrc) {
+  /** The timeout for determining a file's allocated size. */
+  private static final int STAT_TIMEOUT_MILLIS = 500;
+
+  /**
+   * Limits the requests per OSD, each for a few hundred objects, because a listing stats every
+   * file.
+   */
+  private static final int PARTS_PER_STAT = 4;
+
+  /** The amount that a fast disk can write within a few heartbeats. */
+  private static final long AMPLE_BYTES = 1L << 30;
+
+  /**
+   * Whether the file's OSDs have that much free space, according to their last reports to the DIR.
+   */
+  public boolean hasFreeSpace(OpenInode open, long bytes) {
+    List<OsdId> osds = open.content().target().xlocs().first().osds();
+    long each = bytes / osds.size();
+    return osds.stream()
+        .flatMap(osd -> cluster.nodeOf(osd).flatMap(cluster.view()::service).stream())
+        .allMatch(osd -> osd.record().freeBytes() >= each);
+  }
+
+  /**
+   * Returns false if an OSD is known to be offline, or could fill up before it reports that to the
+   * DIR.
+   */
+  public boolean hasAmpleSpace(OsdId osd) {
+    return cluster
+        .nodeOf(osd)
+        .flatMap(cluster.view()::service)
+        .filter(service -> !service.online() || service.record().freeBytes() < AMPLE_BYTES)
+        .isEmpty();
+  }
+
+  /** Finds the next data or hole at or after an offset; ENXIO beyond the end of the file. */
+  public CompletionStage<Result<Long>> seek(OpenInode open, long offset, boolean hole) {
+    long size = open.content().sizeBytes();
+    if (offset < 0 || offset >= size) {
+      return failed(Errno.ENXIO, "offset is outside the file");
+    }
+    SparseFileScanner sparseFileScanner =
+        holes(open.file(), open.content().target().xlocs().first(), size);
+    return (hole ? sparseFileScanner.nextHole(offset) : sparseFileScanner.nextData(offset))
+        .thenApply(
+            found ->
+                found instanceof Result.Failed<Long>(Errno errno, String detail)
+                        && errno != Errno.ENXIO
+                    // An OSD is unreachable. Report everything as data; a read will wait for the
+                    // OSD.
+                    ? Result.ok(hole ? size : offset)
+                    : found);
+  }
+
+  /**
+   * Returns the allocated size of a file, which need not be open; ETIMEDOUT if that takes too long.
+   * The timeout completes the stage outside the gateway actor.
+   */
+  public CompletionStage<Result<Long>> allocatedBytes(FileId file, Attributes attributes) {
+    long size = attributes.sizeBytes();
+    CompletionStage<Result<AttributesAndLayout>> located =
+        mrc.about(file.inode())
+            .read(file.partition(), r -> new VolumeCommand.Describe(file.inode(), r));
+    return located
+        .thenCompose(
+            result -> {
+              if (!(result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d))
+                  || d.xlocs().isEmpty()) {
+                return ok(size);
+              }
+              return holes(file, d.xlocs().get().first(), size).allocatedBytes(PARTS_PER_STAT);
+            })
+        .toCompletableFuture()
+        .completeOnTimeout(
+            Result.failed(Errno.ETIMEDOUT, "an OSD did not reply"),
+            STAT_TIMEOUT_MILLIS,
+            TimeUnit.MILLISECONDS);
+  }
+
+  private SparseFileScanner holes(FileId file, ReplicaLocation replica, long sizeBytes) {
+    return new SparseFileScanner(
+        replica,
+        sizeBytes,
+        (osd, from) -> cluster.askReplica(osd, file, r -> new ReplicaCommand.FindExtents(from, r)));
+  }
+}

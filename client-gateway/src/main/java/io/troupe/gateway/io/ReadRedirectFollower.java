@@ -1,0 +1,156 @@
+package io.troupe.gateway.io;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.stream.ObjectIoResult;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectStreamClient;
+import io.troupe.actors.stream.ReadRedirect;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Performs large reads from a replica set, whose master may redirect the client to another replica.
+ * After any failure at that replica, the master is asked again and returns the data itself.
+ *
+ * @param view supplies the DIR's latest view
+ */
+record ReadRedirectFollower(Supplier<DirectoryView> view, ObjectStreamClient streams) {
+  /**
+   * Applies in the queue and again at the OSD. It suffices for a disk that is not overloaded, and
+   * is short compared with the wait for an unreachable OSD.
+   */
+  private static final Duration REPLICA_TIMEOUT = Duration.ofMillis(300);
+
+  /** Sends a request to the set's master. */
+  @FunctionalInterface
+  interface Master {
+    CompletionStage<Result<ObjectIoResult>> ask(ObjectRequest request, Duration timeout);
+  }
+
+  static boolean appliesTo(ObjectRequest request) {
+    return request.kind() == ObjectRequest.Kind.READ
+        && request.lengthBytes() >= ReadRedirectRequestFields.LEAST_BYTES;
+  }
+
+  /**
+   * Reads into the buffer.
+   *
+   * @param at the endpoint of the set's master
+   */
+  CompletionStage<Result<ObjectIoResult>> read(
+      int set,
+      StreamEndpoint at,
+      ObjectRequest request,
+      MemorySegment memory,
+      Duration timeout,
+      Master master) {
+    long startNanos = System.nanoTime();
+    return master
+        .ask(
+            withReferral(request, ReadRedirectRequestFields.Step.ASKS, localMember(set, at)),
+            timeout)
+        .thenCompose(
+            answer -> {
+              if (!(answer instanceof Result.Failed<ObjectIoResult>(Errno errno, String detail))
+                  || errno != Errno.EREMOTE) {
+                return CompletableFuture.completedFuture(answer);
+              }
+              MasterFallback fallback =
+                  (step, about) -> {
+                    // The timeout applies twice: in the queue, and for the reply.
+                    long remainingNanos = timeout.toNanos() - (System.nanoTime() - startNanos) / 2;
+                    return master.ask(
+                        withReferral(request, step, about),
+                        Duration.ofNanos(Math.max(1, remainingNanos)));
+                  };
+              return ReadRedirect.decode(detail, request.lengthBytes())
+                  .map(to -> follow(set, to, memory, fallback))
+                  .orElseGet(() -> fallback.ask(ReadRedirectRequestFields.Step.MISSED, 0));
+            });
+  }
+
+  /** Asks the master again, within the remaining time. */
+  @FunctionalInterface
+  private interface MasterFallback {
+    CompletionStage<Result<ObjectIoResult>> ask(ReadRedirectRequestFields.Step step, long about);
+  }
+
+  private ObjectRequest withReferral(
+      ObjectRequest request, ReadRedirectRequestFields.Step step, long about) {
+    return request.with(
+        Optional.of(new ReadRedirectRequestFields(step, streams.clientId(), about)));
+  }
+
+  private Optional<StreamEndpoint> endpoint(NodeId member) {
+    return view.get()
+        .service(member)
+        .filter(ServiceStatus::online)
+        .flatMap(s -> s.record().stream());
+  }
+
+  /** Returns the number of a member on this host; 0 if there is none, or if the master is local. */
+  private long localMember(int set, StreamEndpoint master) {
+    if (streams.isOnSameHost(master)) {
+      return 0;
+    }
+    List<NodeId> members = view.get().set(set).map(s -> s.keepers().keepers()).orElse(List.of());
+    return members.stream()
+        .filter(
+            m -> endpoint(m).filter(streams::isOnSameHost).filter(streams::isReachable).isPresent())
+        .mapToLong(ReadRedirectRequestFields::number)
+        .findFirst()
+        .orElse(0);
+  }
+
+  private CompletionStage<Result<ObjectIoResult>> follow(
+      int set, ReadRedirect to, MemorySegment memory, MasterFallback fallback) {
+    long member = ReadRedirectRequestFields.number(to.member());
+    Optional<StreamEndpoint> replicaEndpoint = endpoint(to.member());
+    if (replicaEndpoint.isEmpty()) {
+      return fallback.ask(ReadRedirectRequestFields.Step.MISSED, member);
+    }
+    if (!streams.isReachable(
+        replicaEndpoint.get())) { // do not wait for the connection; a later read can use it
+      return fallback.ask(ReadRedirectRequestFields.Step.MISSED, 0);
+    }
+    return to.fetch(
+            set,
+            (segment, object, offset, into) ->
+                streams
+                    .transfer(
+                        replicaEndpoint.get(),
+                        withReferral(
+                            new ObjectRequest(
+                                ObjectRequest.Kind.READ,
+                                segment,
+                                object,
+                                offset,
+                                (int) into.byteSize(),
+                                0,
+                                0),
+                            ReadRedirectRequestFields.Step.FETCHES,
+                            to.load()),
+                        into,
+                        REPLICA_TIMEOUT)
+                    .thenApply(result -> result instanceof Result.Ok<ObjectIoResult>),
+            memory)
+        .thenCompose(
+            fetchResult ->
+                switch (fetchResult) {
+                  case RIGHT -> CompletableFuture.completedFuture(Result.ok(to.reply()));
+                  case MISSED -> fallback.ask(ReadRedirectRequestFields.Step.MISSED, member);
+                  case WRONG -> fallback.ask(ReadRedirectRequestFields.Step.DOUBTS, member);
+                });
+  }
+}

@@ -1,0 +1,163 @@
+package io.troupe.gateway.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectIoResult;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.gateway.actor.GatewayMailbox;
+import io.troupe.gateway.io.RetryExecutor;
+import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.io.Timer;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** Tests for which OSDs writes are copied, and how the copies are replayed. */
+final class UncommittedWriteReplayerTest {
+  private static final OsdId OSD = new OsdId(new UUID(1, 1));
+  private static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), 9);
+  private static final FileTime TIME = new FileTime(10, 0);
+  private static final int LENGTH = 4096;
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Timer NONE =
+      new Timer() {
+        @Override
+        public long nanos() {
+          return 0;
+        }
+
+        @Override
+        public void after(Duration delay, Runnable action) {
+          throw new IllegalStateException("nobody has to wait");
+        }
+      };
+
+  /** A single write fills more than half of this budget. */
+  private final WriteMemoryBudget memory = new WriteMemoryBudget(LENGTH, TIMEOUT, NONE);
+
+  /** The OSD's replies to replayed writes. */
+  private Function<ObjectRequest, CompletableFuture<Result<ObjectIoResult>>> answers =
+      request -> CompletableFuture.completedFuture(Result.failed(Errno.EIO, "none is there"));
+
+  private final UncommittedWriteReplayer writeReplayer =
+      new UncommittedWriteReplayer(
+          new StripedIo(
+              new ThrottledObjectIo(
+                  (osd, request, bytes, patience) -> answers.apply(request),
+                  new RetryExecutor(NONE, TIMEOUT))),
+          memory,
+          GatewayMailbox.NONE);
+
+  private final OpenInode open = open();
+
+  private static OpenInode open() {
+    return new OpenInode(
+        FILE,
+        new AttributesAndLayout(
+            new Attributes(9, 0100644, 1, 0, 0, 0, 0, 0, TIME, TIME, TIME),
+            Optional.of(
+                new ReplicaLocationList(
+                    1, List.of(new ReplicaLocation(new StripingPolicy(LENGTH, 1), List.of(OSD))))),
+            Optional.empty()),
+        new PostCloseSyncTracker(),
+        new FakeFlushEnvironment(),
+        FlushSafetyRules.ALL);
+  }
+
+  /** Returns whether the write was copied while it was in flight. */
+  private boolean write(long rank) {
+    return write(open, rank);
+  }
+
+  private boolean write(OpenInode open, long rank) {
+    ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, LENGTH, 0, 1);
+    Consumer<Result<ObjectIoResult>> answer =
+        writeReplayer
+            .writeObserver(open)
+            .onSent(OSD, request, MemorySegment.ofArray(new byte[LENGTH]));
+    boolean isCopied = memory.isHalfFull();
+    answer.accept(Result.ok(new ObjectIoResult(LENGTH, 7, 0, rank)));
+    return isCopied;
+  }
+
+  @Test
+  void copiesNoWritesUntilTheOsdSupportsReplay() {
+    assertThat(write(0)).isTrue();
+    assertThat(memory.isHalfFull()).isFalse();
+    assertThat(write(0)).isFalse();
+
+    assertThat(write(5)).isFalse();
+    assertThat(open.hasUncommittedWrites()).isFalse();
+    assertThat(write(6)).isTrue();
+    assertThat(open.hasUncommittedWrites()).isTrue();
+  }
+
+  private static CompletableFuture<Result<ObjectIoResult>> acceptReplay(ObjectRequest request) {
+    long rank = 1000 + request.rewrite().orElseThrow().order();
+    return CompletableFuture.completedFuture(Result.ok(new ObjectIoResult(LENGTH, 8, 0, rank)));
+  }
+
+  @Test
+  void permanentLossDoesNotStopOtherReplays() {
+    for (int i = 1; i <= 200; i++) {
+      write(i);
+    }
+    answers =
+        request ->
+            request.rewrite().orElseThrow().order() == 1
+                ? CompletableFuture.completedFuture(Result.failed(Errno.EEXIST, "it is taken"))
+                : acceptReplay(request);
+
+    assertThat(writeReplayer.replay(open, OSD, 8).toCompletableFuture().join())
+        .isEqualTo(Result.failed(Errno.EEXIST, "it is taken"));
+    assertThat(open.content().uncommitted().replayed()).isEqualTo(199);
+    assertThat(open.content().uncommitted().needsReplay(OSD, 8)).isFalse();
+  }
+
+  @Test
+  void reopenedFileDoesNotWaitForAnEarlierReplay() {
+    write(1);
+    answers = request -> new CompletableFuture<>();
+    var unused = writeReplayer.replay(open, OSD, 8);
+    OpenInode next = open();
+    write(next, 2);
+    answers = UncommittedWriteReplayerTest::acceptReplay;
+
+    assertThat(writeReplayer.replay(next, OSD, 8).toCompletableFuture())
+        .isCompletedWithValue(Result.ok(8L));
+    assertThat(next.content().uncommitted().replayed()).isEqualTo(1);
+  }
+
+  @Test
+  void replayDoesNotThrowAfterTheTimerStops() {
+    answers = request -> new CompletableFuture<>();
+    OpenInode next = open();
+    for (int i = 1; i <= 64; i++) { // the last replays exceed the in-flight limit, and have to wait
+      write(i);
+      write(next, 100 + i);
+    }
+    var unused = writeReplayer.replay(open, OSD, 8);
+
+    assertThatCode(() -> writeReplayer.replay(next, OSD, 8)).doesNotThrowAnyException();
+  }
+}

@@ -1,6 +1,0 @@
-package io.troupe.fuse.ops;
-
-import io.troupe.fuse.transport.FuseRequestHandler;
-
-/** The handler of one FUSE opcode. */
-interface FuseOperation extends FuseRequestHandler {}

@@ -1,6 +1,0 @@
-package io.troupe.lease;
-
-/** The stored state of a Lease entity, in the current or the legacy format. */
-sealed interface PersistedLeaseState permits DurableLeaseState, LegacyDurableLeaseState {
-  DurableLeaseState memory();
-}

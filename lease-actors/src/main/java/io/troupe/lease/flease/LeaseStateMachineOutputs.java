@@ -1,0 +1,17 @@
+package io.troupe.lease.flease;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.lease.LeaseMessage;
+
+/** The outputs of the lease state machine, which calls them synchronously. */
+interface LeaseStateMachineOutputs {
+  void send(NodeId to, LeaseMessage message);
+
+  void emit(LeaseEvent event);
+
+  /**
+   * Returns a random number in [0, bound), used as jitter so that competitors do not keep
+   * colliding.
+   */
+  long random(long bound);
+}

@@ -1,0 +1,237 @@
+package io.troupe.mrc.file;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.PendingTruncate;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.sharding.Entities;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * The steps of a truncate, each idempotent. All OSDs are probed; the Volume commits the new epoch
+ * and size with a pending marker; the OSDs truncate; the Volume clears the marker. While an OSD is
+ * unreachable, busy or changing master, waiting clients get EAGAIN and retry.
+ */
+record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
+  /** No replica has an older epoch, so a truncate with this one is a no-op. */
+  private static final int NO_EPOCH = 0;
+
+  /** Divides the timeout: two steps wait for OSDs, and the reply must come within the total. */
+  private static final int STEPS = 3;
+
+  /** The Volume on this node and the Replicas. A stage fails when no answer comes in time. */
+  interface Peers {
+    <R> CompletionStage<R> askVolume(
+        PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit);
+
+    <R> CompletionStage<R> askReplica(
+        OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit);
+  }
+
+  private record ShardedPeers(Entities entities) implements Peers {
+    @Override
+    public <R> CompletionStage<R> askVolume(
+        PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit) {
+      return entities.askHere(partition, command, limit);
+    }
+
+    @Override
+    public <R> CompletionStage<R> askReplica(
+        OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
+      return entities.ask(osd, file, command, limit);
+    }
+  }
+
+  TruncateCoordinator(FileId file, Entities entities, Duration timeout) {
+    this(file, new ShardedPeers(entities), timeout);
+  }
+
+  /**
+   * Runs a truncate. It has succeeded once the size is committed, even if an OSD cannot truncate
+   * yet. The client must learn that before it times out, also for an earlier attempt whose reply
+   * was lost, perhaps through an OSD failure.
+   */
+  CompletionStage<Result<AttributesAndLayout>> begin(FileCommand.Truncate t) {
+    long holder = t.attempt().holder(); // an exclusive writer keeps its delegation
+    return this.<AttributesAndLayout>askVolume(
+            r ->
+                holder == 0
+                    ? new VolumeCommand.Describe(file.inode(), r)
+                    : new VolumeCommand.Held(holder, new VolumeCommand.Describe(file.inode(), r)))
+        .thenCompose(this::ifAllOsdsReply)
+        .thenCompose(
+            found ->
+                found instanceof Result.Ok<AttributesAndLayout>
+                    ? commitTruncate(t, false)
+                    : t.attempt().again()
+                        ? commitTruncate(t, true)
+                            .thenApply(committed -> isUnknown(committed) ? found : committed)
+                        : CompletableFuture.completedFuture(found))
+        .thenCompose(this::tryFinish);
+  }
+
+  private static boolean isUnknown(Result<AttributesAndLayout> committed) {
+    return committed instanceof Result.Failed<AttributesAndLayout> f && f.errno() == Errno.EAGAIN;
+  }
+
+  private CompletionStage<Result<AttributesAndLayout>> ifAllOsdsReply(
+      Result<AttributesAndLayout> found) {
+    if (!(found instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d))) {
+      return CompletableFuture.completedFuture(found);
+    }
+    return (d.pendingCut().isPresent() ? completePending(d, d.pendingCut().get()) : probe(d))
+        .thenApply(
+            failure -> failure.<Result<AttributesAndLayout>>map(Result.Failed::as).orElse(found));
+  }
+
+  private CompletionStage<Optional<Result.Failed<Done>>> probe(AttributesAndLayout d) {
+    return truncateOsds(d, new PendingTruncate(NO_EPOCH, 0));
+  }
+
+  /**
+   * Repeats a pending truncate and clears it, before a new one inherits its size. The marker may be
+   * stale: an MRC crash can lose its removal, after clients have written and synced beyond that
+   * size. Only a truncate that an OSD refuses is known to be unfinished, and stays pending.
+   */
+  private CompletionStage<Optional<Result.Failed<Done>>> completePending(
+      AttributesAndLayout d, PendingTruncate truncation) {
+    return truncateOsds(d, truncation)
+        .thenCompose(
+            failure -> {
+              if (failure.isEmpty()) {
+                return end(truncation)
+                    .thenApply(
+                        ended ->
+                            ended instanceof Result.Failed<Attributes> f
+                                ? Optional.of(f.<Done>as())
+                                : Optional.empty());
+              }
+              return failure.get().errno() == Errno.EAGAIN
+                  ? CompletableFuture.completedFuture(failure)
+                  : probe(d);
+            });
+  }
+
+  private CompletionStage<Result<Attributes>> end(PendingTruncate truncation) {
+    return askVolume(
+        r -> new VolumeCommand.EndTruncate(file.inode(), truncation.truncateEpoch(), r));
+  }
+
+  private CompletionStage<Result<AttributesAndLayout>> commitTruncate(
+      FileCommand.Truncate t, boolean repeats) {
+    return askVolume(
+        r ->
+            new VolumeCommand.Once(
+                t.attempt(),
+                new VolumeCommand.BeginTruncate(
+                    file.inode(), t.sizeBytes(), t.session(), t.writtenBytes(), r, repeats)));
+  }
+
+  CompletionStage<Result<AttributesAndLayout>> describe() {
+    return askVolume(r -> new VolumeCommand.Describe(file.inode(), r));
+  }
+
+  /** Completes any pending truncate, and then describes the file. */
+  CompletionStage<Result<AttributesAndLayout>> finish() {
+    return describe().thenCompose(this::finishIfPending);
+  }
+
+  /** Like {@link #finish()}, but with no client waiting: a failed truncate just stays pending. */
+  CompletionStage<Result<AttributesAndLayout>> finishInBackground() {
+    return describe().thenCompose(this::tryFinish);
+  }
+
+  private CompletionStage<Result<AttributesAndLayout>> tryFinish(
+      Result<AttributesAndLayout> described) {
+    return finishIfPending(described)
+        .thenApply(
+            truncation ->
+                truncation instanceof Result.Ok<AttributesAndLayout> ? truncation : described);
+  }
+
+  private CompletionStage<Result<AttributesAndLayout>> finishIfPending(
+      Result<AttributesAndLayout> described) {
+    if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
+        && d.pendingCut().isPresent()) {
+      PendingTruncate truncation = d.pendingCut().get();
+      return truncateOsds(d, truncation).thenApply(outcome -> finish(d, truncation, outcome));
+    }
+    return CompletableFuture.completedFuture(described);
+  }
+
+  /** Sends the truncate to all OSDs, and returns the first failure. */
+  private CompletionStage<Optional<Result.Failed<Done>>> truncateOsds(
+      AttributesAndLayout d, PendingTruncate truncation) {
+    List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
+    for (ReplicaLocation replica : d.xlocs().map(ReplicaLocationList::replicas).orElse(List.of())) {
+      for (OsdId osd : replica.osds()) {
+        CompletionStage<Result<Done>> answer =
+            peers.askReplica(
+                osd,
+                file,
+                (ActorRef<Result<Done>> r) ->
+                    new ReplicaCommand.Truncate(
+                        truncation.truncateEpoch(), truncation.sizeBytes(), replica, r),
+                timeout.dividedBy(STEPS));
+        answers.add(
+            answer
+                .exceptionally(
+                    e ->
+                        Result.failed(
+                            Errno.EAGAIN, "OSD " + osd + " of " + file + " is unreachable"))
+                .thenApply(TruncateCoordinator::busyAsRetry)
+                .toCompletableFuture());
+      }
+    }
+    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            all -> {
+              for (CompletableFuture<Result<Done>> a : answers) {
+                if (a.join() instanceof Result.Failed<Done> f) {
+                  return Optional.of(f);
+                }
+              }
+              return Optional.empty();
+            });
+  }
+
+  /** Maps EBUSY to EAGAIN: an OSD that is busy or no longer serves the data has done nothing. */
+  static <T> Result<T> busyAsRetry(Result<T> answer) {
+    return answer instanceof Result.Failed<T>(Errno errno, String detail) && errno == Errno.EBUSY
+        ? Result.failed(Errno.EAGAIN, detail)
+        : answer;
+  }
+
+  /** Clears the pending marker without waiting, since repeating the truncate is harmless. */
+  private Result<AttributesAndLayout> finish(
+      AttributesAndLayout d, PendingTruncate truncation, Optional<Result.Failed<Done>> failure) {
+    if (failure.isPresent()) {
+      return failure.get().as();
+    }
+    var unused = end(truncation);
+    return Result.ok(new AttributesAndLayout(d.attributes(), d.xlocs(), Optional.empty()));
+  }
+
+  <T> CompletionStage<Result<T>> askVolume(Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    CompletionStage<Result<T>> answer = peers.askVolume(file.partition(), command, timeout);
+    return answer.exceptionally(
+        e -> Result.failed(Errno.EIO, "the MRC that serves file " + file + " did not answer"));
+  }
+}

@@ -1,7 +1,0 @@
-package io.troupe.mrc.journal;
-
-import io.troupe.actors.schema.KryoSerializable;
-import io.troupe.lsm.pekko.Essential;
-
-/** The committer's persistent state, which is empty because all its effects are in the records. */
-public record EmptyCommitterState() implements KryoSerializable, Essential {}

@@ -1,0 +1,134 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.AttributeUpdateRules;
+import io.troupe.actors.volume.AttributesAndLayout;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Updates the metadata of a file's data: reported sizes, both phases of a truncate, and its
+ * location.
+ */
+record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
+  Result<Attributes> reportSize(
+      long inode, int epoch, long sizeBytes, Optional<FileTime> mtime, boolean clearPrivileges) {
+    Result<InodeRecord> found = regular(inode, sizeBytes);
+    if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
+      return NamespaceReader.failure(found);
+    }
+    Attributes a = r.attributes();
+    Attributes plain = clearPrivileges ? AttributeUpdateRules.withoutPrivileges(a) : a;
+    if (epoch != a.truncateEpoch() && r.pendingTruncate().isPresent()) {
+      return Result.failed(Errno.EAGAIN, "a truncate is still pending on an OSD");
+    }
+    if (epoch > a.truncateEpoch()) {
+      // The records were rolled back, and the client must learn that this size is not stored.
+      return Result.failed(
+          Errno.EIO,
+          "the size is not stored: a metadata rollback lost truncate number "
+              + epoch
+              + " of inode "
+              + inode);
+    }
+    if (epoch != a.truncateEpoch()) {
+      // A later truncate has superseded this write.
+      if (plain.mode() != a.mode()) {
+        tables.put(r.with(plain));
+      }
+      return Result.ok(plain);
+    }
+    Attributes next = AttributeUpdateRules.afterSizeReport(plain, sizeBytes, mtime, now);
+    resized(r, r.with(next));
+    return Result.ok(next);
+  }
+
+  /**
+   * Starts a truncate. The OSDs truncate to the smaller of this size and any pending one.
+   *
+   * @param writtenBytes how far clients may have written beyond the recorded size. Data beyond both
+   *     was left by a dead client, and is also discarded
+   */
+  Result<AttributesAndLayout> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
+    Result<InodeRecord> found = regular(inode, sizeBytes);
+    if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
+      return NamespaceReader.failure(found);
+    }
+    Attributes a = r.attributes();
+    Optional<Result.Failed<Done>> quotaError = tables.accounts().checkGrowth(a, sizeBytes);
+    if (quotaError.isPresent()) {
+      return quotaError.get().as();
+    }
+    long dataEnd = Math.max(a.sizeBytes(), writtenBytes);
+    long truncateAt =
+        Math.min(Math.min(sizeBytes, dataEnd), r.pendingTruncate().orElse(Long.MAX_VALUE));
+    Attributes truncated =
+        a.withSize(sizeBytes, a.truncateEpoch() + 1).withTimes(a.atime(), now, now);
+    InodeRecord next = r.with(truncated).withPendingTruncate(OptionalLong.of(truncateAt));
+    // The recorded size may lag: a truncate to what was written must still free the preallocation.
+    boolean keepsCharge = sizeBytes > dataEnd && tables.accounts().isCounted(inode);
+    long charged = keepsCharge ? tables.accounts().records().chargedBytes(a) : 0;
+    resized(r, next);
+    if (charged > sizeBytes) {
+      tables.accounts().preallocate(truncated, charged);
+    }
+    return Result.ok(next.describe());
+  }
+
+  Result<Attributes> endTruncate(long inode, int epoch) {
+    Result<InodeRecord> found = NamespaceReader.existing(tables, inode);
+    if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
+      return NamespaceReader.failure(found);
+    }
+    if (r.pendingTruncate().isPresent() && r.attributes().truncateEpoch() == epoch) {
+      tables.putWithoutRecall(r.withPendingTruncate(OptionalLong.empty()));
+    }
+    return Result.ok(r.attributes());
+  }
+
+  Result<Done> relocate(long inode, int view, OsdId from, OsdId to) {
+    Result<InodeRecord> found = NamespaceReader.existing(tables, inode);
+    if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
+      return tables.garbage(inode).filter(x -> x.has(from)).isPresent()
+          ? Result.failed(Errno.EAGAIN, "inode " + inode + " is being deleted")
+          : NamespaceReader.failure(found);
+    }
+    Optional<ReplicaLocationList> before = r.xlocs().filter(x -> x.has(from));
+    if (before.isPresent() && before.get().version() != view) {
+      return Result.failed(Errno.EAGAIN, "inode " + inode + " was migrated concurrently");
+    }
+    before.ifPresent(x -> tables.putWithoutRecall(r.locatedAt(x.moved(from, to))));
+    return NamespaceReader.done();
+  }
+
+  private Result<InodeRecord> regular(long inode, long sizeBytes) {
+    Result<InodeRecord> found = NamespaceReader.existing(tables, inode);
+    if (found instanceof Result.Ok<InodeRecord>(InodeRecord r)) {
+      if (r.isDirectory()) {
+        return Result.failed(Errno.EISDIR);
+      }
+      if (!r.attributes().isRegular() || sizeBytes < 0) {
+        return Result.failed(Errno.EINVAL);
+      }
+      if (sizeBytes > Attributes.MAX_SIZE_BYTES) {
+        return Result.failed(Errno.EFBIG);
+      }
+    }
+    return found;
+  }
+
+  private void resized(InodeRecord before, InodeRecord after) {
+    tables.put(after);
+    tables.footprint().dataChanged(after.attributes().inode());
+    long change = after.attributes().sizeBytes() - before.attributes().sizeBytes();
+    if (change != 0) {
+      tables.put(tables.head().orElseThrow().plusUsage(0, change));
+    }
+  }
+}

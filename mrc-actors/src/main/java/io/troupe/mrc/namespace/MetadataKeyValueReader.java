@@ -1,0 +1,30 @@
+package io.troupe.mrc.namespace;
+
+import java.util.Optional;
+
+/** Records by key, in unsigned byte order. */
+public interface MetadataKeyValueReader {
+  Optional<byte[]> get(MetadataTableId table, byte[] key);
+
+  /** Visits the records from one key (inclusive) to another (exclusive) until the visitor stops. */
+  void scan(MetadataTableId table, byte[] from, byte[] to, Visitor visitor);
+
+  /** Returns a snapshot for several reads, between which commits could otherwise become visible. */
+  default View view() {
+    return new View(this, () -> {});
+  }
+
+  /** A snapshot, which must be closed. */
+  record View(MetadataKeyValueReader records, Runnable end) implements AutoCloseable {
+    @Override
+    public void close() {
+      end.run();
+    }
+  }
+
+  /** Visits one record. It must not modify the arrays. */
+  interface Visitor {
+    /** Returns whether to continue. */
+    boolean visit(byte[] key, byte[] value);
+  }
+}

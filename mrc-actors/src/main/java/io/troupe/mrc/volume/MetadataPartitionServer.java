@@ -1,0 +1,557 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.access.InodePermissions;
+import io.troupe.actors.delegation.WriteBackBatchAck;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.PartitionServerIncarnation;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.FileLocationUpdateAck;
+import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.lsm.StoreException;
+import io.troupe.mrc.delegation.ChangeRecallPolicy;
+import io.troupe.mrc.delegation.DelegationSafetyRule;
+import io.troupe.mrc.delegation.DelegationTable;
+import io.troupe.mrc.journal.BatchSyncPolicy;
+import io.troupe.mrc.namespace.MetadataKeyValueReader;
+import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.ReplyCacheCodec;
+import io.troupe.mrc.placement.DirectoryPlacement;
+import io.troupe.mrc.placement.FilePlacement;
+import io.troupe.mrc.read.CorruptRecordReporter;
+import io.troupe.mrc.read.MetadataReadDispatcher;
+import java.time.Clock;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongPredicate;
+
+/**
+ * Serves one partition on its master: the logic of {@link VolumeEntity}, without the actor. Reads
+ * are answered immediately from the committed records, and changes go to the {@link
+ * MetadataChangeBatcher}. {@link PartitionOpenFileTracker} tracks open files, and {@link
+ * CrossPartitionHandler} deals with other partitions.
+ *
+ * <p>Single-threaded, with no I/O and an injected clock.
+ */
+final class MetadataPartitionServer {
+  private final PartitionId partition;
+  private final NamespaceReader namespace;
+  private final Clock clock;
+  private final PartitionServerIncarnation incarnation;
+  private final PartitionLeadership leadership;
+  private final PartitionOpenFileTracker partitionOpenFileTracker;
+  private final QueuedMetadataChangeFactory changes;
+  private final MetadataChangeBatcher changeBatcher;
+  private final CrossPartitionHandler crossPartitionHandler;
+  private final PartitionDelegationService delegationHandler;
+  private final FileSizeRecovery sizes;
+  private final MetadataWriteBackHandler writeBackRequestHandler;
+  private final ChangeFeedPollHandler watchers;
+  private final CorruptRecordReporter corruptRecordReporter;
+  private final ChangeAuditor changeAuditor = new ChangeAuditor(this::change, this::isInProgress);
+  private final QuotaRebalancer quotaRebalancer;
+  private final MrcQuotaService quotaRequestHandler;
+  private final ParentPointerBackfill parents;
+  private int clusterProtocol;
+
+  /**
+   * Creates a server whose requests wait for recovery.
+   *
+   * @param placement chooses the OSDs of a new file
+   * @param directories chooses the partition of a new directory
+   * @param disk persists the batches
+   */
+  MetadataPartitionServer(
+      PartitionId partition,
+      MrcSettings settings,
+      MetadataKeyValueReader records,
+      FilePlacement placement,
+      DirectoryPlacement directories,
+      PartitionLeadership leadership,
+      Clock clock,
+      PartitionServerIncarnation incarnation,
+      PartitionRuntimeServices context,
+      MetadataChangeBatcher.CommitSink disk) {
+    this(
+        partition,
+        settings,
+        records,
+        placement,
+        directories,
+        leadership,
+        clock,
+        incarnation,
+        context,
+        disk,
+        EnumSet.allOf(DelegationSafetyRule.class),
+        EnumSet.allOf(MultiClientLockArbiter.LockSafetyRule.class));
+  }
+
+  MetadataPartitionServer(
+      PartitionId partition,
+      MrcSettings settings,
+      MetadataKeyValueReader records,
+      FilePlacement placement,
+      DirectoryPlacement directories,
+      PartitionLeadership leadership,
+      Clock clock,
+      PartitionServerIncarnation incarnation,
+      PartitionRuntimeServices context,
+      MetadataChangeBatcher.CommitSink disk,
+      Set<DelegationSafetyRule> rules,
+      Set<MultiClientLockArbiter.LockSafetyRule> lockRules) {
+    this.partition = partition;
+    this.clock = clock;
+    this.namespace = new NamespaceReader(partition, records);
+    this.incarnation = incarnation;
+    this.leadership = leadership;
+    this.corruptRecordReporter = new CorruptRecordReporter(partition);
+    RetryDeduplicator retryDeduplicator = new RetryDeduplicator();
+    this.partitionOpenFileTracker =
+        new PartitionOpenFileTracker(
+            partition,
+            settings,
+            namespace,
+            retryDeduplicator,
+            incarnation,
+            context,
+            clock,
+            this::change,
+            this::answer,
+            lockRules);
+    this.crossPartitionHandler =
+        new CrossPartitionHandler(
+            partition,
+            settings.maxPending(),
+            namespace,
+            directories,
+            context,
+            this::change,
+            this::answer,
+            () -> disk.diskSpace() != DiskSpaceStatus.NONE,
+            changeAuditor,
+            clock);
+    ExplicitMtimeTracker touched = new ExplicitMtimeTracker();
+    this.delegationHandler =
+        new PartitionDelegationService(
+            partition,
+            namespace,
+            context,
+            this::change,
+            () -> batches().inFlightBatch(),
+            touched,
+            this::runGuarded,
+            incarnation,
+            settings.claimTimeout(),
+            rules);
+    this.sizes = delegationHandler.sizes();
+    this.changes =
+        new QueuedMetadataChangeFactory(
+            partitionOpenFileTracker, crossPartitionHandler, touched, sizes);
+    this.quotaRebalancer =
+        new QuotaRebalancer(
+            partition,
+            directories.partitions(),
+            namespace.quotas(),
+            new OrphanQuotaTracker(namespace, clock),
+            context,
+            this::change);
+    // The size of a closed file may still be in the backlog of the mount that holds it.
+    LongPredicate mayGrow =
+        inode ->
+            partitionOpenFileTracker.mayBeInUse(inode, Optional.empty())
+                || delegations().isHeldExclusively(inode);
+    this.quotaRequestHandler =
+        new MrcQuotaService(
+            partition, namespace.quotas(), quotaRebalancer, mayGrow, context, this::change);
+    this.writeBackRequestHandler =
+        new MetadataWriteBackHandler(
+            namespace,
+            directories,
+            delegationHandler,
+            partitionOpenFileTracker,
+            touched,
+            this::change,
+            disk::diskSpace,
+            quotaRequestHandler,
+            clock);
+
+    this.parents =
+        new ParentPointerBackfill(
+            partition, directories.partitions(), namespace, context, this::change);
+    this.watchers = new ChangeFeedPollHandler(context, this::change);
+    this.changeBatcher =
+        new MetadataChangeBatcher(
+            partition,
+            settings,
+            records,
+            placement,
+            directories,
+            leadership,
+            clock,
+            retryDeduplicator,
+            partitionOpenFileTracker,
+            delegationHandler.delegations(),
+            quotaRebalancer,
+            watchers::wake,
+            disk);
+    changeBatcher.whenRecovered(
+        () -> runGuarded(partitionOpenFileTracker::recoverSessions), Optional.empty());
+    changeBatcher.whenRecovered(() -> runGuarded(delegationHandler::begin), Optional.empty());
+    changeBatcher.whenRecovered(() -> runGuarded(quotaRequestHandler::begin), Optional.empty());
+  }
+
+  /** Applies the volume's current policy and the protocol number from the DIR. */
+  void applyPolicy(VolumePolicy policy, int protocol) {
+    boolean isUpgrade = clusterProtocol < protocol;
+    clusterProtocol = protocol;
+    crossPartitionHandler.useProtocol(protocol);
+    policy.durability().ifPresent(changeBatcher::setDurability);
+    quotaRequestHandler.setEnabled(policy.features().contains(VolumeFeature.QUOTAS));
+    changeAuditor.setEnabled(policy.features().contains(VolumeFeature.AUDIT));
+    if (protocol >= ProtocolVersions.GRANTS) {
+      changeBatcher.recordParents(parents::relinked);
+    }
+    if (protocol >= ProtocolVersions.RESILIENCE) {
+      delegations().claims().startRecording();
+    }
+    if (isUpgrade && protocol >= ProtocolVersions.RESILIENCE) {
+      changeBatcher.whenRecovered(() -> runGuarded(parents::enable), Optional.empty());
+    }
+  }
+
+  private boolean isInProgress(RequestAttemptContext attempt) {
+    return crossPartitionHandler.isInProgress(attempt);
+  }
+
+  MetadataChangeBatcher batches() {
+    return changeBatcher;
+  }
+
+  DelegationTable delegations() {
+    return delegationHandler.delegations();
+  }
+
+  PartitionOpenFileTracker opens() {
+    return partitionOpenFileTracker;
+  }
+
+  NamespaceReader namespace() {
+    return namespace;
+  }
+
+  void change(QueuedMetadataChange<?> operation) {
+    changeBatcher.add(operation);
+  }
+
+  /** Runs background work. If a record is unreadable, the rest is left to the next run. */
+  void runGuarded(Runnable action) {
+    try {
+      action.run();
+    } catch (StoreException e) {
+      corruptRecordReporter.report(e);
+    }
+  }
+
+  /** Call about once a second if the volume has other partitions. */
+  void tick() {
+    crossPartitionHandler.tick();
+  }
+
+  // ---- requests
+
+  /** Handles a request. A reply follows eventually, unless another node takes over first. */
+  void handle(VolumeCommand.Asked command) {
+    handle(command, () -> dispatch(command));
+  }
+
+  private void handle(VolumeCommand.Asked command, Runnable answer) {
+    if (!leadership.mayRead()) {
+      refuse(command);
+    } else if (changeBatcher.isRecovered()) {
+      answer(command, answer);
+    } else {
+      changeBatcher.whenRecovered(
+          () -> answerIfStillMaster(command, answer),
+          Optional.of(why -> command.refuse(Errno.EAGAIN, why)));
+    }
+  }
+
+  /** Rechecks mastership, which may have moved while the request waited. */
+  private void answerIfStillMaster(VolumeCommand.Asked command, Runnable answer) {
+    if (leadership.mayRead()) {
+      answer(command, answer);
+    } else {
+      refuse(command);
+    }
+  }
+
+  private void refuse(VolumeCommand.Asked command) {
+    command.refuse(Errno.EAGAIN, "this node is not the master of partition " + partition);
+  }
+
+  private void answer(VolumeCommand.Asked command) {
+    answer(command, () -> dispatch(command));
+  }
+
+  private void answer(VolumeCommand.Asked command, Runnable answer) {
+    try {
+      answer.run();
+    } catch (StoreException e) {
+      String why = corruptRecordReporter.report(e);
+      command.refuse(leadership.requestHandover() ? Errno.EAGAIN : Errno.EIO, why);
+    }
+  }
+
+  private void dispatch(VolumeCommand.Asked command) {
+    switch (command) {
+      case VolumeCommand.Read c -> read(0, c, command);
+      case VolumeCommand.Held c
+          when delegationHandler.delegations().isUnawareOfRestart(c.holder()) ->
+          c.refuse(Errno.EAGAIN, "partition " + partition + " has restarted");
+      case VolumeCommand.Held c -> read(c.holder(), c.read(), command);
+      case VolumeCommand.RenewTerm c -> delegationHandler.renew(c);
+      case VolumeCommand.EndTerm c -> delegationHandler.end(c);
+      case VolumeCommand.Claim c -> writeBackRequestHandler.claim(c);
+      case VolumeCommand.Reserve c -> writeBackRequestHandler.reserve(c);
+      case VolumeCommand.HandOver c -> change(replayBacklog(c, Optional.empty()).synced());
+      case VolumeCommand.Watch c -> watchers.watch(c);
+      case VolumeCommand.Enclose c ->
+          change(
+              QueuedMetadataChange.<Integer>growing(
+                      n -> n.addToSubtree(c.tree(), c.parent(), c.inodes()), c.replyTo()::tell)
+                  .by(ChangeRecallPolicy.ANONYMOUS));
+      case VolumeCommand.CountLinks c ->
+          change(
+              QueuedMetadataChange.<Done>growing(
+                      n -> n.countLinks(c.tree(), c.counts()), c.replyTo()::tell)
+                  .by(ChangeRecallPolicy.ANONYMOUS));
+      case VolumeCommand.SetQuota c -> quotaRequestHandler.set(c);
+      case VolumeCommand.Vouch c
+          when c.preallocates() && clusterProtocol >= ProtocolVersions.RESILIENCE ->
+          quotaRequestHandler.preallocate(c);
+      case VolumeCommand.Vouch c -> quotaRequestHandler.issueVoucher(c);
+      case VolumeCommand.ReturnVoucher c -> quotaRequestHandler.returnVoucher(c);
+      case VolumeCommand.Allow c -> quotaRequestHandler.grantAllowance(c);
+      case VolumeCommand.ReturnAllowances c ->
+          quotaRequestHandler.release(c.holder(), c.upTo(), c.replyTo()::tell);
+      case VolumeCommand.Borrow c -> quotaRebalancer.lend(c);
+      case VolumeCommand.Collect c -> quotaRebalancer.returnUnused(c);
+      case VolumeCommand.Audit c -> changeAuditor.add(c.entry(), c.replyTo()::tell);
+      case VolumeCommand.OfMember c ->
+          c.refuse(Errno.EOPNOTSUPP, "partition " + partition + " is not replicated");
+
+      case VolumeCommand.OpenFile c -> open(c, Optional.empty(), command);
+      case VolumeCommand.OpenFiles c -> openAll(c, Optional.empty());
+      case VolumeCommand.CloseFiles c -> c.replyTo().tell(partitionOpenFileTracker.close(c));
+      case VolumeCommand.RenewSession c -> c.replyTo().tell(partitionOpenFileTracker.renew(c));
+      case VolumeCommand.EndSession c ->
+          c.replyTo().tell(partitionOpenFileTracker.end(c.session()));
+      case VolumeCommand.ClaimLocks c ->
+          partitionOpenFileTracker.locks().claim(c, c.replyTo()::tell);
+      case VolumeCommand.TellLocks c -> partitionOpenFileTracker.reportLocks(c);
+      case VolumeCommand.FindLock c -> partitionOpenFileTracker.locks().find(c);
+      case VolumeCommand.GetIncarnation c ->
+          c.replyTo().tell(Result.ok(incarnation.toldAt(clock.instant())));
+      case VolumeCommand.Reopen c -> {
+        var unused = partitionOpenFileTracker.reopen(c).thenAccept(c.replyTo()::tell);
+      }
+
+      case VolumeCommand.Initialize c ->
+          change(
+              QueuedMetadataChange.growing(n -> n.initialize(c.policy()), c.replyTo()::tell)
+                  .synced());
+      case VolumeCommand.Change c -> change(operation(c, Optional.empty()));
+      case VolumeCommand.Durable(VolumeCommand.Change c) ->
+          change(operation(c, Optional.empty()).synced());
+      case VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable c)
+          when attempt.isForOther(incarnation) ->
+          c.refuse(Errno.EAGAIN, "partition " + partition + " has restarted");
+      case VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable c)
+          when attempt.isOver(clock.instant()) ->
+          c.refuse(Errno.EAGAIN, PartitionOpenFileTracker.CLIENT_TIMED_OUT);
+      case VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable c) ->
+          once(attempt, c);
+      case VolumeCommand.Sync c -> change(QueuedMetadataChange.sync(c.replyTo()::tell));
+
+      case VolumeCommand.Across c -> crossPartitionHandler.receive(c);
+
+      case VolumeCommand.BeginTruncate c -> change(truncate(c).by(ChangeRecallPolicy.ANONYMOUS));
+      case VolumeCommand.EndTruncate c ->
+          change(
+              QueuedMetadataChange.reclaiming(
+                  n -> n.endTruncate(c.inode(), c.truncateEpoch()), c.replyTo()::tell));
+      case VolumeCommand.Relocate c when sizes.isMarked(c.inode()) -> settleSize(c);
+      case VolumeCommand.Relocate c ->
+          // Synced, because the source OSD is about to forget the file.
+          change(
+              QueuedMetadataChange.<Done>reclaiming(
+                      n -> n.relocate(c.inode(), c.view(), c.from(), c.to()),
+                      result ->
+                          c.replyTo()
+                              .tell(
+                                  result.map(
+                                      done ->
+                                          new FileLocationUpdateAck(
+                                              !partitionOpenFileTracker.mayDelete(c.inode())))))
+                  .synced());
+      case VolumeCommand.FindFiles c ->
+          c.replyTo().tell(Result.ok(namespace.filesAt(c.osd(), c.afterInode())));
+      case VolumeCommand.FindLinks c ->
+          c.replyTo()
+              .tell(
+                  Result.ok(
+                      namespace.links(c.firstInode(), c.lastInode(), c.directory(), c.cookie())));
+      case VolumeCommand.FindName c ->
+          c.replyTo().tell(Result.ok(namespace.nameOf(c.inode(), c.directory(), c.cookie())));
+      case VolumeCommand.ReleaseOrphan c -> {
+        // Checked within the batch, since a client may open the file before then.
+        change(
+            QueuedMetadataChange.<Done>reclaiming(
+                n ->
+                    partitionOpenFileTracker.mayDelete(c.inode())
+                        ? n.releaseOrphan(c.inode())
+                        : Result.failed(
+                            Errno.EAGAIN, "a client may have file " + c.inode() + " open"),
+                c.replyTo()::tell));
+      }
+      case VolumeCommand.Destroy c ->
+          throw new IllegalArgumentException(
+              "internal error: only the volume's actor can handle " + c);
+    }
+  }
+
+  /**
+   * Answers a read once no client can still serve older cached state.
+   *
+   * @param original the command as received, for a retry
+   */
+  private void read(long reader, VolumeCommand.Read read, VolumeCommand.Asked original) {
+    if (read instanceof VolumeCommand.ReadDirectory c) {
+      list(reader, c, false);
+    } else if (delegationHandler.admits(reader, read, () -> handle(original))) {
+      if (read instanceof VolumeCommand.Lookup c) {
+        crossPartitionHandler.lookup(c, original);
+      } else if (read instanceof VolumeCommand.Describe c && reader != 0) {
+        boolean isSoleOpener =
+            partitionOpenFileTracker.hasNoOtherOpener(
+                c.inode(), delegationHandler.delegations().session(reader));
+        c.replyTo().tell(namespace.describe(c.inode()).map(d -> d.withNoOtherOpener(isSoleOpener)));
+      } else if (read instanceof VolumeCommand.GetProtection c) {
+        Result<InodePermissions> found = namespace.protection(c.inode(), c.name());
+        c.replyTo().tell(found);
+        if (found instanceof Result.Ok<InodePermissions>(InodePermissions p) && p.lacksParent()) {
+          parents.start();
+        }
+      } else {
+        MetadataReadDispatcher.answer(read, namespace);
+      }
+    }
+  }
+
+  private void list(long reader, VolumeCommand.ReadDirectory c, boolean hasWaited) {
+    Runnable retry = () -> handle(c, () -> list(reader, c, true));
+    if (!delegationHandler
+        .delegations()
+        .blocks(reader, c.inode(), () -> handle(c, () -> list(reader, c, hasWaited)))) {
+      crossPartitionHandler.readDirectory(
+          c,
+          (page, answer) ->
+              delegationHandler.admitListing(reader, c.inode(), page, hasWaited, retry, answer));
+    }
+  }
+
+  private void open(
+      VolumeCommand.OpenFile c,
+      Optional<RequestAttemptContext> attempt,
+      VolumeCommand.Asked original) {
+    long reader = attempt.map(RequestAttemptContext::holder).orElse(0L);
+    if (delegationHandler.admits(
+        reader, new VolumeCommand.Describe(c.inode(), c.replyTo()), () -> handle(original))) {
+      partitionOpenFileTracker.open(c, attempt);
+    }
+  }
+
+  private void openAll(VolumeCommand.OpenFiles c, Optional<OperationId> id) {
+    c.replyTo().tell(partitionOpenFileTracker.openAll(c, id, sizes::isRunning));
+  }
+
+  /** Delays a migration until the size is known, since only the source OSD has the synced end. */
+  private void settleSize(VolumeCommand.Relocate c) {
+    if (!delegations().blocks(ChangeRecallPolicy.ANONYMOUS, List.of(c.inode()), () -> handle(c))) {
+      c.replyTo().tell(FileSizeRecovery.refusal(c.inode()));
+    }
+  }
+
+  private void once(RequestAttemptContext attempt, VolumeCommand.Repeatable command) {
+    switch (command) {
+      case VolumeCommand.Change c -> {
+        if (!crossPartitionHandler.joins(c, attempt)) {
+          QueuedMetadataChange<?> operation = operation(c, Optional.of(attempt));
+          change(BatchSyncPolicy.requiresSync(attempt) ? operation.synced() : operation);
+        }
+      }
+      case VolumeCommand.OpenFile c ->
+          open(c, Optional.of(attempt), new VolumeCommand.Once(attempt, c));
+      case VolumeCommand.OpenFiles c -> openAll(c, Optional.of(attempt.operation()));
+      case VolumeCommand.Durable(VolumeCommand.Change c) ->
+          change(operation(c, Optional.of(attempt)).synced());
+      case VolumeCommand.BeginTruncate c ->
+          change(
+              changeAuditor
+                  .wrap(truncate(c), c, Optional.of(attempt))
+                  .once(attempt, ReplyCacheCodec.DESCRIBED));
+      case VolumeCommand.HandOver c -> {
+        QueuedMetadataChange<WriteBackBatchAck> replay = replayBacklog(c, Optional.of(attempt));
+        change(BatchSyncPolicy.requiresSync(attempt) ? replay.synced() : replay);
+      }
+    }
+  }
+
+  private QueuedMetadataChange<WriteBackBatchAck> replayBacklog(
+      VolumeCommand.HandOver c, Optional<RequestAttemptContext> attempt) {
+    return writeBackRequestHandler.replayBacklog(c, attempt, changeAuditor.auditedClient(attempt));
+  }
+
+  private QueuedMetadataChange<?> operation(
+      VolumeCommand.Change c, Optional<RequestAttemptContext> attempt) {
+    return changeAuditor.wrap(changes.operation(c, attempt), c, attempt);
+  }
+
+  /** Synced before the OSDs truncate, which cannot be undone. */
+  private QueuedMetadataChange<AttributesAndLayout> truncate(VolumeCommand.BeginTruncate c) {
+    partitionOpenFileTracker.entityTakesOver(c.inode());
+    return QueuedMetadataChange.reclaiming(
+            n -> {
+              if (sizes.isRunning(c.inode())) {
+                return FileSizeRecovery.refusal(c.inode());
+              }
+              return c.repeats()
+                  ? Result.failed(Errno.EAGAIN, "no earlier attempt has started the truncate")
+                  : n.beginTruncate(
+                      c.inode(), c.sizeBytes(), partitionOpenFileTracker.writtenBytes(c));
+            },
+            c.replyTo()::tell)
+        .synced();
+  }
+
+  /** Removes the garbage record of a file whose objects all OSDs have deleted. */
+  void reaped(long inode) {
+    change(
+        QueuedMetadataChange.<Done>reclaiming(
+            n -> {
+              n.removeGarbage(inode);
+              return Result.ok(Done.DONE);
+            },
+            result -> {}));
+  }
+}

@@ -1,0 +1,195 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.delegation.ExclusiveDelegationGrant;
+import io.troupe.actors.delegation.ReservedInodeRange;
+import io.troupe.actors.delegation.WriteBackBatchAck;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.delegation.ChangeRecallPolicy;
+import io.troupe.mrc.delegation.DelegationTable;
+import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.WriteBackClientContext;
+import io.troupe.mrc.placement.DirectoryPlacement;
+import java.time.Clock;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The MRC's side of metadata write-back: grants exclusive delegations, reserves inode numbers, and
+ * replays flushed backlogs.
+ */
+final class MetadataWriteBackHandler {
+  /** The OSDs are chosen with the reservation, so the choice ages until the last number is used. */
+  private static final int INODES_PER_RESERVATION = 128;
+
+  private final NamespaceReader namespace;
+  private final DirectoryPlacement directories;
+  private final PartitionDelegationService delegationHandler;
+  private final DelegationTable delegations;
+  private final PartitionOpenFileTracker partitionOpenFileTracker;
+  private final ExplicitMtimeTracker touched;
+  private final Consumer<QueuedMetadataChange<?>> changes;
+  private final Supplier<DiskSpaceStatus> diskSpace;
+  private final Clock clock;
+  private final MrcQuotaService quotaRequestHandler;
+
+  MetadataWriteBackHandler(
+      NamespaceReader namespace,
+      DirectoryPlacement directories,
+      PartitionDelegationService delegationHandler,
+      PartitionOpenFileTracker partitionOpenFileTracker,
+      ExplicitMtimeTracker touched,
+      Consumer<QueuedMetadataChange<?>> changes,
+      Supplier<DiskSpaceStatus> diskSpace,
+      MrcQuotaService quotaRequestHandler,
+      Clock clock) {
+    this.quotaRequestHandler = quotaRequestHandler;
+    this.namespace = namespace;
+    this.directories = directories;
+    this.delegationHandler = delegationHandler;
+    this.delegations = delegationHandler.delegations();
+    this.partitionOpenFileTracker = partitionOpenFileTracker;
+    this.touched = touched;
+    this.changes = changes;
+    this.diskSpace = diskSpace;
+    this.clock = clock;
+  }
+
+  private boolean allowsWriteBack() {
+    return diskSpace.get() == DiskSpaceStatus.THERE && partitionOpenFileTracker.hasCapacity();
+  }
+
+  void claim(VolumeCommand.Claim c) {
+    List<Long> possible =
+        c.inodes().stream()
+            .limit(allowsWriteBack() ? VolumeCommand.MAX_CLAIMED : 0)
+            .filter(inode -> namespace.supportsWriteBack(inode, directories))
+            .toList();
+    List<Attributes> grantedInodes =
+        delegations.claim(c.holder(), c.number(), possible).stream()
+            .map(inode -> namespace.attributes(inode).orThrow())
+            .toList();
+    c.replyTo()
+        .tell(Result.ok(new ExclusiveDelegationGrant(grantedInodes, FileTime.of(clock.instant()))));
+    delegationHandler.saveClaims(); // the holder does not wait for this commit
+  }
+
+  void reserve(VolumeCommand.Reserve c) {
+    if (quotaRequestHandler.isEnabled() && !c.usesAllowances()) {
+      c.refuse(Errno.EOPNOTSUPP, "the volume has quotas, which this client does not support");
+      return;
+    }
+    QueuedMetadataChange<ReservedInodeRange> change =
+        QueuedMetadataChange.growing(n -> reserve(c, n), c.replyTo()::tell);
+    // If a power failure lost the record, the key's new files would be refused.
+    changes.accept(c.grant().isEmpty() ? change : change.synced());
+  }
+
+  private Result<ReservedInodeRange> reserve(VolumeCommand.Reserve c, NamespaceWriter n) {
+    if (!allowsWriteBack()) {
+      return Result.failed(Errno.ENOSPC, "the MRC has too many open files or a full disk");
+    }
+    return c.grant().isEmpty()
+        ? n.reserve(INODES_PER_RESERVATION)
+        : n.reserve(INODES_PER_RESERVATION, c.grant(), c.previous());
+  }
+
+  /**
+   * Returns the change that replays a flushed batch.
+   *
+   * @param auditedClient the client's name, if the volume has an audit log
+   */
+  QueuedMetadataChange<WriteBackBatchAck> replayBacklog(
+      VolumeCommand.HandOver c,
+      Optional<RequestAttemptContext> attempt,
+      Optional<String> auditedClient) {
+    Set<Long> created = new HashSet<>();
+    Set<Long> filesWithVouchers = new HashSet<>();
+    delegations.claims().markAlive(c.holder());
+    return QueuedMetadataChange.<WriteBackBatchAck>reclaimingAndOpening(
+            n -> {
+              created.clear(); // the batch may be rebuilt
+              partitionOpenFileTracker.expectOpens(c.opens());
+              Result<WriteBackBatchAck> taken =
+                  n.replayBacklog(
+                      c, new BatchOwner(c.holder(), created, filesWithVouchers), auditedClient);
+              filesWithVouchers.removeIf(inode -> !n.vouchers().exist(inode));
+              return taken;
+            },
+            (result, recalled) -> {
+              if (result instanceof Result.Ok<WriteBackBatchAck>) {
+                partitionOpenFileTracker.backlogCommitted(
+                    c, attempt.map(RequestAttemptContext::operation), created);
+                filesWithVouchers.forEach(quotaRequestHandler::trackVoucher);
+              }
+              c.replyTo()
+                  .tell(
+                      result instanceof Result.Failed<WriteBackBatchAck> f
+                              && f.errno() != Errno.ESTALE
+                          ? Result.failed(
+                              Errno.EAGAIN, f.detail()) // the holder can only resend the changes
+                          : result.map(
+                              t ->
+                                  new WriteBackBatchAck(
+                                      t.upTo(),
+                                      t.conflicts(),
+                                      allowsWriteBack(),
+                                      t.refusedFrom())));
+            })
+        .by(new ChangeRecallPolicy(c.holder(), ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE))
+        .grantingExclusive(taken -> List.copyOf(created));
+  }
+
+  /** The holder of one batch. Collects the inodes that the batch creates or issues vouchers for. */
+  private final class BatchOwner implements WriteBackClientContext {
+    private final long holder;
+    private final Set<Long> created;
+    private final Set<Long> filesWithVouchers;
+
+    BatchOwner(long holder, Set<Long> created, Set<Long> filesWithVouchers) {
+      this.holder = holder;
+      this.created = created;
+      this.filesWithVouchers = filesWithVouchers;
+    }
+
+    @Override
+    public boolean isEvicted() {
+      return delegations.claims().refuses(holder);
+    }
+
+    @Override
+    public boolean hasClaim(long inode) {
+      return delegations.claims().has(holder, inode)
+          || delegations.isExclusiveHolder(holder, inode);
+    }
+
+    @Override
+    public void evict() {
+      delegations.claims().evict(holder);
+      delegationHandler.scheduleTick();
+    }
+
+    @Override
+    public void applied(BufferedMetadataChange change) {
+      if (change instanceof BufferedMetadataChange.Make c) {
+        created.add(c.inode());
+        delegations.claims().created(holder, c.inode());
+      } else if (change instanceof BufferedMetadataChange.Vouch c) {
+        filesWithVouchers.add(c.writer().inode());
+      } else if (change instanceof BufferedMetadataChange.SetAttributes c
+          && c.change().mtime().isPresent()) {
+        touched.add(c.inode(), c.at());
+      }
+    }
+  }
+}

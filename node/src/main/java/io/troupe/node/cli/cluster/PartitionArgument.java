@@ -1,0 +1,139 @@
+package io.troupe.node.cli.cluster;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.id.NodeId;
+import io.troupe.node.cli.output.CommandFailedException;
+import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/**
+ * A partition on the command line: {@code VOLUME/NUMBER}, or {@code VOLUME} for the first
+ * partition. When a node is replaced, {@code VOLUME} means all of the volume's partitions on that
+ * node.
+ */
+record PartitionArgument(String volume, int number, boolean isNumbered) {
+  PartitionArgument(String volume, int number) {
+    this(volume, number, true);
+  }
+
+  PartitionArgument(String volume) {
+    this(volume, 0, false);
+  }
+
+  static final class Converter implements ITypeConverter<PartitionArgument> {
+    @Override
+    public PartitionArgument convert(String text) {
+      int slash = text.indexOf('/');
+      try {
+        return slash < 0
+            ? new PartitionArgument(text)
+            : new PartitionArgument(
+                text.substring(0, slash), Integer.parseInt(text.substring(slash + 1)));
+      } catch (NumberFormatException e) {
+        throw new TypeConversionException("expected VOLUME or VOLUME/NUMBER, not " + text);
+      }
+    }
+  }
+
+  /**
+   * Resolves a node by UUID, UUID prefix or address.
+   *
+   * @throws CommandFailedException unless exactly one node matches
+   */
+  static NodeId resolveNode(DirectoryView view, String text) {
+    return requireUnique(text, candidates(view, text));
+  }
+
+  /**
+   * Resolves a node, preferring an online one, because a lost node may have had the same address.
+   */
+  static NodeId resolveRunningNode(DirectoryView view, String text) {
+    return preferred(view, text, ServiceStatus::online);
+  }
+
+  /**
+   * Resolves a node, preferring an offline one, because its replacement may have the same address.
+   */
+  static NodeId resolveLostNode(DirectoryView view, String text) {
+    return preferred(view, text, s -> !s.online());
+  }
+
+  /**
+   * Resolves an OSD to remove. Prefers a decommissioned OSD that is still in replica sets to the
+   * node now at its address, so that a repeated command refers to the same OSD.
+   */
+  static NodeId resolveLeavingOsd(DirectoryView view, String text) {
+    List<ServiceStatus> left =
+        allMatches(view, text).stream()
+            .filter(s -> s.record().isGivenUp() && !view.setsOf(s.record().node()).isEmpty())
+            .toList();
+    return left.isEmpty() || candidates(view, text).stream().anyMatch(s -> !s.online())
+        ? resolveLostNode(view, text)
+        : requireUnique(text, left);
+  }
+
+  /**
+   * Resolves a lost node that may already be decommissioned and whose replacement may have its
+   * address. Among several offline nodes, prefers the one that is still in a group.
+   */
+  static NodeId resolveReplacedNode(DirectoryView view, String text) {
+    List<ServiceStatus> all = allMatches(view, text);
+    List<ServiceStatus> offline = all.stream().filter(s -> !s.online()).toList();
+    List<ReplicationGroupCatalogEntry> groups = ReplicationGroupCatalogEntry.all(view);
+    List<ServiceStatus> pending =
+        offline.stream()
+            .filter(
+                s ->
+                    !s.record().isGivenUp()
+                        || groups.stream()
+                            .anyMatch(g -> g.record().keepers().contains(s.record().node())))
+            .toList();
+    return requireUnique(
+        text,
+        Stream.of(pending, offline).filter(found -> !found.isEmpty()).findFirst().orElse(all));
+  }
+
+  private static NodeId preferred(
+      DirectoryView view, String text, Predicate<ServiceStatus> preferred) {
+    List<ServiceStatus> all = candidates(view, text);
+    List<ServiceStatus> better = all.stream().filter(preferred).toList();
+    return requireUnique(text, better.isEmpty() ? all : better);
+  }
+
+  /**
+   * Returns the matching nodes. Decommissioned nodes, which may still be members, are returned only
+   * if no other node matches.
+   */
+  private static List<ServiceStatus> candidates(DirectoryView view, String text) {
+    List<ServiceStatus> all = allMatches(view, text);
+    List<ServiceStatus> active = all.stream().filter(s -> !s.record().isGivenUp()).toList();
+    return active.isEmpty() ? all : active;
+  }
+
+  private static List<ServiceStatus> allMatches(DirectoryView view, String text) {
+    return view.services().stream()
+        .filter(
+            s -> s.record().node().toString().startsWith(text) || s.record().address().equals(text))
+        .toList();
+  }
+
+  private static NodeId requireUnique(String text, List<ServiceStatus> found) {
+    if (found.size() != 1) {
+      throw new CommandFailedException(
+          found.isEmpty()
+              ? "no node matches " + text + "; troupe status lists them"
+              : "several nodes match " + text + ": specify the UUID, which troupe status shows");
+    }
+    return found.getFirst().record().node();
+  }
+
+  @Override
+  public String toString() {
+    return volume + "/" + number;
+  }
+}

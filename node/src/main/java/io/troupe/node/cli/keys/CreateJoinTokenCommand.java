@@ -1,0 +1,80 @@
+package io.troupe.node.cli.keys;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.node.cli.connection.CommonOptions;
+import io.troupe.node.keys.CaRequestHandler;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code troupe invite}. */
+@Command(
+    name = "invite",
+    description =
+        "Print a single-use token with which a node joins a secured cluster (troupe node"
+            + " --join TOKEN), or the login string for users (troupe login STRING).",
+    mixinStandardHelpOptions = true)
+public final class CreateJoinTokenCommand implements Callable<Integer> {
+  @ParentCommand private CommonOptions.@Nullable Provider parent;
+  @Spec private CommandSpec spec = CommandSpec.create();
+  @Mixin private final CaAddressOptions caOptions = new CaAddressOptions();
+
+  @Option(
+      names = "--roles",
+      paramLabel = "ROLE",
+      split = " *, *",
+      splitSynopsisLabel = ",",
+      description = "roles of the new node: ${COMPLETION-CANDIDATES}")
+  private List<Role> roles = List.of();
+
+  @Option(
+      names = "--minutes",
+      paramLabel = "N",
+      description = "minutes until the token expires, at most 1440 (default: ${DEFAULT-VALUE})")
+  private int minutes = 30;
+
+  @Option(
+      names = "--users",
+      description =
+          "print the login string, which is the same for all users, does not expire and is"
+              + " not secret")
+  private boolean isForUsers;
+
+  @Override
+  public Integer call() throws IOException {
+    if (isForUsers == !roles.isEmpty()) {
+      throw new ParameterException(spec.commandLine(), "specify either --roles or --users");
+    }
+    if (isForUsers) {
+      if (spec.commandLine().getParseResult().hasMatchedOption("--minutes")) {
+        throw new ParameterException(
+            spec.commandLine(),
+            "--minutes cannot be combined with --users: the login string does not expire");
+      }
+      System.out.println(
+          caOptions.request(CommonOptions.of(parent), CaRequestHandler.INVITE_USERS).getFirst());
+      return 0;
+    }
+    String seconds = Long.toString(Duration.ofMinutes(minutes).toSeconds());
+    System.out.println(
+        caOptions
+            .request(
+                CommonOptions.of(parent),
+                CaRequestHandler.INVITE,
+                CertificateSubject.kind(Set.copyOf(roles)),
+                seconds)
+            .getFirst());
+    return 0;
+  }
+}

@@ -1,0 +1,497 @@
+package io.troupe.osd.replica;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.replica.ReplicaObjectSummary;
+import io.troupe.actors.stream.AppendOffsetAllocator;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
+import io.troupe.osd.migration.MigrationSafetyRules;
+import io.troupe.osd.store.FileDataHandle;
+import io.troupe.osd.store.FileSpaceUsageScan;
+import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.ObjectReadPlan;
+import io.troupe.osd.store.ObjectStoreException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Orders the requests for one file on one OSD. {@link ReplicaWriteHandler} executes writes, {@link
+ * ReplicaCommitScheduler} makes them durable, {@link ReplicaMigrationHandler} migrates the data,
+ * and {@link FileDataHandle} locates it. The core has no thread, clock or actor: slow work goes to
+ * {@link ReplicaEffects} and completes with a callback.
+ *
+ * <p>Requests run in arrival order. A write waits for earlier reads and blocks later requests, so
+ * no request sees a partial write. At most one commit is in flight. Reads and writes run during a
+ * sync; a truncate or delete waits for the sync and blocks all other requests. Truncated or deleted
+ * objects are purged in steps between other requests; writes wait for a step, but reads do not.
+ */
+final class PerFileRequestScheduler {
+  /** The effects that the core requests. No method calls back into the core before it returns. */
+  interface ReplicaEffects {
+    /**
+     * Redirects the reader to another replica of the range, if possible.
+     *
+     * @return false if the range must be read locally
+     */
+    default boolean tryRedirect(
+        ObjectReadPlan range, ReadRedirectRequestFields reader, ObjectResponder answer) {
+      return false;
+    }
+
+    /** Reads and replies asynchronously; {@link #readDone} follows. */
+    void read(ObjectReadPlan range, ObjectResponder answer);
+
+    /** Calls {@link #commitDone} when the commit completes. */
+    void watchCommit(CompletionStage<Void> commit);
+
+    /** Schedules {@link #onTimer}, replacing any earlier timer. */
+    void wakeAfter(Duration delay);
+
+    /** Calls {@link #resume} after other pending work has run. */
+    void scheduleResume();
+
+    /** Reports that the core has failed and accepts no more requests; {@link #stop} must follow. */
+    void failed(Throwable why);
+
+    /** Reports that the core stops with unsynced data, because there is no space. */
+    void unsyncedDataDropped(int objects);
+  }
+
+  private final FileDataHandle objects;
+  private final OsdSettings settings;
+  private final ReplicaEffects effects;
+  private final MigrationTransport migrationTransport;
+  private final ReplicaMigrationHandler replicaMigrationHandler;
+  private final ReplicaRequestQueue replicaRequestQueue = new ReplicaRequestQueue();
+  private final ReplicaWriteHandler replicaWriteHandler;
+  private final ReplicaCommitScheduler replicaCommitScheduler;
+  private Optional<FileSpaceUsageScan> usageScan = Optional.empty();
+  private final List<ReplicaRequest.Describe> describing = new ArrayList<>();
+
+  /** Creates a core that cannot migrate. */
+  PerFileRequestScheduler(FileDataHandle objects, OsdSettings settings, ReplicaEffects effects) {
+    this(objects, settings, effects, EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class));
+  }
+
+  PerFileRequestScheduler(
+      FileDataHandle objects,
+      OsdSettings settings,
+      ReplicaEffects effects,
+      Set<WriteSequenceTracker.ReplaySafetyRule> ranksRules) {
+    this(objects, settings, effects, ranksRules, MigrationTransport.NONE, MigrationSafetyRules.ALL);
+  }
+
+  PerFileRequestScheduler(
+      FileDataHandle objects,
+      OsdSettings settings,
+      ReplicaEffects effects,
+      MigrationTransport migrationTransport,
+      MigrationSafetyRules rules) {
+    this(
+        objects,
+        settings,
+        effects,
+        EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class),
+        migrationTransport,
+        rules);
+  }
+
+  private PerFileRequestScheduler(
+      FileDataHandle objects,
+      OsdSettings settings,
+      ReplicaEffects effects,
+      Set<WriteSequenceTracker.ReplaySafetyRule> ranksRules,
+      MigrationTransport migrationTransport,
+      MigrationSafetyRules rules) {
+    this.objects = objects;
+    this.settings = settings;
+    this.effects = effects;
+    this.migrationTransport = migrationTransport;
+    this.replicaMigrationHandler =
+        new ReplicaMigrationHandler(
+            objects,
+            migrationTransport,
+            rules,
+            replicaRequestQueue,
+            this::appendReservations,
+            this::commitBlocksReads);
+    this.replicaWriteHandler =
+        new ReplicaWriteHandler(objects, replicaMigrationHandler, ranksRules);
+    this.replicaCommitScheduler =
+        new ReplicaCommitScheduler(
+            objects,
+            settings,
+            effects,
+            replicaRequestQueue,
+            replicaMigrationHandler,
+            replicaWriteHandler);
+  }
+
+  private boolean commitBlocksReads() {
+    return replicaCommitScheduler.blocksAllRequests();
+  }
+
+  private AppendOffsetAllocator.Places appendReservations() {
+    return replicaWriteHandler.appendReservations();
+  }
+
+  /** Resumes background work. Call it once at the start. */
+  void begin() {
+    replicaMigrationHandler.core().begin();
+    proceed();
+  }
+
+  void submit(ReplicaRequest request) {
+    if (replicaCommitScheduler.hasEnded()) {
+      request.refuse(Errno.EBUSY, "the replica is restarting");
+    } else if (request instanceof ReplicaRequest.Truncate t && t.epoch() <= 0) {
+      t.answer().accept(Result.ok(Done.DONE)); // a liveness probe, which needs no disk access
+    } else if (replicaCommitScheduler.isStopping() && !(request instanceof ReplicaRequest.Sync)) {
+      // Otherwise a continuous writer would keep the replica from stopping.
+      request.refuse(Errno.EBUSY, "the replica is stopped");
+    } else if (replicaRequestQueue.waiting() >= settings.maxWaiting()) {
+      request.refuse(Errno.EBUSY, "too many requests wait for this file");
+    } else {
+      replicaRequestQueue.add(request);
+      proceed();
+    }
+  }
+
+  void readDone() {
+    replicaRequestQueue.readEnds();
+    proceed();
+  }
+
+  void onTimer() {
+    replicaCommitScheduler.onTimer();
+    proceed();
+  }
+
+  void resume() {
+    usageScan.ifPresent(this::step);
+    proceed();
+  }
+
+  // ---- migration events
+
+  void copyRead() {
+    replicaMigrationHandler.copyRead();
+    proceed();
+  }
+
+  void paced(long ticket) {
+    replicaMigrationHandler.core().paced(ticket);
+    proceed();
+  }
+
+  void copied(long ticket, long object, long bytes, Result<Long> result) {
+    replicaMigrationHandler.core().copied(ticket, object, bytes, result);
+    proceed();
+  }
+
+  void onMigrationReply(long ticket, Result<Long> result) {
+    replicaMigrationHandler.core().onReply(ticket, result);
+    proceed();
+  }
+
+  void onMigrationTimer(Duration elapsed) {
+    replicaMigrationHandler.core().onTimer(elapsed);
+    proceed();
+  }
+
+  /** Starts the final sync. The core {@linkplain #isIdle is idle} when the sync has ended. */
+  void stop() {
+    replicaCommitScheduler.stop();
+    replicaMigrationHandler.stop(Errno.EBUSY, "the replica is stopped");
+    proceed();
+  }
+
+  /** Whether no work is pending. After {@link #stop}, the entity may then terminate. */
+  boolean isIdle() {
+    return replicaCommitScheduler.isIdle()
+        && replicaRequestQueue.waiting() == 0
+        && replicaRequestQueue.reads() == 0;
+  }
+
+  private void proceed() {
+    replicaRequestQueue.run(this::mayRun, this::run);
+    replicaCommitScheduler.advance();
+    if (replicaMigrationHandler.core().isCopying()) {
+      replicaMigrationHandler.core().advance();
+      // an aborted migration releases the requests that it held
+      replicaRequestQueue.run(this::mayRun, this::run);
+      replicaCommitScheduler.advance();
+    }
+  }
+
+  // ---- the order of requests
+
+  private boolean mayRun(ReplicaRequest next) {
+    if (replicaMigrationHandler.blocksAllRequests() || replicaCommitScheduler.blocksAllRequests()) {
+      return false;
+    }
+    return switch (next) {
+      case ReplicaRequest.ObjectIo t when isRead(t.task()) || isMigrated() -> true;
+      case ReplicaRequest.ObjectIo t when replicaMigrationHandler.core().holdsWrites() -> false;
+      case ReplicaRequest.ObjectIo t ->
+          replicaRequestQueue.reads() == 0 && replicaCommitScheduler.mayWrite();
+      case ReplicaRequest.Truncate t when isMigrated() -> true;
+      case ReplicaRequest.Truncate t when replicaMigrationHandler.core().holdsTruncates() -> false;
+      case ReplicaRequest.Truncate t -> mayCommitExclusively() && !objects.mustPurgeFirst();
+      case ReplicaRequest.Delete d -> mayCommitExclusively();
+      case ReplicaRequest.PrepareTarget r -> mayCommitExclusively() && !objects.needsPurge();
+      case ReplicaRequest.TakeOwnership k -> mayCommitExclusively();
+      case ReplicaRequest.Discard d -> mayCommitExclusively();
+      case ReplicaRequest.Move m -> true;
+      case ReplicaRequest.Sync s -> true;
+      case ReplicaRequest.SyncOfFormerOsd s -> true;
+      case ReplicaRequest.GetSyncedEnd g -> true;
+      case ReplicaRequest.Describe d -> true;
+      case ReplicaRequest.FindExtents f -> true;
+    };
+  }
+
+  /** Whether the data has migrated to another OSD. */
+  private boolean isMigrated() {
+    return objects.migrationState() instanceof MigrationState.Migrated;
+  }
+
+  private boolean mayCommitExclusively() {
+    return replicaRequestQueue.reads() == 0 && replicaCommitScheduler.mayBegin();
+  }
+
+  private static boolean isRead(ObjectRequestWithPayload t) {
+    return t.request().kind() == ObjectRequest.Kind.READ;
+  }
+
+  private void run(ReplicaRequest request) {
+    switch (request) {
+      case ReplicaRequest.ObjectIo t when objects.isDeleted() -> refuseDeleted(t);
+      case ReplicaRequest.ObjectIo t
+          when replicaMigrationHandler.isIncoming()
+              && !ReplicaMigrationHandler.isMigrationWrite(t.task().request().viewVersion()) ->
+          refuseIncoming(t);
+      case ReplicaRequest.ObjectIo t when isMigrated() && !isRead(t.task()) ->
+          // The client then fetches the new location and other changes.
+          t.refuse(Errno.EAGAIN, "the data has migrated to another OSD");
+      case ReplicaRequest.ObjectIo t when isMigrated() -> forwardIfTargetServes(t);
+      case ReplicaRequest.ObjectIo t when isRead(t.task()) -> read(t.task());
+      case ReplicaRequest.ObjectIo t when t.task().request().syncs() -> writeAndSync(t.task());
+      case ReplicaRequest.ObjectIo t -> {
+        replicaWriteHandler.write(t.task(), replicaCommitScheduler.isFull());
+        replicaCommitScheduler.written();
+      }
+      case ReplicaRequest.Sync s -> replicaCommitScheduler.sync(s);
+      case ReplicaRequest.SyncOfFormerOsd s ->
+          s.answer().accept(replicaCommitScheduler.syncedBy(s.former()));
+      case ReplicaRequest.GetSyncedEnd g -> g.answer().accept(Result.ok(objects.syncedEnd()));
+      case ReplicaRequest.Truncate t when objects.isDeleted() -> refuseDeleted(t);
+      case ReplicaRequest.Truncate t when isMigrated() -> forward(t);
+      case ReplicaRequest.Truncate t ->
+          replicaCommitScheduler.beginExclusive(
+              t,
+              () -> {
+                replicaWriteHandler.beforeTruncate(t);
+                return objects.truncate(t.epoch(), t.sizeBytes(), t.location());
+              });
+      case ReplicaRequest.Delete d -> {
+        if (replicaMigrationHandler.prepareDelete(d)) {
+          replicaCommitScheduler.beginExclusive(d, objects::delete);
+        }
+      }
+      case ReplicaRequest.Move m -> {
+        m.to().filter(to -> !objects.isDeleted()).ifPresent(replicaMigrationHandler.core()::move);
+        m.answer().accept(replicaMigrationHandler.status());
+      }
+      case ReplicaRequest.PrepareTarget r -> receive(r);
+      case ReplicaRequest.TakeOwnership k
+          when replicaMigrationHandler.isCopyOf(k.number(), ReplicaMigrationHandler.sender(k)) ->
+          takeOwnership(k);
+      case ReplicaRequest.TakeOwnership k -> k.answer().accept(Result.ok(Done.DONE));
+      case ReplicaRequest.Discard d when replicaMigrationHandler.isCopyOf(d.number(), d.from()) ->
+          replicaCommitScheduler.beginExclusive(d, objects::delete);
+      case ReplicaRequest.Discard d -> d.answer().accept(Result.ok(Done.DONE));
+      case ReplicaRequest.Describe d when isMigrated() -> forward(d);
+      case ReplicaRequest.FindExtents f when isMigrated() -> forwardIfTargetServes(f);
+      case ReplicaRequest.FindExtents f when replicaMigrationHandler.isIncoming() ->
+          refuseIncoming(f);
+      // The file may have migrated, and a client would not read a range reported as a hole.
+      case ReplicaRequest.FindExtents f when objects.isDeleted() -> refuseDeleted(f);
+      case ReplicaRequest.Describe d -> {
+        describing.add(d);
+        if (usageScan.isEmpty()) {
+          usageScan = Optional.of(new FileSpaceUsageScan(objects));
+          step(usageScan.get());
+        }
+      }
+      case ReplicaRequest.FindExtents f -> f.answer().accept(extents(f.fromObject()));
+    }
+  }
+
+  private void writeAndSync(ObjectRequestWithPayload task) {
+    SyncedWriteResponder reply = new SyncedWriteResponder(task.responder());
+    replicaWriteHandler.write(
+        new ObjectRequestWithPayload(task.request(), task.payload(), reply),
+        replicaCommitScheduler.isFull());
+    reply.sync().ifPresent(replicaCommitScheduler::sync);
+  }
+
+  private void forward(ReplicaRequest request) {
+    migrationTransport.forward((MigrationState.Migrated) objects.migrationState(), request);
+  }
+
+  /**
+   * Forwards a request once the target owns the data. Until then the target refuses clients as
+   * stale.
+   */
+  private void forwardIfTargetServes(ReplicaRequest request) {
+    if (replicaMigrationHandler.core().hasMoved()) {
+      forward(request);
+    } else {
+      request.refuse(Errno.EBUSY, "another OSD is about to serve the file");
+    }
+  }
+
+  /** Refuses a client that still uses this OSD from an earlier time when the file was here. */
+  private static void refuseIncoming(ReplicaRequest request) {
+    request.refuse(Errno.EAGAIN, "the migration to this OSD has not finished");
+  }
+
+  /** Prepares this OSD as the target of a migration. */
+  private void receive(ReplicaRequest.PrepareTarget r) {
+    try {
+      switch (replicaMigrationHandler.checkPrepare(r)) {
+        case AGAIN -> r.answer().accept(Result.ok(Done.DONE));
+        case LATE -> r.refuse(Errno.ESTALE, "there was a later attempt to move the file");
+        case TAKEN -> r.refuse(Errno.EEXIST, "the file still has clients here");
+        case OF_ANOTHER ->
+            r.refuse(Errno.EEXIST, "another part of the file is migrating to this OSD");
+        case OVER_ANOTHER -> replicaCommitScheduler.discardOldCopy(r);
+        case NEW -> {
+          replicaWriteHandler.onMigrationStarted();
+          replicaCommitScheduler.beginExclusive(
+              r,
+              () ->
+                  objects.receive(
+                      new MigrationState.Incoming(r.number(), r.from()), r.truncateEpoch()));
+        }
+      }
+    } catch (ObjectStoreException e) {
+      r.refuse(e.errno(), e.detail());
+    }
+  }
+
+  /** Takes ownership after all data has arrived. */
+  private void takeOwnership(ReplicaRequest.TakeOwnership k) {
+    replicaWriteHandler.onOwnershipTaken(k);
+    replicaCommitScheduler.beginExclusive(
+        k,
+        () ->
+            objects.commitMigrationState(
+                new MigrationState.Local(k.number()), replicaMigrationHandler.former(k)));
+  }
+
+  private void refuseDeleted(ReplicaRequest request) {
+    request.refuse(Errno.ESTALE, "the file was deleted");
+    replicaCommitScheduler.renewTombstone();
+  }
+
+  private void read(ObjectRequestWithPayload task) {
+    ObjectRequest r = task.request();
+    try {
+      objects.requireKnownEpoch(r.truncateEpoch());
+      ObjectReadPlan range =
+          objects.content().locate(r.object(), r.offsetInObject(), r.lengthBytes());
+      if (r.referral().isPresent()
+          && effects.tryRedirect(range, r.referral().get(), task.responder())) {
+        return;
+      }
+      replicaRequestQueue.readBegins();
+      effects.read(range, task.responder());
+    } catch (ObjectStoreException e) {
+      task.responder().failed(e.errno(), e.detail());
+    }
+  }
+
+  // ---- queries
+
+  private void step(FileSpaceUsageScan running) {
+    Result<ReplicaObjectSummary> found;
+    try {
+      boolean more = running.step();
+      if (more && !replicaCommitScheduler.isStopping()) {
+        effects.scheduleResume();
+        return;
+      }
+      found =
+          more ? Result.failed(Errno.EBUSY, "the replica is stopped") : Result.ok(running.result());
+    } catch (ObjectStoreException e) {
+      found = Result.failed(e.errno(), e.detail());
+    }
+    usageScan = Optional.empty();
+    ReplicaRequest.answer(describing, found);
+    describing.clear();
+  }
+
+  private Result<ReplicaExtents> extents(long fromObject) {
+    try {
+      return Result.ok(objects.content().extentsFrom(fromObject));
+    } catch (ObjectStoreException e) {
+      return Result.failed(e.errno(), e.detail());
+    }
+  }
+
+  // ---- completion and shutdown
+
+  /**
+   * Handles the end of the commit in flight.
+   *
+   * @param failure the cause, or null on success
+   */
+  void commitDone(@Nullable Throwable failure) {
+    replicaCommitScheduler.onCommitDone(failure);
+    if (replicaCommitScheduler.hasEnded()) {
+      refuseAll(Errno.EBUSY, "the replica is restarting");
+    }
+    proceed();
+  }
+
+  private void refuseAll(Errno errno, String detail) {
+    replicaMigrationHandler.stop(errno, detail);
+    replicaCommitScheduler.refuseNext(errno, detail);
+    ReplicaRequest.answer(describing, Result.failed(errno, detail));
+    describing.clear();
+    usageScan = Optional.empty();
+    replicaRequestQueue.refuse(errno, detail);
+  }
+
+  /** Fails all pending requests after the entity has stopped, cleanly or not. */
+  void onStopped() {
+    objects.release();
+    replicaWriteHandler.close();
+    replicaCommitScheduler.onStopped();
+    // A retry reaches the next entity.
+    refuseAll(Errno.EBUSY, "the replica was stopped");
+  }
+
+  /** Describes the pending work, for debugging. */
+  @Override
+  public String toString() {
+    return "waiting %d, reading %d, %s, %s"
+        .formatted(
+            replicaRequestQueue.waiting(),
+            replicaRequestQueue.reads(),
+            replicaCommitScheduler,
+            replicaMigrationHandler.core());
+  }
+}

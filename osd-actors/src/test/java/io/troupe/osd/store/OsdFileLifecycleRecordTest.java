@@ -1,0 +1,67 @@
+package io.troupe.osd.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.MigrationSourceOsd;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+final class OsdFileLifecycleRecordTest {
+  static Stream<OsdFileLifecycleRecord> records() {
+    OsdFileLifecycleRecord truncated = OsdFileLifecycleRecord.NEW.truncated(3, 7).truncated(4, 9);
+    return Stream.of(
+            OsdFileLifecycleRecord.NEW,
+            truncated,
+            truncated.purged(),
+            truncated.intactFrom(5),
+            truncated.missingTruncates(),
+            truncated.mayMissTruncates(true),
+            truncated.missingTruncates().mayMissTruncates(true),
+            truncated.deleted(1_000))
+        .flatMap(
+            r ->
+                Stream.of(
+                    r,
+                    r.withMigrationState(new MigrationState.Local(2), r.formerOsds()),
+                    r.withMigrationState(
+                        new MigrationState.Incoming(3, Optional.empty()), r.formerOsds()),
+                    r.withMigrationState(
+                        new MigrationState.Incoming(3, Optional.of(OsdId.ofSet(4))),
+                        r.formerOsds()),
+                    r.withMigrationState(
+                        new MigrationState.Outgoing(4, OsdId.ofSet(5)), r.formerOsds()),
+                    r.withMigrationState(
+                        new MigrationState.Migrated(
+                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9), false),
+                        r.formerOsds()),
+                    r.withMigrationState(
+                        new MigrationState.Migrated(
+                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9), true),
+                        List.of(
+                            new MigrationSourceOsd(OsdId.ofSet(8), new DataSyncReply(1, -2)),
+                            new MigrationSourceOsd(OsdId.ofSet(9), new DataSyncReply(3, 4))))));
+  }
+
+  @ParameterizedTest
+  @MethodSource("records")
+  void encodingRoundTrips(OsdFileLifecycleRecord record) {
+    assertThat(OsdFileLifecycleRecord.decode(record.encode())).isEqualTo(record);
+  }
+
+  /** Older releases must be able to read the records of files that never migrated. */
+  @Test
+  void unmigratedFilesKeepTheOldFormat() {
+    assertThat(
+            HexFormat.of().formatHex(OsdFileLifecycleRecord.NEW.truncated(3, 7).purged().encode()))
+        .isEqualTo("0100000003");
+    assertThat(HexFormat.of().formatHex(OsdFileLifecycleRecord.NEW.truncated(3, 7).encode()))
+        .isEqualTo("0200000003ffffffffffffffffffffffffffffffff01" + "000000000000000700000003");
+  }
+}

@@ -1,0 +1,63 @@
+package io.troupe.sharding;
+
+import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ViewVersion;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds the newest DIR view received, since replies may be reordered. A restored or recreated DIR
+ * has lower versions, which are accepted once the known version has gone unconfirmed for a while.
+ * Thread-safe, with lock-free reads.
+ */
+public final class LatestClusterViewHolder {
+  /** Longer than any reply can be in flight. */
+  static final Duration ROLLBACK_DELAY = Duration.ofSeconds(10);
+
+  private static final Logger LOG = LoggerFactory.getLogger(LatestClusterViewHolder.class);
+
+  private final LongSupplier nanoClock;
+  private volatile DirectoryView view = DirectoryView.EMPTY;
+
+  /** When a reply last had at least the known version. */
+  private long confirmedAt;
+
+  public LatestClusterViewHolder() {
+    this(System::nanoTime);
+  }
+
+  LatestClusterViewHolder(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.confirmedAt = nanoClock.getAsLong();
+  }
+
+  /** The current view. */
+  public DirectoryView get() {
+    return view;
+  }
+
+  /** Adopts a view unless a newer one is known. */
+  public synchronized void update(DirectoryView other) {
+    view = other.newerOf(view);
+  }
+
+  /** Applies an update from the DIR and returns the resulting view. */
+  public synchronized DirectoryView update(DirectoryNews delta) {
+    if (delta.version().compareTo(view.version()) >= 0) {
+      confirmedAt = nanoClock.getAsLong();
+    } else if (delta.since().equals(ViewVersion.NONE)
+        && nanoClock.getAsLong() - confirmedAt >= ROLLBACK_DELAY.toNanos()) {
+      LOG.warn(
+          "known={} told={} event=directory-is-another detail=\"the DIR was restored or recreated\"",
+          view.version(),
+          delta.version());
+      confirmedAt = nanoClock.getAsLong();
+      view = DirectoryView.EMPTY;
+    }
+    view = view.with(delta);
+    return view;
+  }
+}

@@ -1,0 +1,78 @@
+package io.troupe.testkit;
+
+import static java.util.stream.Collectors.joining;
+
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/**
+ * Something that a test needs of the machine. A test declares it with {@link
+ * RequiresTestPrerequisite}.
+ */
+@SuppressWarnings("ImmutableEnumChecker") // the checks have no state
+public enum TestPrerequisite {
+  ROOT("", () -> "root".equals(System.getProperty("user.name"))),
+  FUSE_DEVICE("", () -> Files.isWritable(Path.of("/dev/fuse"))),
+  FUSERMOUNT("fuse3", () -> isInstalled("fusermount3")),
+  ACL("acl", () -> isInstalled("setfacl")),
+  ATTR("attr", () -> isInstalled("getfattr")),
+  DPKG("dpkg", () -> isInstalled("dpkg-deb")),
+  FAKETIME("faketime", () -> isInstalled("faketime")),
+  FIO("fio", () -> isInstalled("fio")),
+  GIT("git", () -> isInstalled("git")),
+  IPROUTE("iproute2", () -> isInstalled("ip")),
+  NFTABLES("nftables", () -> isInstalled("nft")),
+  PYTHON("python3", () -> isInstalled("python3")),
+  SLAPD(
+      "slapd", () -> Files.exists(Path.of("/etc/ldap/schema/nis.schema")) && isInstalled("slapd")),
+  SQLITE("sqlite3", () -> isInstalled("sqlite3"));
+
+  private final String debianPackage;
+  private final BooleanSupplier check;
+
+  TestPrerequisite(String debianPackage, BooleanSupplier check) {
+    this.debianPackage = debianPackage;
+    this.check = check;
+  }
+
+  public boolean isMet() {
+    return check.getAsBoolean();
+  }
+
+  /** The given prerequisites that this machine lacks. */
+  static List<TestPrerequisite> missing(TestPrerequisite... needed) {
+    return Arrays.stream(needed).filter(p -> !p.isMet()).toList();
+  }
+
+  /** The steps that provide these prerequisites, as one phrase. */
+  static String remedy(Collection<TestPrerequisite> missing) {
+    List<String> steps = new ArrayList<>();
+    if (missing.contains(ROOT)) {
+      steps.add("run as root");
+    }
+    if (missing.contains(FUSE_DEVICE)) {
+      steps.add("provide a writable /dev/fuse");
+    }
+    String packages =
+        missing.stream().map(p -> p.debianPackage).filter(p -> !p.isEmpty()).collect(joining(" "));
+    if (!packages.isEmpty()) {
+      steps.add("apt-get install " + packages);
+    }
+    return String.join("; ", steps);
+  }
+
+  private static boolean isInstalled(String program) {
+    String path = Objects.requireNonNullElse(System.getenv("PATH"), "");
+    return Stream.concat(
+            Arrays.stream(path.split(File.pathSeparator, -1)), Stream.of("/usr/sbin", "/sbin"))
+        .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
+  }
+}
