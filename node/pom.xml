@@ -12,6 +12,11 @@
   <artifactId>troupe-node</artifactId>
   <name>Troupe node</name>
 
+  <properties>
+    <!-- The version that nodes report and packages carry. The Maven version differs because programs depend on it. -->
+    <troupe.release>0.3.0-SNAPSHOT</troupe.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.troupe</groupId>
@@ -163,7 +168,7 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                   <mainClass>io.troupe.node.Main</mainClass>
                   <manifestEntries>
-                    <Implementation-Version>${project.version}</Implementation-Version>
+                    <Implementation-Version>${troupe.release}</Implementation-Version>
                     <Add-Opens>java.base/jdk.internal.misc</Add-Opens>
                     <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                     <Multi-Release>true</Multi-Release>
@@ -223,6 +228,7 @@
                   <arguments>
                     <argument>${project.build.directory}/${project.build.finalName}-all.jar</argument>
                     <argument>${project.build.directory}</argument>
+                    <argument>${troupe.release}</argument>
                   </arguments>
                 </configuration>
               </execution>
