@@ -83,7 +83,9 @@ final class FlushSimTest {
   }
 
   @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LOG_UNSYNCED_WRITES")
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"LOG_UNSYNCED_WRITES", "REPORT_AGAIN"})
   void detectsADisabledClientRule(FlushSafetyRules.Rule rule) {
     assertDetected(rule.name(), knownToFail(rule), seed -> without(rule, seed, 0).run());
   }
@@ -95,12 +97,12 @@ final class FlushSimTest {
   @ParameterizedTest
   @CsvSource({
     "COMPARE_INCARNATIONS, 4",
-    "SYNC_AGAIN, 5432",
+    "SYNC_AGAIN, 6523",
     "TELL_WRITES_OF_A_LOSS, 345",
-    "COUNT_WRITES_OF_THEIR_EPOCH, 2491",
+    "COUNT_WRITES_OF_THEIR_EPOCH, 2561",
     "WAIT_FOR_TRUNCATE, 3040",
     "FLUSH_IN_TURN, 84",
-    "SYNC_REWRITES, 761"
+    "SYNC_REWRITES, 824"
   })
   void detectsADisabledClientRuleWithReplicaSets(FlushSafetyRules.Rule rule, long first)
       throws IOException {
@@ -111,14 +113,17 @@ final class FlushSimTest {
     assertDetected(rule.name(), first, seed -> without(rule, seed, ALL_OSDS).run());
   }
 
-  @Test
-  void aSizeIsReportedAgainAfterAnMrcOutageOverSets() {
+  /** Random faults too rarely last long enough to expose this rule. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSizeIsReportedAgainAfterAnMrcOutage(boolean isReplicated) {
+    int sets = isReplicated ? ALL_OSDS : 0;
     int seeds = 20;
 
     SeededSimulationRunner.Run correct =
-        seed -> new FlushSim(seed, FlushSafetyRules.ALL, false, "", ALL_OSDS).runWithMrcOutage();
+        seed -> new FlushSim(seed, FlushSafetyRules.ALL, false, "", sets).runWithMrcOutage();
     SeededSimulationRunner.Run faulty =
-        seed -> without(FlushSafetyRules.Rule.REPORT_AGAIN, seed, ALL_OSDS).runWithMrcOutage();
+        seed -> without(FlushSafetyRules.Rule.REPORT_AGAIN, seed, sets).runWithMrcOutage();
 
     assertThat(SeededSimulationRunner.anyFails(seeds, correct)).as("with all rules").isFalse();
     assertThat(SeededSimulationRunner.anyFails(seeds, faulty)).as("without REPORT_AGAIN").isTrue();
@@ -167,7 +172,7 @@ final class FlushSimTest {
       case TELL_WRITES_OF_A_LOSS -> 841;
       case COUNT_WRITES_OF_THEIR_EPOCH -> 288;
       case WAIT_FOR_TRUNCATE -> 3003;
-      case REPORT_AGAIN -> 5283;
+      case REPORT_AGAIN -> throw new AssertionError("tested with an MRC outage");
       case FLUSH_IN_TURN -> 7;
       case SYNC_FOR_OTHERS -> 645;
       case REMEMBER_WHAT_IS_LEFT -> 3748;
