@@ -40,7 +40,8 @@ public sealed interface FileCommand {
   /**
    * Sets the length on all OSDs and in the namespace; truncated data never reappears. Retries are
    * deduplicated as for {@link io.troupe.actors.volume.VolumeCommand.Once}. Fails with EAGAIN while
-   * an OSD of the file is unreachable: nothing is truncated until all respond.
+   * an OSD of the file is unreachable: nothing is truncated until all respond. If another client
+   * has the file open, it also fails with EAGAIN until all OSDs have applied the truncate.
    *
    * @param session the truncating session, if it has the file open
    * @param writtenBytes the end of that session's completed and in-flight writes, whether or not

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param newFileReplicas for a directory, the replica count of new files; 0 for the volume's
  *     default
  * @param hasNoOtherOpener whether only the requesting client has the file open; set only in the
- *     reply to a holder's {@link VolumeCommand.Describe}
+ *     replies to a holder's {@link VolumeCommand.Describe} and to a truncate
  */
 public record AttributesAndLayout(
     Attributes attributes,

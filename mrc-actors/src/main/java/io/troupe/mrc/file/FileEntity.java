@@ -132,13 +132,13 @@ public final class FileEntity {
         boolean counted,
         boolean finishesTruncate,
         Supplier<CompletionStage<Result<AttributesAndLayout>>> work,
-        ActorRef<Result<AttributesAndLayout>> replyTo,
+        Consumer<Result<AttributesAndLayout>> reply,
         long requestedNanos) {
       Step(
           boolean finishesTruncate,
           Supplier<CompletionStage<Result<AttributesAndLayout>>> work,
-          ActorRef<Result<AttributesAndLayout>> replyTo) {
-        this(Optional.empty(), false, finishesTruncate, work, replyTo, System.nanoTime());
+          Consumer<Result<AttributesAndLayout>> reply) {
+        this(Optional.empty(), false, finishesTruncate, work, reply, System.nanoTime());
       }
     }
 
@@ -203,12 +203,10 @@ public final class FileEntity {
           .onCommand(FileCommand.Open.class, this::open)
           .onCommand(FileCommand.Reopened.class, this::reopened)
           .onCommand(FileCommand.Close.class, this::close)
-          .onCommand(
-              FileCommand.Truncate.class,
-              (state, t) -> step(new Step(false, () -> truncateProtocol.begin(t), t.replyTo())))
+          .onCommand(FileCommand.Truncate.class, (state, t) -> truncate(t))
           .onCommand(
               FileCommand.FinishCut.class,
-              (state, f) -> step(new Step(true, truncateProtocol::finish, f.replyTo())))
+              (state, f) -> step(new Step(true, truncateProtocol::finish, f.replyTo()::tell)))
           .onCommand(RetryTruncate.class, (state, c) -> retryTruncate())
           .onCommand(
               FileCommand.SetReplicas.class,
@@ -254,8 +252,16 @@ public final class FileEntity {
               counted,
               false,
               truncateProtocol::describe,
-              open.replyTo(),
+              open.replyTo()::tell,
               System.nanoTime()));
+    }
+
+    private Effect<PersistedFileOpenState> truncate(FileCommand.Truncate t) {
+      return step(
+          new Step(
+              false,
+              () -> truncateProtocol.begin(t),
+              result -> t.replyTo().tell(TruncateCoordinator.clientReply(result))));
     }
 
     /** Counts an open once for all its attempts, and returns whether this call counted it. */
@@ -278,11 +284,6 @@ public final class FileEntity {
       return waiting.size() >= MAX_WAITING;
     }
 
-    private Effect<PersistedFileOpenState> refuse(ActorRef<Result<AttributesAndLayout>> replyTo) {
-      return Effect()
-          .reply(replyTo, Result.failed(Errno.EAGAIN, "too many requests wait for file " + file));
-    }
-
     private Effect<PersistedFileOpenState> reopened(
         PersistedFileOpenState state, FileCommand.Reopened reopened) {
       if (table.atLeast(reopened.session(), reopened.opens())) {
@@ -294,10 +295,11 @@ public final class FileEntity {
 
     private Effect<PersistedFileOpenState> step(Step step) {
       if (isFull()) {
-        return refuse(step.replyTo());
+        step.reply().accept(Result.failed(Errno.EAGAIN, "too many requests wait for file " + file));
+      } else {
+        waiting.add(step);
+        nextStep();
       }
-      waiting.add(step);
-      nextStep();
       return Effect().none();
     }
 
@@ -315,7 +317,7 @@ public final class FileEntity {
                             return Result.failed(
                                 Errno.EAGAIN, "this operation does not open the file");
                           }),
-              context.getSystem().ignoreRef()));
+              _ -> {}));
     }
 
     /**
@@ -330,7 +332,7 @@ public final class FileEntity {
     private void nextStep() {
       Step step = busy ? null : waiting.poll();
       while (step != null && isTooOld(step)) {
-        step.replyTo().tell(Result.failed(Errno.EAGAIN, "file " + file + " is busy"));
+        step.reply().accept(Result.failed(Errno.EAGAIN, "file " + file + " is busy"));
         Step old = step;
         step.opener().filter(o -> old.counted()).ifPresent(this::undoOpen);
         step = waiting.poll();
@@ -364,7 +366,7 @@ public final class FileEntity {
                         isTruncatePending,
                         hasTruncateResult ? Optional.of(result) : Optional.empty()));
                 // Reply last, so that the client's next request cannot receive this step's result.
-                next.replyTo().tell(result);
+                next.reply().accept(result);
               });
     }
 
@@ -382,9 +384,7 @@ public final class FileEntity {
       isRetryScheduled = false;
       return stopping
           ? Effect().none()
-          : step(
-              new Step(
-                  false, truncateProtocol::finishInBackground, context.getSystem().ignoreRef()));
+          : step(new Step(false, truncateProtocol::finishInBackground, _ -> {}));
     }
 
     private Effect<PersistedFileOpenState> stepDone(PersistedFileOpenState state, StepDone done) {
@@ -407,7 +407,7 @@ public final class FileEntity {
       waiting.removeIf(
           step -> {
             if (step.finishesTruncate()) {
-              step.replyTo().tell(truncateResult);
+              step.reply().accept(truncateResult);
             }
             return step.finishesTruncate();
           });

@@ -64,9 +64,8 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
   }
 
   /**
-   * Runs a truncate. It has succeeded once the size is committed, even if an OSD cannot truncate
-   * yet. The client must learn that before it times out, also for an earlier attempt whose reply
-   * was lost, perhaps through an OSD failure.
+   * Runs a truncate, or resumes one that an earlier attempt has committed. The truncate stays
+   * pending if an OSD cannot apply it yet. Pass the result through {@link #clientReply}.
    */
   CompletionStage<Result<AttributesAndLayout>> begin(FileCommand.Truncate t) {
     long holder = t.attempt().holder(); // an exclusive writer keeps its delegation
@@ -85,6 +84,20 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
                             .thenApply(committed -> isUnknown(committed) ? found : committed)
                         : CompletableFuture.completedFuture(found))
         .thenCompose(this::tryFinish);
+  }
+
+  /**
+   * Makes the client retry a pending truncate if another client has the file open. That client may
+   * still use the old epoch, so the lagging OSD would accept its writes and discard them later.
+   * Clients that open the file from now on see the pending truncate, and complete it first.
+   */
+  static Result<AttributesAndLayout> clientReply(Result<AttributesAndLayout> begun) {
+    return begun instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
+            && d.truncatePending()
+            && !d.hasNoOtherOpener()
+        ? Result.failed(
+            Errno.EAGAIN, "an OSD has not truncated the file yet, and another client has it open")
+        : begun;
   }
 
   private static boolean isUnknown(Result<AttributesAndLayout> committed) {

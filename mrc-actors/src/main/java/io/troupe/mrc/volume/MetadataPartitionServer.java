@@ -540,7 +540,10 @@ final class MetadataPartitionServer {
                   : n.beginTruncate(
                       c.inode(), c.sizeBytes(), partitionOpenFileTracker.writtenBytes(c));
             },
-            c.replyTo()::tell)
+            result -> {
+              boolean isSoleOpener = partitionOpenFileTracker.isOpenOnlyBy(c.inode(), c.session());
+              c.replyTo().tell(result.map(d -> d.withNoOtherOpener(isSoleOpener)));
+            })
         .synced();
   }
 

@@ -291,14 +291,18 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
    * known, new opens wait for the truncate, which could otherwise discard their writes.
    */
   long writtenBytes(VolumeCommand.BeginTruncate c) {
-    long inode = c.inode();
-    if (!hasNoOtherOpener(inode, c.session())
-        || !openCounts.isOpenOnlyBy(inode, c.session())
-        || clientSessionTable.isReserved(inode)) {
+    if (!isOpenOnlyBy(c.inode(), c.session())) {
       return Long.MAX_VALUE;
     }
-    truncating.add(inode);
+    truncating.add(c.inode());
     return c.session().isPresent() ? c.writtenBytes() : 0;
+  }
+
+  /** Whether it is certain that no other session has the file open, not even a silent one. */
+  boolean isOpenOnlyBy(long inode, Optional<ActorRef<SessionEvent>> session) {
+    return hasNoOtherOpener(inode, session)
+        && openCounts.isOpenOnlyBy(inode, session)
+        && !clientSessionTable.isReserved(inode);
   }
 
   /** Whether it is certain that no session has the file open except that one and silent ones. */

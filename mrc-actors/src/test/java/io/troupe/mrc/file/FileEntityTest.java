@@ -115,6 +115,11 @@ final class FileEntityTest {
             Optional.of(new PendingTruncate(epoch, cut))));
   }
 
+  /** A committed truncate of a file that no other client has open. */
+  private Result<AttributesAndLayout> unsharedPendingTruncate(long size, int epoch, long cut) {
+    return withPendingTruncate(size, epoch, cut).map(d -> d.withNoOtherOpener(true));
+  }
+
   private void requestOpen(TestProbe<SessionEvent> opener) {
     entity.tell(new FileCommand.Open(opener.ref(), Optional.empty(), answers.ref()));
   }
@@ -638,11 +643,11 @@ final class FileEntityTest {
       b.replyTo()
           .tell(
               wasCommitted
-                  ? withPendingTruncate(100, 1, 10)
+                  ? unsharedPendingTruncate(100, 1, 10)
                   : Result.failed(Errno.EAGAIN, "not begun"));
       if (wasCommitted) {
         expectOsdTruncates(1, 10, DONE, Result.failed(Errno.EBUSY, "away"));
-        assertThat(answer()).isEqualTo(withPendingTruncate(100, 1, 10));
+        assertThat(answer()).isEqualTo(unsharedPendingTruncate(100, 1, 10));
       } else {
         failsWith(Errno.EAGAIN);
       }
@@ -653,13 +658,13 @@ final class FileEntityTest {
   void committedTruncateDoesNotWaitForHungDisk() {
     truncate(100);
     answerProbes();
-    begin(100, withPendingTruncate(100, 1, 100));
+    begin(100, unsharedPendingTruncate(100, 1, 100));
     entityProbes.expectReplicaCommand();
     entityProbes.expectReplicaCommand();
 
     node.advanceTime(TIMEOUT.dividedBy(2));
 
-    assertThat(answer()).isEqualTo(withPendingTruncate(100, 1, 100));
+    assertThat(answer()).isEqualTo(unsharedPendingTruncate(100, 1, 100));
   }
 
   @Test
@@ -679,9 +684,9 @@ final class FileEntityTest {
   void committedTruncateSucceedsAndIsAppliedLater() {
     truncate(100);
     answerProbes();
-    begin(100, withPendingTruncate(100, 1, 100));
+    begin(100, unsharedPendingTruncate(100, 1, 100));
     expectOsdTruncates(1, 100, DONE, Result.failed(Errno.ENOSPC, "disk"));
-    assertThat(answer()).isEqualTo(withPendingTruncate(100, 1, 100));
+    assertThat(answer()).isEqualTo(unsharedPendingTruncate(100, 1, 100));
 
     for (int i = 0; i < 2; i++) {
       node.awaitHandled(entity); // the entity schedules the retry after the failed attempt
@@ -689,6 +694,21 @@ final class FileEntityTest {
       describe(withPendingTruncate(100, 1, 100));
       expectOsdTruncates(1, 100, i == 0 ? Result.failed(Errno.ENOSPC, "disk") : DONE, DONE);
     }
+    end(1, 100);
+  }
+
+  @Test
+  void pendingTruncateOfSharedFileIsNotAcknowledgedButIsAppliedLater() {
+    truncate(100);
+    answerProbes();
+    begin(100, withPendingTruncate(100, 1, 100));
+    expectOsdTruncates(1, 100, DONE, Result.failed(Errno.ENOSPC, "disk"));
+    failsWith(Errno.EAGAIN);
+
+    node.awaitHandled(entity);
+    node.advanceTime(Duration.ofSeconds(1));
+    describe(withPendingTruncate(100, 1, 100));
+    expectOsdTruncates(1, 100, DONE, DONE);
     end(1, 100);
   }
 

@@ -1,0 +1,55 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.osd.replica.SimOsd;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The OSDs crash after the MRC has committed a truncate, and before they have applied it. */
+final class PendingTruncateSimTest {
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3, 4, 5, 6, 7, 8})
+  void anotherClientsWriteAfterTheTruncateSurvives(long outageSeconds) throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(outageSeconds, true);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    writer.store(1);
+
+    truncateDuringOutage(run, outageSeconds).orThrow();
+    writer.store(2);
+
+    assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theTruncateOfAnUnsharedFileDoesNotWaitForTheOsd(boolean staysOpen) throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File file = run.open(run.second);
+    file.store(1);
+    if (!staysOpen) {
+      run.await(file.close()).orThrow();
+    }
+    run.pass(120); // during the MRC's grace period, every file counts as open
+
+    assertThat(truncateDuringOutage(run, 600).orThrow().sizeBytes()).isZero();
+
+    assertThat(run.cluster.mrc.describe(run.inode).truncatePending()).isTrue();
+  }
+
+  private static Result<Attributes> truncateDuringOutage(ScriptedClusterSim run, long seconds) {
+    CompletableFuture<Result<Attributes>> truncate =
+        run.start(run.second, fs -> fs.truncate(run.inode, 0));
+    run.cluster.events.runUntil(
+        () -> run.cluster.mrc.describe(run.inode).truncatePending(), Duration.ofNanos(run.in(60)));
+    for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
+      run.cluster.crashOsd(osd, SimOsd::kill, run.in(seconds));
+    }
+    return run.await(truncate);
+  }
+}
