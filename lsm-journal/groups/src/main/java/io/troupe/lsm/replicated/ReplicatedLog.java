@@ -418,6 +418,7 @@ public final class ReplicatedLog {
     masterCandidate = null;
     if (membership().voters().contains(state.self)) {
       leasesSinceLastMaster = 0;
+      follower.forgetMaster();
       master = new ReplicatedLogMaster(state, current.epoch(), now);
     } else {
       recoverAt = now + state.settings.retryNanos();

@@ -51,6 +51,14 @@ final class ReplicatedLogFollower {
     return master;
   }
 
+  /**
+   * Called when this member becomes master. Members forward pre-vote requests to their last known
+   * master, so former masters that kept their predecessors could forward a request in a circle.
+   */
+  void forgetMaster() {
+    master = null;
+  }
+
   /** The commit index that the master last reported. */
   long masterCommitted() {
     return masterCommitted;
