@@ -339,7 +339,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
       if (syncQuorumTracker.mayBeMajority() && disk.member().now() - copies < 0) {
         continue; // a member with all writes may be about to reply
       }
-      for (NodeId m : syncQuorumTracker.lacking()) {
+      for (NodeId m : syncQuorumTracker.lacking(disk.flowControl()::writesInFlight)) {
         if (!syncQuorumTracker.isMajority()) {
           resend(m, taken, syncQuorumTracker);
         }

@@ -47,6 +47,10 @@ final class ReplicationFlowControl {
     return false;
   }
 
+  int writesInFlight(NodeId member) {
+    return MAX_WRITES_IN_FLIGHT - of(member).free.availablePermits();
+  }
+
   void release(NodeId member) {
     of(member).free.release();
   }

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,11 +70,16 @@ final class SyncQuorumTracker {
     return replies.toString();
   }
 
-  /** Returns the voters that need a resend, the reachable ones first. */
-  synchronized List<NodeId> lacking() {
+  /**
+   * Returns the voters that need a resend, the reachable ones first. Among those, a voter with many
+   * unanswered writes comes last, because its disk may hang and would delay the other resends.
+   */
+  synchronized List<NodeId> lacking(ToIntFunction<NodeId> writesInFlight) {
     return members.stream()
         .filter(PeerSegmentClient.Member::isVoter)
-        .sorted(Comparator.comparing(m -> !m.isReachable()))
+        .sorted(
+            Comparator.comparing((PeerSegmentClient.Member m) -> !m.isReachable())
+                .thenComparingInt(m -> writesInFlight.applyAsInt(m.node())))
         .map(PeerSegmentClient.Member::node)
         .filter(m -> replies.get(m) == SyncReply.LACKS || replies.get(m) == SyncReply.FULL)
         .toList();

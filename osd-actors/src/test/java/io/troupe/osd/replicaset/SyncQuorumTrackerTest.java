@@ -25,7 +25,21 @@ class SyncQuorumTrackerTest {
   void resendsGoOnlyToVotersAndToReachableOnesFirst() {
     quorum.others().forEach(member -> quorum.recordReply(member, false));
 
-    assertThat(quorum.lacking()).containsExactly(ONLINE, OFFLINE);
+    assertThat(quorum.lacking(_ -> 0)).containsExactly(ONLINE, OFFLINE);
+  }
+
+  @Test
+  void aVoterThatDoesNotAnswerWritesGetsItsResendLast() {
+    NodeId hung = new NodeId(new UUID(0, 4));
+    quorum.updateMembers(
+        List.of(
+            new PeerSegmentClient.Member(hung, true, true, true, false),
+            new PeerSegmentClient.Member(ONLINE, true, true, true, false)));
+    quorum.others().forEach(member -> quorum.recordReply(member, false));
+    ReplicationFlowControl flowControl = new ReplicationFlowControl();
+    assertThat(flowControl.tryAcquire(hung)).isTrue();
+
+    assertThat(quorum.lacking(flowControl::writesInFlight)).containsExactly(ONLINE, hung);
   }
 
   @Test
