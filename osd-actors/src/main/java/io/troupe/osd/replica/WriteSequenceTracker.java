@@ -351,6 +351,9 @@ final class WriteSequenceTracker {
 
   /** Decides how to handle the replay of a write that may be lost. */
   ReplayDecision checkReplay(ObjectRequest.Rewrite w, long object, int offset, int lengthBytes) {
+    if (w.applied() > last) { // the start counter was set back, for example by a restore
+      return new ReplayDecision.Refused("the write is newer than this OSD's data directory");
+    }
     if (w.applied() >= first || spans.stream().anyMatch(s -> s.has(w.applied()))) {
       return new ReplayDecision.AlreadyApplied();
     }

@@ -66,6 +66,16 @@ final class WriteSequenceTrackerTest {
   }
 
   @Test
+  void lostWriteIsNotTakenForAppliedAfterRanksWentBackwards() {
+    long lost = file.written(0, 0, 100, false);
+
+    var restored = new WriteSequenceNumberGenerator(10, true, () -> now);
+    file = new WriteSequenceTracker(committed, ++incarnation, true, restored);
+
+    assertThat(checkReplay(lost, 0, 100)).isInstanceOf(ReplayDecision.Refused.class);
+  }
+
+  @Test
   void replayDoesNotOverwriteNewerData() {
     long old = file.written(0, 0, 100, false);
     crash();
