@@ -532,7 +532,7 @@ public final class Entities {
 
   private static <R> CompletionStage<R> unavailable(String who) {
     return CompletableFuture.failedFuture(
-        new FsException(Errno.EIO, who + " is not in the cluster now"));
+        new FsException(Errno.EIO, who + " is currently unavailable"));
   }
 
   /**

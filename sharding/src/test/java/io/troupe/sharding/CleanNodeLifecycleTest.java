@@ -67,7 +67,7 @@ final class CleanNodeLifecycleTest {
       assertThatThrownBy(
               () -> ClusterNodeFixture.await(head.askReplica(2, ClusterNodeFixture.LIMIT)))
           .isInstanceOf(FsException.class)
-          .hasMessageContaining("is not in the cluster now");
+          .hasMessageContaining("is currently unavailable");
       assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(5));
       // For a node that never existed, the coordinator leaves the shard unallocated.
       assertThatThrownBy(() -> ClusterNodeFixture.await(head.askReplicaViaRegion(9, SHORT)))

@@ -204,7 +204,7 @@ final class MultiNodeClusterTest {
                         2, Set.of(Role.OSD), dir.resolve("copy"), 0, "", head.address())
                     .close())
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("another process is node")
+        .hasMessageContaining("is already in use at")
         .hasMessageContaining(original.address());
 
     eventually("still served", () -> head.getsReplyFrom(2));
@@ -224,7 +224,7 @@ final class MultiNodeClusterTest {
 
     assertThatThrownBy(() -> node(3, Set.of(Role.DIR), other.address()))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("second catalog");
+        .hasMessageContaining("second, empty registry");
     eventually("who was refused is gone", () -> !other.sees(3));
     // An explicitly requested first DIR is accepted.
     node(4, Set.of(Role.DIR), 0, "troupe.directory.create = true", other.address());

@@ -156,7 +156,7 @@ public record NamespaceChangeAuthorizer(
   }
 
   public static <T> CompletionStage<Result<T>> readOnly() {
-    return AsyncResultCombinators.failed(Errno.EROFS, "this client's key allows no changes");
+    return AsyncResultCombinators.failed(Errno.EROFS, "this client's key is read-only");
   }
 
   private static Errno deniedXattr(Name name) {
@@ -266,7 +266,10 @@ public record NamespaceChangeAuthorizer(
                     if (!(found
                         instanceof Result.Ok<InodePermissions>(InodePermissions permissions))) {
                       return AsyncResultCombinators.failed(
-                          Errno.EAGAIN, "the inode of " + name + " is temporarily unavailable");
+                          Errno.EAGAIN,
+                          "cannot check permissions: the inode lookup of "
+                              + name
+                              + " failed; try again");
                     }
                     if (isSticky && !identity.owns(permissions.attributes())) {
                       return AsyncResultCombinators.failed(Errno.EPERM, "");

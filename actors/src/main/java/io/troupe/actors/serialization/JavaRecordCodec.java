@@ -153,7 +153,7 @@ final class JavaRecordCodec extends Serializer<Object> {
   private void check(Object element, int component) {
     if (!elementTypes[component].isInstance(element)) {
       throw new SerializationException(
-          "a " + element.getClass().getName() + " in " + type.getName());
+          "unexpected element type " + element.getClass().getName() + " in " + type.getName());
     }
   }
 

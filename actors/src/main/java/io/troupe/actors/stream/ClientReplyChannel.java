@@ -50,17 +50,17 @@ final class ClientReplyChannel {
   private static String host(String address) {
     Matcher m = ADDRESS.matcher(address);
     if (!m.matches()) {
-      throw new IllegalArgumentException("address " + address);
+      throw new IllegalArgumentException("invalid client address " + address);
     }
     int port = Integer.parseInt(m.group(2));
     if (port < 1 || port > MAX_PORT) {
-      throw new IllegalArgumentException("port " + port);
+      throw new IllegalArgumentException("invalid client port " + port);
     }
     String host = m.group(1);
     if (host.charAt(0) != '[') {
       for (String part : host.split("\\.", -1)) {
         if (Integer.parseInt(part) > 255) {
-          throw new IllegalArgumentException("address " + address);
+          throw new IllegalArgumentException("invalid client address " + address);
         }
       }
     }

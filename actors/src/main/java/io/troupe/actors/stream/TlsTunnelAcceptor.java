@@ -110,7 +110,7 @@ final class TlsTunnelAcceptor implements FragmentHandler {
             "this OSD has reached its limit of " + maxTunnels + " TLS streams");
       }
       if (preamble.stream() < ObjectStreamFrameHeader.FIRST_REPLY_STREAM) {
-        throw new IllegalArgumentException("stream " + preamble.stream());
+        throw new IllegalArgumentException("invalid reply stream id " + preamble.stream());
       }
       OsdPerClientState.Origin origin = new OsdPerClientState.Origin(false, session);
       ClientReplyChannel.check(preamble.channel(), publications.source(origin));

@@ -73,7 +73,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
       case VolumeCommand.Once c -> authorizeOnce(c.attempt(), c.command());
       case VolumeCommand.Change _, VolumeCommand.Durable _, VolumeCommand.HandOver _ ->
           AsyncResultCombinators.failed(
-              Errno.EINVAL, "a change from an untrusted client needs an operation id");
+              Errno.EINVAL, "a metadata change from an untrusted client must have a request id");
       case VolumeCommand.Held c ->
           AsyncResultCombinators.then(
               read(c.read()),

@@ -80,6 +80,6 @@ record TrustedConnectionHandler(
   @Override
   public void onMalformedRequest() {
     tlsContext.logRefusedRequest(
-        "a trusted client has sent an unreadable request; is it of a newer release?");
+        "a trusted client has sent a request that cannot be parsed; it may run a newer release");
   }
 }

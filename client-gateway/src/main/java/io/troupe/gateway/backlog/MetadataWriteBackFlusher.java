@@ -221,7 +221,7 @@ final class MetadataWriteBackFlusher {
   }
 
   private Result<Done> closedError() {
-    return Result.failed(Errno.EIO, "volume " + partition.volume() + " was closed");
+    return Result.failed(Errno.EIO, "this client has closed volume " + partition.volume());
   }
 
   private void send() {

@@ -41,7 +41,7 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
     line(out, "type", a.type().name().toLowerCase(java.util.Locale.ROOT).replace('_', ' '));
     line(out, "size", a.sizeBytes() + " bytes");
     if (d.newFileReplicas() > 0) {
-      line(out, "replicas", d.newFileReplicas() + ", of files that are made here");
+      line(out, "replicas", d.newFileReplicas() + " for new files in this directory");
     }
     if (d.xlocs().isEmpty()) {
       return ok(out.toString());
@@ -58,7 +58,7 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
           "of %d bytes, %s"
               .formatted(
                   replica.striping().objectSizeBytes(),
-                  width == 1 ? "all in one place" : "in " + width + " places by turns"));
+                  width == 1 ? "not striped" : "striped over " + width + " OSDs"));
       for (OsdId osd : replica.osds()) {
         parts.add(osdLine(new FileId(volume, a.inode()), osd).toCompletableFuture());
       }

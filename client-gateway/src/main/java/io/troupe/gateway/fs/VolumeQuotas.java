@@ -82,7 +82,9 @@ public final class VolumeQuotas {
   public void enclose(long directory) {
     var unused = record();
     if (!await(fs.getAttributes(directory)).isDirectory()) {
-      throw new FsException(Errno.ENOTDIR, "only a directory can have a quota or a restricted key");
+      throw new FsException(
+          Errno.ENOTDIR,
+          "cannot set a quota on, or restrict an access key to, a path that is not a directory");
     }
     if (directory == FileId.ROOT_INODE) {
       return;
@@ -91,7 +93,9 @@ public final class VolumeQuotas {
     for (int walks = 1; markDescendants(directory) > 0; walks++) {
       if (walks == MAX_WALKS) {
         throw new FsException(
-            Errno.EAGAIN, "other clients keep moving files in that directory; try again");
+            Errno.EAGAIN,
+            "cannot set up the directory for a quota or a restricted access key: other clients keep"
+                + " moving files in it; try again");
       }
     }
     if (cluster.view().protocol() >= ProtocolVersions.RESILIENCE) {

@@ -57,7 +57,7 @@ final class DelegationRequestProgressNotifier {
       case VolumeCommand.Durable(VolumeCommand.Change c) -> register(c);
       case VolumeCommand.Change c -> register(c);
       case VolumeCommand.BeginTruncate c ->
-          throw new IllegalArgumentException("only a File entity may send " + c);
+          throw new IllegalArgumentException("only the MRC's actor for the file may send " + c);
       case VolumeCommand.HandOver c ->
           throw new IllegalArgumentException(
               "a metadata write-back flush cannot be sent as an ordinary change: it would wait for itself");

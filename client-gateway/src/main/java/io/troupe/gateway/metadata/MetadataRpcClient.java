@@ -367,7 +367,9 @@ public final class MetadataRpcClient {
             () ->
                 mayBegin.getAsBoolean()
                     ? cluster.askVolume(partition, command)
-                    : failed(Errno.EAGAIN, "the MRC has not answered an earlier request")));
+                    : failed(
+                        Errno.EAGAIN,
+                        "the request must wait until the MRC has answered an earlier one")));
   }
 
   private static <T> CompletionStage<Result<T>> logIfEio(

@@ -379,7 +379,7 @@ public final class FileOpener implements WriteBackOpenCounts {
     }
     if (closed || open == null) { // closing the volume may have released the handle already
       var unused = release(handle.getAsLong());
-      return failed(Errno.EIO, "volume " + volume + " was closed");
+      return failed(Errno.EIO, "this client has closed volume " + volume);
     }
     return ok(new Opened(handle.getAsLong(), openFileTable.overlay(d.attributes())));
   }

@@ -314,7 +314,7 @@ public final class ClientRequestRouter {
 
     private CompletableFuture<byte[]> write(ClientToNodeConnection link) {
       if (result.isDone()) {
-        throw new FsException(Errno.EIO, "the request timed out before there was a connection");
+        throw new FsException(Errno.EIO, "the request timed out while connecting to the node");
       }
       CompletableFuture<byte[]> answer = link.ask(bytes, limit);
       awaited = answer;

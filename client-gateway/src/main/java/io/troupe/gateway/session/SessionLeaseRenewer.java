@@ -328,7 +328,7 @@ public final class SessionLeaseRenewer {
 
   private CompletionStage<Result<Reply>> send(Partition p, List<Long> verify, long reported) {
     if (hasEnded) {
-      return failed(Errno.EIO, "volume " + volume + " was closed");
+      return failed(Errno.EIO, "this client has closed volume " + volume);
     }
     long nanos = timer.nanos();
     Instant sent = clock.instant();

@@ -74,7 +74,7 @@ public record HandoverFileDescriptors(
 
   private static MountException unknownFormat() {
     return new MountException(
-        "cannot take a mount over from a later version of Troupe; mount it again");
+        "cannot take over a mount that a newer version of Troupe served; mount the volume again");
   }
 
   private static MemorySegment map(int fd) throws IOException {

@@ -273,7 +273,8 @@ public final class MountSupervisor implements AutoCloseable {
   private synchronized void commit(ParentWatchingProcess standby, long pid) throws IOException {
     requireOpen();
     if (!standby.isAlive() || !restartShell()) {
-      throw new MountException("the new process or the supervisor has died; see the mount's log");
+      throw new MountException(
+          "the new mount process or the mount's supervisor process has died; see the mount's log");
     }
     StandbyMountProcess.promote(handover, pid, shell.pid());
   }

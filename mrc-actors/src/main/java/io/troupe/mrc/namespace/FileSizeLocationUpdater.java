@@ -26,7 +26,8 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
     Attributes a = r.attributes();
     Attributes plain = clearPrivileges ? AttributeUpdateRules.withoutPrivileges(a) : a;
     if (epoch != a.truncateEpoch() && r.pendingTruncate().isPresent()) {
-      return Result.failed(Errno.EAGAIN, "a truncate is still pending on an OSD");
+      return Result.failed(
+          Errno.EAGAIN, "cannot store the file size yet: a truncate is still pending on an OSD");
     }
     if (epoch > a.truncateEpoch()) {
       // The records were rolled back, and the client must learn that this size is not stored.

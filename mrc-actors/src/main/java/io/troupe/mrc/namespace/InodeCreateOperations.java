@@ -143,7 +143,9 @@ record InodeCreateOperations(
     if (isDirectory
         && inherited.isEmpty()
         && directories.place(directory.depth(), parent, name) != tree.partition.number()) {
-      return Result.failed(Errno.EXDEV, name + " in directory " + parent);
+      return Result.failed(
+          Errno.EXDEV,
+          "new directory " + name + " belongs in another metadata partition than inode " + parent);
     }
     int gid = AttributeUpdateRules.groupOfNew(directory.attributes(), caller);
     Optional<Result.Failed<Done>> quotaError =

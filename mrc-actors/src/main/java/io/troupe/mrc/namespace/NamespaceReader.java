@@ -75,7 +75,7 @@ public final class NamespaceReader {
     Result<InodeRecord> directory = directory(tables, parent);
     if (!(directory instanceof Result.Ok<InodeRecord>(InodeRecord d))) {
       return directory instanceof Result.Failed<InodeRecord> f && f.errno() == Errno.ENOENT
-          ? Result.failed(Errno.ESTALE, "no directory " + parent)
+          ? Result.failed(Errno.ESTALE, "directory inode " + parent + " no longer exists")
           : failure(directory);
     }
     byte[] b = name.bytes();
@@ -397,7 +397,7 @@ public final class NamespaceReader {
   /** Reads an inode; fails with EXDEV if it is in another partition. */
   static Result<InodeRecord> existing(PartitionMetadataReader tables, long inode) {
     if (!tables.isLocal(inode)) {
-      return Result.failed(Errno.EXDEV, "inode " + inode + " is in another partition");
+      return Result.failed(Errno.EXDEV, "inode " + inode + " is in another metadata partition");
     }
     return tables
         .inode(inode)

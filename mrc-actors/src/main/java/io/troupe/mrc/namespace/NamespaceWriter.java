@@ -291,7 +291,8 @@ public final class NamespaceWriter {
       };
     }
     if (last.isPresent() && last.get().number() > id.number()) {
-      return Result.failed(Errno.EIO, "a later request has superseded this attempt");
+      return Result.failed(
+          Errno.EIO, "this retry is outdated: the client has since sent a newer request");
     }
     long before = tables.changedBytes();
     Result<T> result = change.apply(this);

@@ -36,6 +36,7 @@ public final class RenameChecks {
   public static <T> Result<T> crossSubtreeError() {
     return Result.failed(
         Errno.EXDEV,
-        "cannot rename or link into or out of a directory with its own quota or access key");
+        "cannot rename or link into or out of a directory that has its own quota, or to which an"
+            + " access key is restricted");
   }
 }

@@ -26,7 +26,8 @@ record RenameOperation(
       return NamespaceReader.failure(source);
     }
     if (!tables.isLocal(newParent)) {
-      return Result.failed(Errno.EXDEV, "directory " + newParent + " is in another partition");
+      return Result.failed(
+          Errno.EXDEV, "target directory " + newParent + " is in another metadata partition");
     }
     Result<InodeRecord> target = NamespaceReader.directory(tables, newParent);
     if (!(target instanceof Result.Ok<InodeRecord>(InodeRecord to))) {
@@ -52,7 +53,8 @@ record RenameOperation(
     }
     Optional<Errno> loop = checkCycle(from.inode(), parent, newParent);
     if (loop.isPresent()) {
-      return Result.failed(loop.get(), "directory " + newParent);
+      return Result.failed(
+          loop.get(), "the directory cycle check refused a move into inode " + newParent);
     }
     if (mode == RenameMode.EXCHANGE) {
       return exchange(parent, from, newParent, targetEntry.orElseThrow());
@@ -197,7 +199,8 @@ record RenameOperation(
     }
     Optional<Errno> loop = checkCycle(b, newParent, parent);
     if (loop.isPresent()) {
-      return Result.failed(loop.get(), "directory " + parent);
+      return Result.failed(
+          loop.get(), "the directory cycle check refused a move into inode " + parent);
     }
     if (targetEntry.inode() == a.attributes().inode()) {
       return NamespaceReader.done();

@@ -63,6 +63,8 @@ public record ReplyCacheEntry(long number, long atSecond, Result<Value> reply) {
         atSecond,
         errno == 0
             ? Result.ok(answered)
-            : Result.failed(Errno.ofCode(errno), "an earlier attempt failed with this error"));
+            : Result.failed(
+                Errno.ofCode(errno),
+                "the request is a retry, and its earlier attempt failed with this error"));
   }
 }

@@ -110,7 +110,7 @@ record TwoPhaseCommitRecords(
     for (TransactionParticipantOperation share : operations) {
       Optional<Errno> error = check(share);
       if (error.isPresent()) {
-        return Result.failed(error.get(), share + " of " + id);
+        return Result.failed(error.get(), "cannot prepare " + share + " of transaction " + id);
       }
     }
     return Result.ok(new PrepareVote.Ready(0, 0));

@@ -193,7 +193,10 @@ final class WriteBackBatchReplay {
     }
     for (ExpectedEntry expectedEntry : expectedEntries(change)) {
       if (!isCurrent(expectedEntry)) {
-        return pipeline.refuse(change, Errno.ESTALE, "the directory entry has changed");
+        return pipeline.refuse(
+            change,
+            Errno.ESTALE,
+            "the directory entry has changed since the client buffered its change");
       }
     }
     return pipeline.run(change);

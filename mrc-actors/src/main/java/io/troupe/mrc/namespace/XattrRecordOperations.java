@@ -33,10 +33,10 @@ record XattrRecordOperations(PartitionMetadataWriter tables, FileTime now) {
       return NamespaceReader.failure(found);
     }
     if (!NamespaceReader.isXattrName(name)) {
-      return Result.failed(Errno.ERANGE, "an attribute's name must have 1 to 255 bytes");
+      return Result.failed(Errno.ERANGE, "an xattr name must have 1 to 255 bytes");
     }
     if (value.length > MAX_XATTR_BYTES) {
-      return Result.failed(Errno.E2BIG, "an attribute's value is limited to 64 KiB");
+      return Result.failed(Errno.E2BIG, "an xattr value is limited to 64 KiB");
     }
     if (Acl.isAclXattr(name)) {
       return setAcl(r, name, value);
@@ -57,7 +57,7 @@ record XattrRecordOperations(PartitionMetadataWriter tables, FileTime now) {
     PartitionMetadataReader.XattrUsage used = tables.xattrUsage(inode);
     int more = value.length - old.map(v -> v.length).orElse(-name.length());
     if ((old.isEmpty() && used.names() >= MAX_XATTRS) || used.bytes() + more > MAX_XATTRS_BYTES) {
-      return Result.failed(Errno.ENOSPC, "inode " + inode + " has too many attributes");
+      return Result.failed(Errno.ENOSPC, "inode " + inode + " has too many xattrs");
     }
     tables.putXattr(inode, name, value);
     put(r);

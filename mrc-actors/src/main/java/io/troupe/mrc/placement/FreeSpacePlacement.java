@@ -33,7 +33,8 @@ public final class FreeSpacePlacement implements PlacementPolicy {
     int width = striping.width();
     if (candidates.size() < width) {
       return Result.failed(
-          Errno.EAGAIN, "a file needs " + width + " OSDs; online: " + candidates.size());
+          Errno.EAGAIN,
+          "a new file needs " + width + " OSDs, but only " + candidates.size() + " are online");
     }
     int busiest =
         candidates.stream()

@@ -42,7 +42,8 @@ public final class MetadataReadDispatcher {
               .tell(
                   namespace.attributes(c.inode()) instanceof Result.Ok<Attributes> ok
                       ? ok
-                      : Result.failed(Errno.EAGAIN, "inode " + c.inode() + " is gone"));
+                      : Result.failed(
+                          Errno.EAGAIN, "inode " + c.inode() + " was removed during the lookup"));
       case VolumeCommand.FollowAll c ->
           c.replyTo()
               .tell(

@@ -86,7 +86,8 @@ public final class TransactionCoordinator {
     if (inProgress >= MAX_IN_PROGRESS) {
       answer.accept(
           Result.failed(
-              Errno.EAGAIN, MAX_IN_PROGRESS + " cross-partition transactions are in progress"));
+              Errno.EAGAIN,
+              "the limit of " + MAX_IN_PROGRESS + " cross-partition transactions is reached"));
       return;
     }
     inProgress++;
@@ -126,7 +127,7 @@ public final class TransactionCoordinator {
       return Result.ok(decision.get().commits(ticket));
     }
     return undecided.containsKey(id)
-        ? Result.failed(Errno.EAGAIN, "transaction " + id + " is undecided")
+        ? Result.failed(Errno.EAGAIN, "transaction " + id + " is neither committed nor aborted yet")
         : Result.ok(false);
   }
 

@@ -127,7 +127,9 @@ final class ClientSessionTable implements LockSessionOperations {
   Result<SessionLease> renew(
       VolumeCommand.RenewSession c, PartitionServerIncarnation now, boolean isGraceOver) {
     if (c.verify().size() > VolumeCommand.MAX_REOPENED) {
-      return Result.failed(Errno.EINVAL, "cannot verify " + c.verify().size() + " files at a time");
+      return Result.failed(
+          Errno.EINVAL,
+          "too many locked files to verify in one session renewal: " + c.verify().size());
     }
     ClientSession attached = byActor.get(c.session());
     if (attached != null && !attached.id.equals(c.id())) {

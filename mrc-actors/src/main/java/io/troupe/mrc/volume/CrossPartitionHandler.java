@@ -287,7 +287,10 @@ final class CrossPartitionHandler implements LocalTransactionServices {
                   namespace
                       .walkAncestors(c.transaction(), c.directory(), c.lookedFor())
                       .<Result<AncestorWalkResult>>map(Result::ok)
-                      .orElse(Result.failed(Errno.EAGAIN, c.directory() + " is gone")));
+                      .orElse(
+                          Result.failed(
+                              Errno.EAGAIN,
+                              "directory " + c.directory() + " or an ancestor was removed")));
       case VolumeCommand.Prepare c ->
           participant.prepare(c.transaction(), c.shares(), c.holder(), c.replyTo()::tell);
       case VolumeCommand.Conclude c ->

@@ -13,7 +13,9 @@ enum DiskSpaceStatus {
   /** Returns the error for a change that needs space: EAGAIN or ENOSPC. */
   <T> Result<T> refusal() {
     return this == SOON
-        ? Result.failed(Errno.EAGAIN, "an MRC with free space is taking over the partition")
+        ? Result.failed(
+            Errno.EAGAIN,
+            "this MRC's disk is full; another MRC is taking over the metadata partition")
         : Result.failed(Errno.ENOSPC, "the MRC's disk is full");
   }
 }

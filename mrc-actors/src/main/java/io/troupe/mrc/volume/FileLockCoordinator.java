@@ -198,7 +198,8 @@ final class FileLockCoordinator {
 
   private <T> Result<T> notOpen(long inode) {
     return entityMayCountOpens.test(inode)
-        ? Result.failed(Errno.ENOLCK, "too many files are open to lock file " + inode)
+        ? Result.failed(
+            Errno.ENOLCK, "cannot lock file " + inode + ": the MRC has too many open files")
         : Result.failed(Errno.EAGAIN, "the client has not yet reported the file as open");
   }
 
@@ -213,7 +214,8 @@ final class FileLockCoordinator {
         ? Optional.empty()
         : Optional.of(
             Result.failed(
-                Errno.ENOLCK, "a client of an earlier version holds locks on file " + inode));
+                Errno.ENOLCK,
+                "a client that runs an older Troupe release holds locks on file " + inode));
   }
 
   /** Revokes the locks of overdue sessions that conflict with the wanted ones, or may do so. */

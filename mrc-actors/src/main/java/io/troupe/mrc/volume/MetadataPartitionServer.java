@@ -421,7 +421,8 @@ final class MetadataPartitionServer {
                     partitionOpenFileTracker.mayDelete(c.inode())
                         ? n.releaseOrphan(c.inode())
                         : Result.failed(
-                            Errno.EAGAIN, "a client may have file " + c.inode() + " open"),
+                            Errno.EAGAIN,
+                            "cannot delete unlinked file " + c.inode() + ": it may be open"),
                 c.replyTo()::tell));
       }
       case VolumeCommand.Destroy c ->
@@ -536,7 +537,8 @@ final class MetadataPartitionServer {
                 return FileSizeRecovery.refusal(c.inode());
               }
               return c.repeats()
-                  ? Result.failed(Errno.EAGAIN, "no earlier attempt has started the truncate")
+                  ? Result.failed(
+                      Errno.EAGAIN, "the MRC has no record of the truncate that is being retried")
                   : n.beginTruncate(
                       c.inode(), c.sizeBytes(), partitionOpenFileTracker.writtenBytes(c));
             },

@@ -97,7 +97,9 @@ final class MetadataWriteBackHandler {
 
   private Result<ReservedInodeRange> reserve(VolumeCommand.Reserve c, NamespaceWriter n) {
     if (!allowsWriteBack()) {
-      return Result.failed(Errno.ENOSPC, "the MRC has too many open files or a full disk");
+      return Result.failed(
+          Errno.ENOSPC,
+          "cannot reserve inode numbers: the MRC has too many open files or a full disk");
     }
     return c.grant().isEmpty()
         ? n.reserve(INODES_PER_RESERVATION)

@@ -158,7 +158,8 @@ final class MultiClientLockArbiter {
     ClientLockState existing = known == null ? null : known.clients.get(c.session());
     if (c.number() <= (existing == null ? previousSequence : existing.lastSequence)
         && rules.contains(LockSafetyRule.NEWEST_COUNTS)) {
-      return Result.failed(Errno.ESTALE, "the client has sent a newer lock report");
+      return Result.failed(
+          Errno.ESTALE, "this lock update is outdated: the client has sent a newer one");
     }
     SharedFile file = files.computeIfAbsent(c.inode(), i -> new SharedFile());
     ClientLockState client =

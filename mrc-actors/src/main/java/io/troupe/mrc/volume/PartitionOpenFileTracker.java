@@ -163,7 +163,11 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
         blockedOpens.add(
             attempt.<VolumeCommand.Asked>map(a -> new VolumeCommand.Once(a, c)).orElse(c));
       } else {
-        c.replyTo().tell(Result.failed(Errno.EAGAIN, "too many opens wait for file " + c.inode()));
+        c.replyTo()
+            .tell(
+                Result.failed(
+                    Errno.EAGAIN,
+                    "too many opens wait for a truncate or deletion of file " + c.inode()));
       }
       return;
     }
@@ -199,7 +203,9 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
             || c.inodes().stream()
                 .anyMatch(
                     i -> releasing.contains(i) || truncating.contains(i) || isBusy.test(i)))) {
-      return Result.failed(Errno.EBUSY, "the files have to be opened one by one");
+      return Result.failed(
+          Errno.EBUSY,
+          "cannot open the files as a batch: one is busy, or the MRC has too many open files");
     }
     List<AttributesAndLayout> files =
         c.inodes().stream()
@@ -522,7 +528,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     }
     if (c.files().size() > VolumeCommand.MAX_REOPENED) {
       return CompletableFuture.completedFuture(
-          Result.failed(Errno.EINVAL, c.files().size() + " files at a time"));
+          Result.failed(Errno.EINVAL, "too many files to reopen at once: " + c.files().size()));
     }
     CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
     if (openCounts.acceptRound(c.session(), c.round())) {

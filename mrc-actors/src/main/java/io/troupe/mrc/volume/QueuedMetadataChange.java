@@ -197,7 +197,7 @@ final class QueuedMetadataChange<T> {
     }
     return applied.getFirst() instanceof Result.Failed<T> refused
         ? refused
-        : Result.failed(Errno.EAGAIN, "the outcome of the change is unknown");
+        : Result.failed(Errno.EAGAIN, "the metadata change may or may not have been committed");
   }
 
   boolean reclaims() {

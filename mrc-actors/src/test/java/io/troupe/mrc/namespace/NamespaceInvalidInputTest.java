@@ -139,7 +139,8 @@ class NamespaceInvalidInputTest {
         allRefused(Errno.ENOENT, createOperations(parent, name));
         allRefused(Errno.ENOENT, removeOperations(parent, name));
         assertThat(volume.namespace().lookup(parent, name))
-            .isEqualTo(Result.failed(Errno.ESTALE, "no directory " + parent));
+            .isEqualTo(
+                Result.failed(Errno.ESTALE, "directory inode " + parent + " no longer exists"));
       }
       renameTo(parent >>> 48 == 0 ? Errno.ENOENT : Errno.EXDEV, parent, NEW);
       assertThat(volume.namespace().readDirectory(parent, 0, 10))

@@ -63,7 +63,9 @@ class FreeSpacePlacementTest {
 
     assertThat(result)
         .isEqualTo(
-            Result.failed(Errno.EAGAIN, "a file needs " + width + " OSDs; online: " + (width - 1)));
+            Result.failed(
+                Errno.EAGAIN,
+                "a new file needs " + width + " OSDs, but only " + (width - 1) + " are online"));
   }
 
   @Example

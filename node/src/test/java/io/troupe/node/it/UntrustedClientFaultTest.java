@@ -194,7 +194,8 @@ final class UntrustedClientFaultTest {
             .hasMessageContaining("clock");
         MultiTenantClusterFixture.assertLoggedOnce(
             late,
-            "client team has presented a capability that has expired, or the clock of its MRC is behind this one");
+            "client team has presented a capability that has expired, or its MRC's clock is behind"
+                + " this OSD's clock");
       }
     }
   }

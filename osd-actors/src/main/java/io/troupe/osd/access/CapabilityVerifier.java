@@ -178,10 +178,10 @@ public final class CapabilityVerifier {
       return Optional.of("for other OSDs");
     }
     if (now.isAfter(c.expiresAt())) {
-      return Optional.of("that has expired, or the clock of its MRC is behind this one");
+      return Optional.of("that has expired, or its MRC's clock is behind this OSD's clock");
     }
     return c.expiresAt().isAfter(now.plus(FileCapabilityToken.VALIDITY).plus(CLOCK_SKEW_MARGIN))
-        ? Optional.of("that is valid for too long: the clock of its MRC is ahead of this one")
+        ? Optional.of("that is valid for too long: its MRC's clock is ahead of this OSD's clock")
         : Optional.empty();
   }
 

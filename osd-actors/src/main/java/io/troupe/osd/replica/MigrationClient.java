@@ -235,7 +235,9 @@ public final class MigrationClient {
     if (ranges.stream().anyMatch(r -> r.kind() == MigrationBlockReader.Kind.LOST)
         && !canSendLostBlocks()) {
       return CompletableFuture.completedFuture(
-          Result.failed(Errno.EIO, "the file has a damaged block; upgrade all nodes to move it"));
+          Result.failed(
+              Errno.EIO,
+              "the file has a damaged block, and can migrate only after all nodes are upgraded"));
     }
     CompletionStage<Result<Long>> sent = null;
     for (MigrationBlockReader.Range range : ranges) {
@@ -419,7 +421,8 @@ public final class MigrationClient {
       case ReplicaRequest.SyncOfFormerOsd _, ReplicaRequest.GetSyncedEnd _ ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.Delete d ->
-          throw new IllegalArgumentException("this request must also run on the source OSD");
+          throw new IllegalArgumentException(
+              "a delete cannot just be forwarded: it must also run on the migration's source OSD");
       case ReplicaRequest.Move m ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.PrepareTarget r ->

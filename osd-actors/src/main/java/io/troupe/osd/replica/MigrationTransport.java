@@ -87,7 +87,7 @@ interface MigrationTransport {
       new MigrationTransport() {
         @Override
         public void copy(ObjectTransfer objectTransfer) {
-          throw new IllegalStateException("this replica cannot migrate");
+          throw new IllegalStateException("this replica has no transport for migrating data");
         }
 
         @Override

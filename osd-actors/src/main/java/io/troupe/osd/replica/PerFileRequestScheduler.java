@@ -358,7 +358,8 @@ final class PerFileRequestScheduler {
     if (replicaMigrationHandler.core().hasMoved()) {
       forward(request);
     } else {
-      request.refuse(Errno.EBUSY, "another OSD is about to serve the file");
+      request.refuse(
+          Errno.EBUSY, "the file is migrating to another OSD, which does not serve it yet");
     }
   }
 
@@ -372,10 +373,10 @@ final class PerFileRequestScheduler {
     try {
       switch (replicaMigrationHandler.checkPrepare(r)) {
         case AGAIN -> r.answer().accept(Result.ok(Done.DONE));
-        case LATE -> r.refuse(Errno.ESTALE, "there was a later attempt to move the file");
-        case TAKEN -> r.refuse(Errno.EEXIST, "the file still has clients here");
+        case LATE -> r.refuse(Errno.ESTALE, "a later migration of the file supersedes this one");
+        case TAKEN -> r.refuse(Errno.EEXIST, "this OSD still has data or clients of the file");
         case OF_ANOTHER ->
-            r.refuse(Errno.EEXIST, "another part of the file is migrating to this OSD");
+            r.refuse(Errno.EEXIST, "another stripe of the file is migrating to this OSD");
         case OVER_ANOTHER -> replicaCommitScheduler.discardOldCopy(r);
         case NEW -> {
           replicaWriteHandler.onMigrationStarted();

@@ -349,7 +349,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
    */
   Result<FileMigrationProgress> status() {
     if (objects.migrationState() instanceof MigrationState.Incoming) {
-      return Result.failed(Errno.EBUSY, "a part of the file is migrating to this OSD");
+      return Result.failed(Errno.EBUSY, "a stripe of the file is still migrating to this OSD");
     }
     Optional<Result.Failed<Long>> failure = core.takeFailure();
     return failure.isPresent()

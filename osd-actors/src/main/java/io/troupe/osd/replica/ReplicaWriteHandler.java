@@ -143,7 +143,7 @@ final class ReplicaWriteHandler {
             && parts.stream()
                 .anyMatch(p -> tail().isPromised(r.object(), p.offset(), p.lengthBytes()))
         ? new WriteSequenceTracker.ReplayDecision.Refused(
-            "the range is reserved for another append")
+            "cannot replay the write: its byte range is reserved for another append")
         : replayDecision;
   }
 

@@ -361,7 +361,7 @@ final class WriteSequenceTracker {
       return new ReplayDecision.Missing(List.of());
     }
     if (areRangesDiscarded || w.order() <= unknownUpTo) {
-      return new ReplayDecision.Refused("the range may contain newer writes");
+      return new ReplayDecision.Refused("cannot replay the write: it might overwrite newer data");
     }
     List<MissingPart> parts = new ArrayList<>(1);
     long at = begin;
@@ -375,13 +375,15 @@ final class WriteSequenceTracker {
               ? w.appended() && r.kind() != ChangeKind.CUT && !wasNeverLost(r)
               : r.kind() == ChangeKind.APPEND && r.high() > w.order();
       if (isTaken && rules.contains(ReplaySafetyRule.ONE_HAS_A_PLACE)) {
-        return new ReplayDecision.Refused("another append has used the same range");
+        return new ReplayDecision.Refused(
+            "cannot replay the write: an append has reused its byte range");
       }
       if (r.high() < w.order() || !rules.contains(ReplaySafetyRule.KEEP_NEWER)) {
         continue;
       }
       if (r.low() < w.order()) {
-        return new ReplayDecision.Refused("the range contains both older and newer writes");
+        return new ReplayDecision.Refused(
+            "cannot replay the write: its byte range has both older and newer data");
       }
       if (e.getKey() > at) {
         parts.add(new MissingPart(offset + (int) (at - begin), (int) (e.getKey() - at)));

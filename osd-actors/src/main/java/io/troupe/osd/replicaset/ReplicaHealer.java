@@ -328,7 +328,7 @@ final class ReplicaHealer {
       }
       List<ReplicaBlockRepairer.Outcome> outcomes = repair.finish(true);
       if (incarnation != local.incarnation()) {
-        throw new IOException("a sync failed while blocks were verified");
+        throw new IOException("a disk sync failed while this replica's blocks were being verified");
       }
       return new Examined(outcomes, repair.bytes());
     }

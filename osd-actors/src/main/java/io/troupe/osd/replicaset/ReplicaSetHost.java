@@ -176,7 +176,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     try {
       return members.segment(s, blocking, reading);
     } catch (IOException e) {
-      throw new IllegalStateException("no directory for set " + s.set(), e);
+      throw new IllegalStateException("no local data directory for replica set " + s.set(), e);
     }
   }
 

@@ -144,7 +144,7 @@ final class ReplicaSetMaster {
       notes.write(MASTER_NOTE, Optional.of(masterToken));
       this.store = ObjectStore.open(OsdId.ofSet(set), copied.watched(all), copied, sizes);
     } catch (StoreException e) {
-      throw new IOException("set " + set + " cannot be opened: " + e.getMessage(), e);
+      throw new IOException("replica set " + set + " cannot be opened: " + e.getMessage(), e);
     }
     this.monitor = new ReplicaSetHealingCoordinator(copied, store);
     this.scrubber = scrubber;

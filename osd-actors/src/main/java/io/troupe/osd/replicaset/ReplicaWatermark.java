@@ -58,7 +58,8 @@ public record ReplicaWatermark(
       throws IOException {
     synchronized (disk.watermarkLock()) {
       if (!of(disk, disk.incarnation()).equals(seen)) {
-        throw new IOException("the replica's state has changed since it was read");
+        throw new IOException(
+            "cannot advance the replica's recovery watermark: it was changed concurrently");
       }
       disk.writeNote(
           NOTE,

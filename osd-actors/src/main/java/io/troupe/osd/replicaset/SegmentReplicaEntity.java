@@ -446,7 +446,8 @@ final class SegmentReplicaEntity {
   /** Fails the pending syncs and closes the file. Also called if the replica was retired. */
   private Behavior<ReplicaCommand> close() {
     next.addAll(syncs);
-    next.forEach(s -> s.tell(Result.failed(Errno.EBUSY, "this copy of the segment was closed")));
+    next.forEach(
+        s -> s.tell(Result.failed(Errno.EBUSY, "the segment replica was closed during the sync")));
     try {
       if (file != null) {
         file.close();

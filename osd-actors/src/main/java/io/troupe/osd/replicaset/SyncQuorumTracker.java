@@ -137,7 +137,9 @@ final class SyncQuorumTracker {
 
   private void cancelResendIfMajority() {
     if (resendReply != null && isMajority()) {
-      resendReply.completeExceptionally(new IOException("other replicas have completed the sync"));
+      resendReply.completeExceptionally(
+          new IOException(
+              "resending was cancelled: a majority of the replicas has already synced"));
     }
   }
 

@@ -126,7 +126,10 @@ public final class FileDataReader {
     requireNoPossibleLoss(first);
     if (objects.record().mayMissTruncates()) { // the migration's target would trust the data
       throw new ObjectStoreException(
-          Errno.EIO, "truncates of file " + file + " may be lost; copy its data to a new file");
+          Errno.EIO,
+          "this OSD's record of a truncate of file "
+              + file
+              + " may be lost; copy the data to a new file");
     }
     BlockMapPage blockMapPage = objectsFrom(first);
     return new ObjectPage(List.copyOf(blockMapPage.objects().keySet()), blockMapPage.next());

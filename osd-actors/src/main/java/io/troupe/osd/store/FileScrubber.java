@@ -36,7 +36,9 @@ record FileScrubber(ObjectStore store, FileId file) {
       if (!batchResult.undecided().isEmpty()) {
         throw new ObjectStoreException(
             Errno.EBUSY,
-            "file " + file + " is damaged here, and a replica that may be intact is unreachable");
+            "file "
+                + file
+                + " is damaged on this OSD, and a possibly intact replica is unreachable");
       }
       long next =
           batchResult.next().map(last -> ObjectIndexKeys.objectIn(last) + 1).orElse(Long.MAX_VALUE);

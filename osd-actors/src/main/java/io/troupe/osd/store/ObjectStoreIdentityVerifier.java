@@ -400,7 +400,9 @@ final class ObjectStoreIdentityVerifier {
       persistMarks(more);
     } catch (IOException | StoreException e) {
       throw new ObjectStoreException(
-          ObjectStoreException.errnoOf(e), "cannot record a new inode: " + e.getMessage(), e);
+          ObjectStoreException.errnoOf(e),
+          "cannot store the highest inode number in use on this OSD: " + e.getMessage(),
+          e);
     }
   }
 

@@ -177,7 +177,7 @@ final class CapabilityVerifierTest {
     assertThat(presents(signedAt(now.plusSeconds(3600)))).isFalse();
     assertThat(presents(signedAt(now.minusSeconds(3600)))).isFalse();
 
-    assertThat(logged).hasSize(2).allMatch(cause -> cause.contains("the clock of its MRC"));
+    assertThat(logged).hasSize(2).allMatch(cause -> cause.contains("its MRC's clock"));
   }
 
   @Test

@@ -130,7 +130,8 @@ final class DirServiceBootstrapProtocol {
     }
     if (present.size() > replicas) {
       return new Action.Refuse(
-          "%d nodes have role dir, but troupe.directory.replicas is %d; start this one without it"
+          ("%d nodes have role dir, but troupe.directory.replicas is %d; start this node without"
+                  + " role dir")
               .formatted(present.size(), replicas));
     }
     if (!mayBootstrap) {
@@ -142,9 +143,9 @@ final class DirServiceBootstrapProtocol {
   }
 
   private static final String SECOND_CATALOG_MESSAGE =
-      "the nodes with role dir have no DIR state and would give the cluster that they joined"
-          + " a second catalog; start the nodes that hold the DIR instead, or, if there has"
-          + " never been one, start these nodes once with -Dtroupe.directory.create=true";
+      "the nodes with role dir have no DIR state and would create a second, empty registry of nodes"
+          + " and volumes in this cluster; start the nodes that hold the DIR instead, or, if the"
+          + " cluster never had a DIR, start these nodes once with -Dtroupe.directory.create=true";
 
   private static Set<NodeId> sorted(Collection<NodeId> nodes) {
     Set<NodeId> sorted = new TreeSet<>(java.util.Comparator.comparing(NodeId::toString));

@@ -72,9 +72,10 @@ public final class DuplicateDirServiceGuard {
         && !config.getBoolean("troupe.directory.create")
         && LocalClusterCatalogReader.isEmpty(system)) {
       throw new IllegalStateException(
-          "this node has no DIR state and would give the cluster that it joined a second"
-              + " catalog; start the node that holds the DIR instead, or, if there has never"
-              + " been one, start this node once with -Dtroupe.directory.create=true");
+          "this node has no DIR state and would create a second, empty registry of nodes and"
+              + " volumes in this cluster; start the node that holds the DIR instead, or, if the"
+              + " cluster never had a DIR, start this node once with"
+              + " -Dtroupe.directory.create=true");
     }
   }
 }

@@ -158,7 +158,8 @@ public final class GroupLeadershipTerm {
       ended = true;
       waiting = resumed;
     }
-    waiting.completeExceptionally(new IllegalStateException("the leadership has ended"));
+    waiting.completeExceptionally(
+        new IllegalStateException("this node is no longer master of the replication group"));
   }
 
   /** Whether {@link #end} was called. */

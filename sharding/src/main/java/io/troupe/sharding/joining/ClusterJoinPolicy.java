@@ -148,7 +148,8 @@ final class ClusterJoinPolicy {
       if (e.getValue() instanceof PeerProbeResult.Node n) {
         if (n.node().equals(localNode.node())) {
           return new Action.Refuse(
-              "another process is node %s already, at %s: is this a copy of its data directory? Start it with an empty one"
+              ("node id %s is already in use at %s; if this node's data directory is a copy of that"
+                      + " node's, start this node with an empty data directory")
                   .formatted(localNode.node(), e.getKey()));
         }
         if (isOtherCluster(n) && localNode.seeds().contains(e.getKey())) {

@@ -71,7 +71,7 @@ public final class CapabilitySigner {
         return localSecret(wanted.keyNumber());
       }
     }
-    return Result.failed(Errno.EAGAIN, requester + " is not a member with role osd");
+    return Result.failed(Errno.EAGAIN, requester + " is not a cluster node with role osd");
   }
 
   private Result<byte[]> localSecret(long number) {

@@ -45,7 +45,7 @@ public record PortDiscoveryReply(NodeId node, int port) {
       blockingTlsConnection.socket().startHandshake();
       if (tlsContext.grant().isEmpty()
           && blockingTlsConnection.socket().getApplicationProtocol().isEmpty()) {
-        throw new IOException(hostPort + " does not report its request port");
+        throw new IOException(hostPort + " does not report its port for client requests");
       }
       DataInputStream in = new DataInputStream(blockingTlsConnection.socket().getInputStream());
       return new PortDiscoveryReply(

@@ -80,7 +80,8 @@ public final class TlsHandshakeProbe {
         tls.setSSLParameters(PeerTrustManager.parameters());
         tls.startHandshake();
       }
-      throw new IllegalStateException(hostPort + " was trusted without a certificate authority");
+      throw new IllegalStateException(
+          "internal error: the TLS probe trusted " + hostPort + " without a certificate authority");
     } catch (IOException e) {
       if (trust.refusal().isPresent()) {
         return new Outcome.Secured(List.copyOf(certificates));

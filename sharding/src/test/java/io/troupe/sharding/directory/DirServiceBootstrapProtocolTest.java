@@ -158,7 +158,7 @@ final class DirServiceBootstrapProtocolTest {
     assertThat(dirBootstrapProtocol.next(NONE, ALL, false))
         .isInstanceOfSatisfying(
             DirServiceBootstrapProtocol.Action.Refuse.class,
-            r -> assertThat(r.why()).contains("second catalog"));
+            r -> assertThat(r.why()).contains("second, empty registry"));
   }
 
   @Test

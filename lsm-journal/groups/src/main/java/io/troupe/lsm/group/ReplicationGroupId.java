@@ -9,7 +9,7 @@ public record ReplicationGroupId(long value) {
 
   public ReplicationGroupId {
     if (value < 0) {
-      throw new IllegalArgumentException("group " + value + ", must not be negative");
+      throw new IllegalArgumentException("a replication group id must not be negative: " + value);
     }
   }
 

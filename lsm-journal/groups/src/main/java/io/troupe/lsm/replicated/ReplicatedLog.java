@@ -274,7 +274,8 @@ public final class ReplicatedLog {
         if (append.epoch() < state.promised()) {
           state.send(from, new LogReplicationMessage.Refused(append.epoch(), state.promised()));
         } else if (master != null && master.epoch() == append.epoch()) {
-          throw new IllegalStateException("two masters of epoch " + append.epoch());
+          throw new IllegalStateException(
+              "two members claim to be master in epoch " + append.epoch());
         } else {
           stepDown();
           leasesSinceLastMaster = 0;

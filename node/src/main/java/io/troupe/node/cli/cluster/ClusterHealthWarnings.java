@@ -156,7 +156,7 @@ public final class ClusterHealthWarnings {
         .forEach(
             offline ->
                 lines.add(
-                    "content is unavailable: a replica set has lost its quorum; offline OSDs: "
+                    "file data is unavailable: a replica set has lost its quorum; offline OSDs: "
                         + offline.stream().map(this::name).collect(Collectors.joining(", "))
                         + "; restart them, the data cannot be read without them"));
     replicaSetHealth.degradedWarning().ifPresent(lines::add);

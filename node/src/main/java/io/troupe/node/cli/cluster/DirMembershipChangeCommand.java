@@ -44,7 +44,9 @@ abstract class DirMembershipChangeCommand extends AbstractMembershipChangeComman
 
   @Command(
       name = "move",
-      description = "Make another replica of the cluster registry (DIR) its master.",
+      description =
+          "Make a node the master (leader) of the cluster registry (DIR). The node must already"
+              + " have a replica; no data is moved.",
       mixinStandardHelpOptions = true)
   static final class Move extends SingleNodeCommand {
     @Override

@@ -15,9 +15,9 @@ import picocli.CommandLine.Command;
 @Command(
     name = "drain",
     description =
-        "Move all data off an OSD while the files stay in use. New files go to other"
-            + " OSDs, unreplicated files are migrated, and the OSD is replaced in one"
-            + " replica set after another.",
+        "Move all data off an OSD while the files stay in use. New files go to other OSDs,"
+            + " unreplicated files are migrated, and the OSD's replicas are rebuilt on other OSDs,"
+            + " one replica set (placement group) at a time.",
     mixinStandardHelpOptions = true)
 final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
   /**

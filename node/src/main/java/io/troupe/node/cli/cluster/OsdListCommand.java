@@ -16,8 +16,8 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "list",
     description =
-        "List the OSDs with their capacity, load and unreplicated data, and the"
-            + " number of replica sets that each belongs to and is master of.",
+        "List the OSDs with their capacity, load and unreplicated data, and the number of replica"
+            + " sets (placement groups) that each belongs to and is master of.",
     mixinStandardHelpOptions = true)
 final class OsdListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable OsdAdminCommand parent;

@@ -84,7 +84,8 @@ abstract class PartitionMembershipChangeCommand extends AbstractMembershipChange
   @Command(
       name = "move",
       description =
-          "Make another replica of a metadata partition its master, which serves the" + " clients.",
+          "Make a node the master (leader) of a metadata partition. The node must already have a"
+              + " replica; no data is moved.",
       mixinStandardHelpOptions = true)
   static final class Move extends SingleNodeCommand {
     @Override

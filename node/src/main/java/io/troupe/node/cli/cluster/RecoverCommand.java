@@ -37,11 +37,10 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "recover",
     description =
-        "Continue with the last replica after a majority is permanently lost. Stop"
-            + " the surviving node, and run this command on its machine. The command"
-            + " recovers the cluster registry (DIR), metadata and file data. It first shows"
-            + " what may be lost, and asks for confirmation. The lost nodes can never"
-            + " rejoin.",
+        "Restore quorum from one surviving node after most replicas are permanently lost. Stop the"
+            + " surviving node, and run this command on its machine. The command recovers the"
+            + " cluster registry (DIR), metadata and file data. It first shows what may be lost,"
+            + " and asks for confirmation. The lost nodes can never rejoin.",
     mixinStandardHelpOptions = true)
 public final class RecoverCommand implements Callable<Integer> {
   @ParentCommand private CommonOptions.@Nullable Provider parent;
@@ -108,7 +107,8 @@ public final class RecoverCommand implements Callable<Integer> {
       }
       if (report.recoverable().isEmpty() && !report.findings().isEmpty()) {
         throw new CommandFailedException(
-            "this node cannot recover any of these groups of replicas; nothing was" + " changed");
+            "none of the replication groups that lost their quorum can be recovered on this node;"
+                + " nothing was changed");
       }
     }
     return 0;

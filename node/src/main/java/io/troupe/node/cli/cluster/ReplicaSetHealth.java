@@ -130,7 +130,7 @@ final class ReplicaSetHealth {
       return Optional.empty();
     }
     return Optional.of(
-        "content has missing replicas in %d of %d replica sets (degraded); %s; %s"
+        "file data has missing replicas in %d of %d replica sets (degraded); %s; %s"
             .formatted(
                 degraded.size(), view.sets().size(), nextFailureImpact(), backfillSummary()));
   }

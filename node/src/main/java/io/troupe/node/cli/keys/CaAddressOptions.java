@@ -23,9 +23,9 @@ final class CaAddressOptions {
       names = "--node",
       paramLabel = "HOST[:PORT]",
       description =
-          "address of a node with role dir that the current user runs on this machine"
-              + " (default: ${DEFAULT-VALUE}); for another user's node, add --config"
-              + " DATA/access.conf")
+          "address of a node with role dir that the current user runs on this machine (default:"
+              + " ${DEFAULT-VALUE}); for another user's node, add --config DATA/access.conf, where"
+              + " DATA is that node's data directory")
   private String node = "127.0.0.1:2551";
 
   /**

@@ -29,9 +29,9 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "create",
     description =
-        "Create a key for one client machine, which passes it with --key. Unless options"
-            + " restrict it, the key can read and write all volumes and administer the"
-            + " cluster.",
+        "Create an access key (a file with a TLS certificate and private key) for one client"
+            + " machine to use with --key. Unless options restrict it, the key can read and write"
+            + " all volumes and administer the cluster.",
     mixinStandardHelpOptions = true)
 final class ClientKeyCreateCommand implements Callable<Integer> {
   @ParentCommand private @Nullable ClientKeyCommand parent;

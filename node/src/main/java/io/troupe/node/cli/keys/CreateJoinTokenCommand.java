@@ -35,7 +35,9 @@ public final class CreateJoinTokenCommand implements Callable<Integer> {
       paramLabel = "ROLE",
       split = " *, *",
       splitSynopsisLabel = ",",
-      description = "roles of the new node: ${COMPLETION-CANDIDATES}")
+      description =
+          "roles of the new node: DIR (registry of nodes and volumes), MRC (metadata server), OSD"
+              + " (stores file data), GATEWAY (mounts volumes)")
   private List<Role> roles = List.of();
 
   @Option(

@@ -72,6 +72,6 @@ final class KeyListCommand implements Callable<Integer> {
     return e.certificateSubject()
         .grant()
         .map(ClientKeyPermissions::toString)
-        .orElse("all that a node does");
+        .orElse("all privileges of a node");
   }
 }

@@ -49,8 +49,9 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
       split = " *, *",
       splitSynopsisLabel = ",",
       description =
-          "roles of the node: ${COMPLETION-CANDIDATES} (default with --join: the roles in"
-              + " the token)")
+          "roles of the node: DIR (registry of nodes and volumes), MRC (metadata server), OSD"
+              + " (stores file data), GATEWAY (mounts volumes with --mount) (default with --join:"
+              + " the roles in the token)")
   private List<Role> roles = List.of();
 
   @Option(

@@ -89,7 +89,7 @@ public final class MakeVolumeCommand implements Callable<Integer> {
       description =
           "when metadata changes and the data of closed files reach the disk: always (before they"
               + " are acknowledged) or interval (within troupe.mrc.sync-interval, or at an fsync)"
-              + " (default: troupe.mrc.durability on the master of the DIR)")
+              + " (default: troupe.mrc.durability on the master node of the cluster registry)")
   private @Nullable MetadataDurability durability;
 
   @Option(

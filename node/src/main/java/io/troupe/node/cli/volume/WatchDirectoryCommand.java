@@ -45,7 +45,9 @@ public final class WatchDirectoryCommand implements Callable<Integer> {
   @Option(
       names = "--since",
       paramLabel = "CURSOR",
-      description = "resume after the change with this cursor (default: start now)")
+      description =
+          "resume after the change with this cursor, the position that is printed with each change"
+              + " (default: start now)")
   private @Nullable String since;
 
   @Option(names = "--json", description = "print one JSON object per change")

@@ -208,12 +208,12 @@ class ClusterHealthWarningsTest {
     assertThat(of(osds, set, masterReport(1, 1, new MemberStatus(node(3), true, 100)))).isEmpty();
     assertThat(of(osds, set, masterReport(1, 1, new MemberStatus(node(3), true, 45, 200))))
         .containsExactly(
-            "content has missing replicas in 1 of 1 replica sets (degraded); each set"
+            "file data has missing replicas in 1 of 1 replica sets (degraded); each set"
                 + " tolerates one more OSD failure; backfill is running (set 1 at 45 %),"
                 + " about 3m left");
     assertThat(of(osds.subList(0, 2), set, masterReport(1, 1, new MemberStatus(node(3), true, 0))))
         .containsExactly(
-            "content has missing replicas in 1 of 1 replica sets (degraded); one more"
+            "file data has missing replicas in 1 of 1 replica sets (degraded); one more"
                 + " OSD failure may make 1 of them unavailable, with an unknown number of"
                 + " files; no other OSD is available for backfill: start one");
     List<ServiceStatus> another = List.of(osds.get(0), osds.get(1), osd(4, "d", ""));
@@ -429,11 +429,11 @@ class ClusterHealthWarningsTest {
     assertThat(of(services, set))
         .singleElement()
         .asString()
-        .startsWith("content has missing replicas in 1 of 1 replica sets");
+        .startsWith("file data has missing replicas in 1 of 1 replica sets");
     assertThat(of(services.subList(0, 1), set))
         .first()
         .isEqualTo(
-            "content is unavailable: a replica set has lost its quorum; offline OSDs: "
+            "file data is unavailable: a replica set has lost its quorum; offline OSDs: "
                 + node(2)
                 + ", "
                 + node(3)
