@@ -52,13 +52,14 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
     List<CompletableFuture<String>> parts = new ArrayList<>();
     for (ReplicaLocation replica : xlocs.replicas()) {
       int width = replica.striping().width();
+      String columns = replica.osds().getFirst().isSet() ? "replica sets" : "OSDs";
       line(
           out,
           "objects",
           "of %d bytes, %s"
               .formatted(
                   replica.striping().objectSizeBytes(),
-                  width == 1 ? "not striped" : "striped over " + width + " OSDs"));
+                  width == 1 ? "not striped" : "striped over " + width + " " + columns));
       for (OsdId osd : replica.osds()) {
         parts.add(osdLine(new FileId(volume, a.inode()), osd).toCompletableFuture());
       }

@@ -1,5 +1,6 @@
 package io.troupe.gateway.opens;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Truncates files, open or not. Confined to the gateway actor.
@@ -39,7 +41,18 @@ record TruncateClient(
               return truncate(
                   file, sizeBytes, Optional.of(opens.session()), writtenBytes, idempotency);
             })
-        .whenComplete((result, failure) -> open.content().endTruncate());
+        .whenComplete(
+            (result, failure) -> {
+              if (mayBePending(result)) {
+                open.content().invalidateLocation();
+              }
+              open.content().endTruncate();
+            });
+  }
+
+  /** After EIO the MRC may have committed the truncate, which would discard the next writes. */
+  private static boolean mayBePending(@Nullable Result<?> result) {
+    return result == null || (result instanceof Result.Failed<?> f && f.errno() == Errno.EIO);
   }
 
   private CompletionStage<Result<AttributesAndLayout>> truncate(

@@ -96,7 +96,8 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
             && d.truncatePending()
             && !d.hasNoOtherOpener()
         ? Result.failed(
-            Errno.EAGAIN, "an OSD has not truncated the file yet, and another client has it open")
+            Errno.EAGAIN, "an OSD is offline, slow or full and has not truncated the file yet, which another"
+ + " client may have open")
         : begun;
   }
 

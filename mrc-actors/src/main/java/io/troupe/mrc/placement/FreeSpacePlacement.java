@@ -34,7 +34,8 @@ public final class FreeSpacePlacement implements PlacementPolicy {
     if (candidates.size() < width) {
       return Result.failed(
           Errno.EAGAIN,
-          "a new file needs " + width + " OSDs, but only " + candidates.size() + " are online");
+          "a new file needs %d OSDs or replica sets, but only %d can take new files"
+              .formatted(width, candidates.size()));
     }
     int busiest =
         candidates.stream()

@@ -542,11 +542,12 @@ final class MetadataPartitionServer {
                   : n.beginTruncate(
                       c.inode(), c.sizeBytes(), partitionOpenFileTracker.writtenBytes(c));
             },
-            result -> {
-              boolean isSoleOpener = partitionOpenFileTracker.isOpenOnlyBy(c.inode(), c.session());
-              c.replyTo().tell(result.map(d -> d.withNoOtherOpener(isSoleOpener)));
-            })
+            result -> c.replyTo().tell(result.map(file -> withOpeners(file, c))))
         .synced();
+  }
+
+  private AttributesAndLayout withOpeners(AttributesAndLayout file, VolumeCommand.BeginTruncate c) {
+    return file.withNoOtherOpener(partitionOpenFileTracker.isOpenOnlyBy(c.inode(), c.session()));
   }
 
   /** Removes the garbage record of a file whose objects all OSDs have deleted. */

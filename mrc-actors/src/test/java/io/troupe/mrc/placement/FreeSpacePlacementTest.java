@@ -65,7 +65,7 @@ class FreeSpacePlacementTest {
         .isEqualTo(
             Result.failed(
                 Errno.EAGAIN,
-                "a new file needs " + width + " OSDs, but only " + (width - 1) + " are online"));
+                "a new file needs %d OSDs or replica sets, but only %d can take new files".formatted(width, width - 1)));
   }
 
   @Example

@@ -27,6 +27,23 @@ final class PendingTruncateSimTest {
   }
 
   @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4})
+  void ownWriteAfterATruncateThatTimedOutSurvives(long seed) throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(seed, true);
+    run.open(run.cluster.mounts.getLast());
+    ScriptedClusterSim.File file = run.open(run.second);
+    file.store(1);
+
+    assertThat(truncateDuringOutage(run, 3_600)).isInstanceOf(Result.Failed.class);
+    for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
+      run.cluster.crashOsd(osd, SimOsd::kill, run.in(0));
+    }
+    file.store(2);
+
+    assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theTruncateOfAnUnsharedFileDoesNotWaitForTheOsd(boolean staysOpen) throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);
