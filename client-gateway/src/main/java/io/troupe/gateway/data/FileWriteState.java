@@ -174,8 +174,8 @@ public final class FileWriteState {
 
   /**
    * Requires a new description from the MRC before the next I/O. Called if the cluster did not know
-   * for a while that the file is open, so that its data may have been migrated without a trace,
-   * and after a truncate whose outcome is unknown.
+   * for a while that the file is open, so that its data may have been migrated without a trace, and
+   * after a truncate whose outcome is unknown.
    */
   public synchronized void invalidateLocation() {
     mayHaveMigrated = true;

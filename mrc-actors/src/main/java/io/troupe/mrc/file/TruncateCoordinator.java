@@ -96,8 +96,9 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
             && d.truncatePending()
             && !d.hasNoOtherOpener()
         ? Result.failed(
-            Errno.EAGAIN, "an OSD is offline, slow or full and has not truncated the file yet, which another"
- + " client may have open")
+            Errno.EAGAIN,
+            "an OSD is offline, slow or full and has not truncated the file yet, which another"
+                + " client may have open")
         : begun;
   }
 

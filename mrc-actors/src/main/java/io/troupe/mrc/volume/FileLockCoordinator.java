@@ -326,7 +326,9 @@ final class FileLockCoordinator {
     }
     return sessions.awaitsSilent(c.inode(), otherClaimants(c.inode(), c.session()))
         ? Result.ok(List.of(new Lock(c.wanted().owner(), 0, true, 0, Long.MAX_VALUE, 0)))
-        : Result.failed(Errno.EAGAIN, "waiting for another client to report its file locks");
+        : Result.failed(
+            Errno.EAGAIN,
+            "another client manages this file's locks and has not reported them to the MRC yet");
   }
 
   /** Ends the grace period. Clients that have not reported hold no locks. */

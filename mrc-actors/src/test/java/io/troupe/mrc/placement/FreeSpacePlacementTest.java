@@ -65,7 +65,8 @@ class FreeSpacePlacementTest {
         .isEqualTo(
             Result.failed(
                 Errno.EAGAIN,
-                "a new file needs %d OSDs or replica sets, but only %d can take new files".formatted(width, width - 1)));
+                "a new file needs %d OSDs or replica sets, but only %d can take new files"
+                    .formatted(width, width - 1)));
   }
 
   @Example

@@ -55,7 +55,7 @@ public final class SimFileEntities implements TruncateCoordinator.Peers {
   public void tell(FileId file, FileCommand command) {
     Entity entity = entities.computeIfAbsent(file, Entity::new);
     switch (command) {
-      case FileCommand.Truncate c -> 
+      case FileCommand.Truncate c ->
           entity.add(
               t -> t.begin(c), result -> c.replyTo().tell(TruncateCoordinator.clientReply(result)));
       case FileCommand.FinishCut c -> entity.add(TruncateCoordinator::finish, c.replyTo()::tell);
