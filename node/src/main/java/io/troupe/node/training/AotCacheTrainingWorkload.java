@@ -30,8 +30,14 @@ import java.util.stream.Stream;
 public final class AotCacheTrainingWorkload {
   private static final int BLOCK = 4096;
   private static final int MIB = 1 << 20;
-  private static final int LARGE_MIB = 32;
+  private static final int LARGE_MIB = 12;
   private static final int MAX_ROUNDS = 12;
+
+  /**
+   * Files of each kind in a round. They fall into different replica sets, so the trained node runs
+   * the code of a master and of a follower. The JVM compiles twice what the training has missed.
+   */
+  private static final int FILES = 6;
 
   private final Path root;
   private final Random random = new Random(1);
@@ -52,9 +58,11 @@ public final class AotCacheTrainingWorkload {
   private void run() throws IOException {
     emptyFiles(Files.createDirectory(root.resolve("empty")));
     sourceTree(Files.createDirectory(root.resolve("tree")));
-    largeFile(root.resolve("large"));
-    logs(root.resolve("log"));
-    transactions(root.resolve("database"), root.resolve("journal"));
+    for (int i = 0; i < FILES; i++) {
+      largeFile(root.resolve("large" + i));
+      logs(root.resolve("log" + i));
+      transactions(root.resolve("database" + i), root.resolve("journal"));
+    }
     for (Path path : walk(root).stream().sorted(Comparator.reverseOrder()).toList()) {
       Files.delete(path);
     }
@@ -138,9 +146,9 @@ public final class AotCacheTrainingWorkload {
       out.force(true);
     }
     readUncached(file, MIB, LARGE_MIB);
-    readUncached(file, BLOCK, 1000);
+    readUncached(file, BLOCK, 300);
     try (FileChannel out = FileChannel.open(file, WRITE)) {
-      for (int i = 0; i < 1000; i++) {
+      for (int i = 0; i < 500; i++) {
         out.write(bytes(BLOCK), randomBlock());
       }
       out.force(true);
@@ -163,13 +171,13 @@ public final class AotCacheTrainingWorkload {
 
   private void logs(Path file) throws IOException {
     try (FileChannel log = FileChannel.open(file, CREATE, WRITE)) {
-      for (int i = 0; i < 1000; i++) {
+      for (int i = 0; i < 400; i++) {
         log.write(bytes(BLOCK));
         log.force(i % 2 == 0);
       }
     }
     try (FileChannel log = FileChannel.open(file, APPEND, DSYNC)) {
-      for (int i = 0; i < 50; i++) {
+      for (int i = 0; i < 10; i++) {
         log.write(bytes(100));
       }
     }
@@ -178,7 +186,7 @@ public final class AotCacheTrainingWorkload {
   /** Commits with a rollback journal, as SQLite does. */
   private void transactions(Path database, Path journal) throws IOException {
     try (FileChannel data = FileChannel.open(database, CREATE, READ, WRITE)) {
-      for (int i = 0; i < 80; i++) {
+      for (int i = 0; i < 15; i++) {
         try (FileLock _ = data.lock(1L << 30, 1, false)) {
           data.read(bytes(16), 24);
           try (FileChannel undo = FileChannel.open(journal, CREATE, WRITE);
@@ -190,7 +198,7 @@ public final class AotCacheTrainingWorkload {
             undo.write(bytes(12), 0);
             undo.force(false);
             data.write(bytes(BLOCK), 0);
-            data.write(bytes(BLOCK), BLOCK * (1L + i / 20));
+            data.write(bytes(BLOCK), BLOCK * (1L + i / 4));
             data.force(false);
           }
           Files.delete(journal);
