@@ -61,7 +61,7 @@ public final class FileWriteState {
   private volatile long readLimitBytes;
 
   /** The data may have been migrated while the cluster did not know of this client's open. */
-  private volatile boolean mayHaveMigrated;
+  private volatile boolean needsDescription;
 
   private FileTime mtime;
 
@@ -142,7 +142,7 @@ public final class FileWriteState {
 
   private Target newTarget() {
     return new Target(
-        xlocs, completedEpoch, completedEpoch >= truncateEpoch && !mayHaveMigrated, losses);
+        xlocs, completedEpoch, completedEpoch >= truncateEpoch && !needsDescription, losses);
   }
 
   public Target target() {
@@ -169,7 +169,7 @@ public final class FileWriteState {
 
   /** Returns the offset up to which reads need not wait for a pending truncate. */
   long readLimitBytes() {
-    return mayHaveMigrated ? 0 : readLimitBytes;
+    return needsDescription ? 0 : readLimitBytes;
   }
 
   /**
@@ -178,13 +178,13 @@ public final class FileWriteState {
    * after a truncate whose outcome is unknown.
    */
   public synchronized void invalidateLocation() {
-    mayHaveMigrated = true;
+    needsDescription = true;
     target = newTarget();
   }
 
-  /** Whether {@link #mayHaveMigrated} was called after the last description by the MRC. */
+  /** Whether {@link #invalidateLocation} was called after the last description by the MRC. */
   boolean needsDescription() {
-    return mayHaveMigrated;
+    return needsDescription;
   }
 
   // ---- buffered writes
@@ -406,7 +406,7 @@ public final class FileWriteState {
       readLimitBytes = readLimitOf(d);
     }
     d.xlocs().filter(x -> x.version() > xlocs.version()).ifPresent(x -> xlocs = x);
-    mayHaveMigrated = false;
+    needsDescription = false;
     target = newTarget();
   }
 

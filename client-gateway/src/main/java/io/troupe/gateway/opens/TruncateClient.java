@@ -41,18 +41,7 @@ record TruncateClient(
               return truncate(
                   file, sizeBytes, Optional.of(opens.session()), writtenBytes, idempotency);
             })
-        .whenComplete(
-            (result, failure) -> {
-              if (mayBePending(result)) {
-                open.content().invalidateLocation();
-              }
-              open.content().endTruncate();
-            });
-  }
-
-  /** After EIO the MRC may have committed the truncate, which would discard the next writes. */
-  private static boolean mayBePending(@Nullable Result<?> result) {
-    return result == null || (result instanceof Result.Failed<?> f && f.errno() == Errno.EIO);
+        .whenComplete((result, failure) -> open.content().endTruncate());
   }
 
   private CompletionStage<Result<AttributesAndLayout>> truncate(
@@ -67,12 +56,21 @@ record TruncateClient(
             file,
             idempotency,
             (attempt, r) -> new FileCommand.Truncate(attempt, sizeBytes, writer, writtenBytes, r));
-    return reply.thenApply(
-        result -> {
+    return reply.whenComplete(
+        (result, failure) -> {
           if (result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)) {
             clock.onReply(requestedAt, d.attributes().ctime());
+          } else if (mayBeCommitted(result)) {
+            OpenInode open = openFileTable.ofInode(file.inode()); // perhaps opened meanwhile
+            if (open != null) {
+              open.content().invalidateLocation();
+            }
           }
-          return result;
         });
+  }
+
+  /** After EIO the truncate may be pending, and would discard writes with the old epoch. */
+  private static boolean mayBeCommitted(@Nullable Result<?> result) {
+    return result == null || (result instanceof Result.Failed<?> f && f.errno() == Errno.EIO);
   }
 }

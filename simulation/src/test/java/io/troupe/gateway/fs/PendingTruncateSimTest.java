@@ -35,9 +35,26 @@ final class PendingTruncateSimTest {
     file.store(1);
 
     assertThat(truncateDuringOutage(run, 3_600)).isInstanceOf(Result.Failed.class);
-    for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
-      run.cluster.crashOsd(osd, SimOsd::kill, run.in(0));
-    }
+    restartOsdsAfter(run, 0);
+    file.store(2);
+
+    assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4})
+  void writeToAFileOpenedDuringATruncateThatTimedOutSurvives(long seed) throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(seed, true);
+    SimMount client = run.cluster.mounts.getLast();
+    restartOsdsAfter(run, 5); // delays the commit
+    var truncate = run.start(client, fs -> fs.truncate(run.inode, 0));
+    run.pass(1);
+    ScriptedClusterSim.File file = run.open(client);
+
+    awaitCommit(run);
+    restartOsdsAfter(run, 3_600);
+    assertThat(run.await(truncate)).isInstanceOf(Result.Failed.class);
+    restartOsdsAfter(run, 0);
     file.store(2);
 
     assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(2);
@@ -62,11 +79,20 @@ final class PendingTruncateSimTest {
   private static Result<Attributes> truncateDuringOutage(ScriptedClusterSim run, long seconds) {
     CompletableFuture<Result<Attributes>> truncate =
         run.start(run.second, fs -> fs.truncate(run.inode, 0));
+    awaitCommit(run);
+    restartOsdsAfter(run, seconds);
+    return run.await(truncate);
+  }
+
+  private static void awaitCommit(ScriptedClusterSim run) {
     run.cluster.events.runUntil(
         () -> run.cluster.mrc.describe(run.inode).truncatePending(), Duration.ofNanos(run.in(60)));
+  }
+
+  /** Kills all OSDs now. */
+  private static void restartOsdsAfter(ScriptedClusterSim run, long seconds) {
     for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
       run.cluster.crashOsd(osd, SimOsd::kill, run.in(seconds));
     }
-    return run.await(truncate);
   }
 }
