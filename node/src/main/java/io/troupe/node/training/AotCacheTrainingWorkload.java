@@ -34,8 +34,8 @@ public final class AotCacheTrainingWorkload {
   private static final int MAX_ROUNDS = 12;
 
   /**
-   * Files of each kind in a round. They fall into different replica sets, so the trained node runs
-   * the code of a master and of a follower. The JVM compiles twice what the training has missed.
+   * Files of each kind in a round. They probably fall into different replica sets, so that the
+   * trained node runs both as master and as follower.
    */
   private static final int FILES = 6;
 
@@ -153,6 +153,7 @@ public final class AotCacheTrainingWorkload {
       }
       out.force(true);
     }
+    Files.delete(file); // bounds the space in TMPDIR
   }
 
   /** Java has no supported way to bypass the page cache. */
