@@ -13,7 +13,7 @@
   <name>Troupe fuse-bridge</name>
 
   <properties>
-    <!-- Who starts a process closes the files of this one, and waits for a mount that stands still. -->
+    <!-- A test that starts a process closes this JVM's open files in the child, which blocks if another test has frozen its mount. -->
     <test.classes.at.once>1</test.classes.at.once>
   </properties>
 

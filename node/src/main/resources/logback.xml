@@ -8,7 +8,7 @@
     </encoder>
   </appender>
   <logger name="io.troupe" level="${level}"/>
-  <!-- Repeats its warning of an owner that is away, which `troupe status` tells, up to three times a second. -->
+  <!-- This logger warns of an offline shard owner up to three times a second, although `troupe status` already reports it. -->
   <logger name="org.apache.pekko.cluster.sharding.ShardRegion" level="ERROR"/>
   <!-- Warns of each try that the others did not confirm in time, as when several nodes begin together; after some it is an error. -->
   <logger name="org.apache.pekko.cluster.sharding.DDataShardCoordinator" level="ERROR"/>

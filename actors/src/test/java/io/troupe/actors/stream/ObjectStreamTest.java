@@ -244,7 +244,7 @@ final class ObjectStreamTest {
     server.closeAeronClient();
 
     TestConditionPoller.holds(
-        "a write after the streams were opened anew",
+        "a write after the streams were reopened",
         Duration.ofSeconds(20),
         () -> get(client.transfer(osd, write, m)) instanceof Result.Ok<ObjectIoResult>);
   }

@@ -133,7 +133,7 @@ final class ReadRedirectTest {
     for (int length : new int[] {BLOCK, 9 * BLOCK, 10 * BLOCK + 1, 1 << 20}) {
       assertThat(ReadRedirect.decode(good, length)).isEmpty();
     }
-    for (String bad : List.of("", "?", "the disk is away", good.substring(0, good.length() - 8))) {
+    for (String bad : List.of("", "?", "the disk is gone", good.substring(0, good.length() - 8))) {
       assertThat(ReadRedirect.decode(bad, 10 * BLOCK)).isEmpty();
     }
   }

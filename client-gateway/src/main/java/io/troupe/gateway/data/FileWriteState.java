@@ -60,7 +60,7 @@ public final class FileWriteState {
   /** Some OSD may still have to truncate the data beyond this offset. */
   private volatile long readLimitBytes;
 
-  /** The data may have been migrated while the cluster did not know of this client's open. */
+  /** The location or the truncate epoch may be outdated; see {@link #invalidateLocation}. */
   private volatile boolean needsDescription;
 
   private FileTime mtime;

@@ -409,7 +409,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
       }
       case VolumeCommand.CloseFiles c -> {
         if (c.incarnation().number() != incarnation) {
-          yield now(Result.failed(Errno.ESTALE, "began anew"));
+          yield now(Result.failed(Errno.ESTALE, "restarted"));
         }
         if (closes.add(c.number())) {
           opens = Math.max(0, opens - c.inodes().size());
@@ -426,7 +426,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
                       .toldAt(sim.instant().plus(clockAhead))));
       case VolumeCommand.Reopen r -> {
         if (r.incarnation().number() != incarnation) {
-          yield now(Result.failed(Errno.ESTALE, "began anew"));
+          yield now(Result.failed(Errno.ESTALE, "restarted"));
         }
         if (r.round() > round) {
           round = r.round();

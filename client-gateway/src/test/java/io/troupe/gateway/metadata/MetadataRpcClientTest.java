@@ -205,7 +205,7 @@ final class MetadataRpcClientTest {
                 Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), ++begins[0])));
     answers(Result.ok(Done.DONE));
     answers(Result.ok(Done.DONE));
-    answers(Result.failed(Errno.EAGAIN, "begun anew"));
+    answers(Result.failed(Errno.EAGAIN, "restarted"));
     answers(Result.ok(Done.DONE));
 
     unlink().join();
@@ -243,9 +243,9 @@ final class MetadataRpcClientTest {
 
   @Test
   void failsWithEioAfterTheTimeout() {
-    answers(Result.failed(Errno.EAGAIN, "the MRC is away"));
+    answers(Result.failed(Errno.EAGAIN, "the MRC is down"));
 
-    assertThat(unlink().join()).isEqualTo(Result.failed(Errno.EIO, "the MRC is away"));
+    assertThat(unlink().join()).isEqualTo(Result.failed(Errno.EIO, "the MRC is down"));
 
     assertThat(time.nanos).isBetween(LIMIT.toNanos() / 2, LIMIT.toNanos());
   }

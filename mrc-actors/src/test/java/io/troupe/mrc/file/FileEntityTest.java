@@ -321,7 +321,7 @@ final class FileEntityTest {
     for (int i = 0; i < 2; i++) {
       entity.tell(new FileCommand.Open(session.ref(), operation, answers.ref()));
     }
-    describe(Result.failed(Errno.EAGAIN, "the disk stands still"));
+    describe(Result.failed(Errno.EAGAIN, "the disk hangs"));
     failsWith(Errno.EAGAIN);
     describe(described(10, 0));
     assertThat(answer()).isEqualTo(described(10, 0));

@@ -79,7 +79,7 @@ final class LoginTest {
 
         cluster.runCommand("is revoked", "key revoke user." + USER);
         TestConditionPoller.holds(
-            "it is put out",
+            "its key is revoked",
             LIMIT,
             () -> head.output().contains("the key of client user.daemon was revoked"));
         assertThatThrownBy(() -> get(home.create("/out"))).hasCauseInstanceOf(FsException.class);

@@ -19,16 +19,16 @@ import org.junit.jupiter.api.io.TempDir;
 final class ErrorMessageFormatterTest {
   @Test
   void reportsTheRootCause() {
-    IOException cause = new IOException("the disk is away");
+    IOException cause = new IOException("the disk is gone");
 
     assertThat(ErrorMessageFormatter.of(new ExecutionException(cause)))
-        .contains("the disk is away");
+        .contains("the disk is gone");
     assertThat(ErrorMessageFormatter.of(new UncheckedIOException(cause)))
-        .contains("the disk is away");
+        .contains("the disk is gone");
     assertThat(ErrorMessageFormatter.of(new IllegalStateException("cannot start", cause)))
-        .contains("cannot start: the disk is away");
-    assertThat(ErrorMessageFormatter.of(new IllegalStateException("as the disk is away", cause)))
-        .contains("as the disk is away");
+        .contains("cannot start: the disk is gone");
+    assertThat(ErrorMessageFormatter.of(new IllegalStateException("as the disk is gone", cause)))
+        .contains("as the disk is gone");
   }
 
   @Test

@@ -108,12 +108,12 @@ final class DirectoryTreeScrubberTest {
 
   @Test
   void reportsUnreadableFilesAndAbortsIfUnsupported() throws Exception {
-    files.put(2L, Result.failed(Errno.EIO, "OSD 7 is away"));
+    files.put(2L, Result.failed(Errno.EIO, "OSD 7 is down"));
     files.put(3L, Result.failed(Errno.EOPNOTSUPP, "OSD 7 runs an earlier version"));
 
     tree.scrubFile(2, "/a");
 
-    assertThat(reported).containsExactly("/a: OSD 7 is away");
+    assertThat(reported).containsExactly("/a: OSD 7 is down");
     assertThatThrownBy(() -> tree.scrubFile(3, "/b"))
         .hasMessageContaining("/b: OSD 7 runs an earlier version");
   }
