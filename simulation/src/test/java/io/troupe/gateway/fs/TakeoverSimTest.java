@@ -34,6 +34,22 @@ final class TakeoverSimTest {
   }
 
   @Test
+  void aTakeoverThatOutlastsTheLeaseSendsTheBufferedWritesWithoutAnFsync() throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File file = run.open(run.first);
+    file.store(1);
+    run.await(file.write(2)).orThrow();
+
+    run.first.killFor(Duration.ofSeconds(10));
+    ScriptedClusterSim.File reader = run.open(run.second);
+    assertThat(run.await(reader.read()).orThrow()).isEqualTo(1);
+    run.await(reader.close()).orThrow();
+    run.pass(20);
+
+    assertThat(run.await(run.open(run.second).read()).orThrow()).isEqualTo(2);
+  }
+
+  @Test
   void writesAreRecoveredWhileTheKernelCacheExpires() throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);
     ScriptedClusterSim.File file = run.open(run.first);
