@@ -39,13 +39,14 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <java.release>25</java.release>
-    <!-- Modules that people program against say false, and what packages they are to see. -->
+    <!-- Modules with a public API set this to false and list their public packages in javadoc.sources. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
 
     <pekko.version>1.7.0</pekko.version>
     <scala.binary>2.13</scala.binary>
     <aeron.version>1.51.0</aeron.version>
-    <!-- Pekko 1.7 itself asks for Agrona 1.22; Aeron 1.51 needs 2.4, and mixing them ends the ActorSystem at start. -->
+    <!-- Pekko 1.7 depends on Agrona 1.22, but Aeron 1.51 needs 2.4. Mixing the versions terminates the ActorSystem at
+         startup. -->
     <agrona.version>2.4.1</agrona.version>
     <kryo.version>5.6.2</kryo.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -55,7 +56,7 @@
     <logback.version>1.5.21</logback.version>
     <jspecify.version>1.0.0</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <!-- Engines that the benchmark of ours compares with. -->
+    <!-- The storage engines that the benchmark compares with Troupe's LSM engine. -->
     <rocksdb.version>11.8.1</rocksdb.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <mvstore.version>2.4.240</mvstore.version>
@@ -77,7 +78,7 @@
 
     <!-- The JVM flags of the node, needed by its tests too: docs/internals/architecture.md explains each. -->
     <jvm.flags>--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
-    <!-- Tests are short: the second compiler takes more than it gives. -->
+    <!-- Most tests are too short for the optimizing compiler (C2) to pay off. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <test.heap>1g</test.heap>
     <test.classes.at.once>4</test.classes.at.once>
@@ -453,7 +454,8 @@
               </goals>
               <configuration>
                 <version>[25,26)</version>
-                <!-- Also if Maven runs on JDK 25: without a toolchain, the exec plugin takes java from PATH. -->
+                <!-- Select a toolchain even if Maven runs on JDK 25: without one, the exec plugin takes java from
+                     PATH. -->
                 <useJdk>Never</useJdk>
               </configuration>
             </execution>
@@ -471,13 +473,13 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <!-- The module lint has the warnings and checkers. -->
+              <!-- Compiler warnings and static analysis run in the module lint. -->
               <arg>-proc:none</arg>
               <!-- Like the package node.desugar, this avoids method handles, which are slow in a new JVM. -->
               <arg>-XDstringConcat=inline</arg>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
-              <!-- The first compiler archives its classes, so that the others start sooner. -->
+              <!-- The first javac process writes a class data sharing archive, so that later ones start faster. -->
               <arg>-J-XX:+AutoCreateSharedArchive</arg>
               <arg>-J-XX:SharedArchiveFile=${maven.multiModuleProjectDirectory}/.mvn/javac.jsa</arg>
               <arg>-J-Xlog:disable</arg>
@@ -492,15 +494,18 @@
             <argLine>${jvm.flags} ${test.jit} -Xmx${test.heap} -XX:+UseSerialGC</argLine>
             <groups>${test.tags}</groups>
             <trimStackTrace>false</trimStackTrace>
-            <!-- Against what hangs for ever: a busy machine takes three times as long as another one. -->
+            <!-- This timeout only catches hung tests. It is generous because a busy machine can be three times
+                 slower. -->
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <excludes>
               <exclude>**/*$*</exclude>
-              <!-- They take long, and no module is to wait for them: simulation runs them. -->
+              <!-- Simulations are slow, so the module simulation runs them and dependent modules do not have to
+                   wait. -->
               <exclude>**/*SimTest.java</exclude>
             </excludes>
             <properties>
-              <!-- Most tests wait most of the time: for leases, disks and processes. -->
+              <!-- Test classes run in parallel because most tests spend their time waiting for leases, disks and
+                   processes. -->
               <configurationParameters>
                 junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
                 junit.jupiter.execution.parallel.enabled = true
@@ -514,7 +519,7 @@
             <systemPropertyVariables>
               <!-- jqwik's own database would be written into the source tree. -->
               <jqwik.database>${project.build.directory}/jqwik.database</jqwik.database>
-              <!-- For the processes that tests start. -->
+              <!-- Tests pass these flags to the JVMs that they start. -->
               <troupe.test.jvm>${jvm.flags}</troupe.test.jvm>
               <troupe.test.full>${troupe.test.full}</troupe.test.full>
             </systemPropertyVariables>
@@ -605,7 +610,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Only the tests marked @LongTest. The modules that have some undo skipTests. -->
+      <!-- Runs only the tests marked @LongTest. Modules that have such tests set skipTests back to false. -->
       <id>long</id>
       <properties>
         <test.tags>long</test.tags>
@@ -622,7 +627,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- What a release has besides the jars. -->
+      <!-- Builds the release artifacts that a normal build omits. -->
       <id>dist</id>
       <build>
         <plugins>
@@ -633,7 +638,7 @@
             <configuration>
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
-              <!-- It would ask the network. -->
+              <!-- Detecting the link would need network access. -->
               <detectJavaApiLink>false</detectJavaApiLink>
               <sourceFileIncludes>${javadoc.sources}</sourceFileIncludes>
               <additionalJOptions>
@@ -652,7 +657,8 @@
       </build>
     </profile>
     <profile>
-      <!-- The formatter parses with the compiler of the JDK that runs Maven, and an older one does not know our syntax. -->
+      <!-- Active only on JDK 25 or newer: the formatter parses with the compiler of the JDK that runs Maven, and older
+           compilers reject the project's syntax. -->
       <id>format</id>
       <activation>
         <jdk>[25,)</jdk>

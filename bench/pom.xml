@@ -12,7 +12,8 @@
   <artifactId>troupe-bench</artifactId>
   <name>Troupe bench</name>
 
-  <!-- No jar with everything in it: bin/bench puts this one beside the node's, with the engines in target/lib. -->
+  <!-- This module builds no shaded jar: bin/bench puts its jar on the class path with the node's jar and the storage
+       engines in target/lib. -->
   <properties>
     <test.classes.at.once>1</test.classes.at.once>
   </properties>
@@ -61,7 +62,7 @@
               <goal>copy-dependencies</goal>
             </goals>
             <configuration>
-              <!-- What the node's jar does not have. -->
+              <!-- Copy only the libraries that the node's jar does not contain. -->
               <includeGroupIds>org.hdrhistogram,org.rocksdb,org.lmdbjava,com.h2database,com.github.jnr,org.ow2.asm</includeGroupIds>
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
@@ -73,7 +74,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- LMDB's binding looks into buffers. -->
+          <!-- lmdbjava accesses the internals of direct buffers, so it needs these packages opened. -->
           <argLine>${jvm.flags} ${test.jit} --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC</argLine>
         </configuration>
       </plugin>
@@ -92,7 +93,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
-              <!-- The startup cache that the system tests have left. -->
+              <!-- Reuse the startup cache that the system tests created, so that nodes start faster. -->
               <systemPropertyVariables>
                 <troupe.bench.jar>${project.basedir}/../node/target/troupe-node-${project.version}-all.jar</troupe.bench.jar>
                 <troupe.bench.cache>${project.basedir}/../node/target/troupe-node-${project.version}-all.jar.test-aot</troupe.bench.cache>

@@ -44,7 +44,8 @@
         <directory>src/main/resources</directory>
       </resource>
       <resource>
-        <!-- Below a package: an application has a file of that name itself. -->
+        <!-- The defaults go into a package directory, so that they do not clash with an application's own
+             application.conf. -->
         <directory>..</directory>
         <targetPath>io/troupe/gateway/client</targetPath>
         <includes>

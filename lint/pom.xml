@@ -14,7 +14,8 @@
   <name>Troupe lint</name>
   <description>Runs javac's warnings, Error Prone and NullAway over the sources of all modules in one JVM, so that the checkers start only once</description>
 
-  <!-- The libraries of all modules. The check uses no module of Troupe, so it runs beside their builds. -->
+  <!-- The libraries of all modules. This module depends on no Troupe module, so it can run in parallel with their
+       builds. -->
   <dependencies>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -155,7 +156,8 @@
                 <root>${project.basedir}/../bench/src/test/java</root>
               </compileSourceRoots>
               <compilerArgs>
-                <!-- Not "processing" (annotations that no processor claims) nor "classfile" and "path" (other people's jars, empty folders). -->
+                <!-- "processing" is off because it warns of annotations that no processor claims; "classfile" and
+                     "path" are off because they warn of third-party jars and empty directories. -->
                 <arg>-Xlint:all,-processing,-classfile,-path,-serial,-this-escape</arg>
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>

@@ -69,7 +69,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Serves a volume by SFTP, as programs do that know java.nio.file alone. -->
+      <!-- Tests serve a volume over SFTP, as an example of a program that uses only java.nio.file. -->
       <groupId>org.apache.sshd</groupId>
       <artifactId>sshd-sftp</artifactId>
       <scope>test</scope>
@@ -109,7 +109,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludes combine.children="append">
-            <!-- The module system-tests runs them, with the jar that this one leaves. -->
+            <!-- The module system-tests runs these tests, because they need the jar that this module builds. -->
             <exclude>**/it/**</exclude>
           </excludes>
         </configuration>
@@ -185,7 +185,7 @@
         <version>3.5.0</version>
         <executions>
           <execution>
-            <!-- Rewrites the shaded jar; the package io.troupe.node.desugar says why. -->
+            <!-- Rewrites the shaded jar; the documentation of the package io.troupe.node.desugar explains why. -->
             <id>desugar</id>
             <phase>package</phase>
             <goals>
@@ -210,7 +210,7 @@
 
   <profiles>
     <profile>
-      <!-- Packages for machines without a JDK, in target: docs/install.md. -->
+      <!-- Builds packages for machines without a JDK into target. See docs/install.md. -->
       <id>dist</id>
       <build>
         <plugins>

@@ -29,7 +29,7 @@
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-cluster-sharding-typed_${scala.binary}</artifactId>
       <exclusions>
-        <!-- For distributed data that outlives the cluster, which nothing here keeps. -->
+        <!-- Pekko needs LMDB only for durable Distributed Data, which Troupe does not use. -->
         <exclusion>
           <groupId>org.lmdbjava</groupId>
           <artifactId>lmdbjava</artifactId>

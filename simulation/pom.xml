@@ -14,7 +14,7 @@
   <description>The simulators of all modules, and some that run the cores of several together; no part of the product</description>
 
   <properties>
-    <!-- Each takes two threads, which others want to share. -->
+    <!-- Each simulation already uses two threads, and other modules' tests need the processors too. -->
     <test.classes.at.once>1</test.classes.at.once>
     <!-- Simulators run the same code for minutes, so the optimizing compiler pays off. -->
     <test.jit>-XX:FreqInlineSize=50</test.jit>

@@ -14,7 +14,7 @@
   <description>Runs node's tests with real processes and mounts: beside other modules, since they wait most of the time</description>
 
   <properties>
-    <!-- Many of the nodes run in this JVM. -->
+    <!-- The heap is large because many of the tests' nodes run in this JVM. -->
     <test.heap>4g</test.heap>
     <test.classes.at.once>3</test.classes.at.once>
   </properties>
@@ -59,10 +59,10 @@
           <includes>
             <include>**/it/**/*Test.java</include>
           </includes>
-          <!-- They change the project's own sources, and make its packages. -->
+          <!-- The tests use paths relative to the module node to build modified sources and the packages. -->
           <workingDirectory>${project.basedir}/../node</workingDirectory>
           <systemPropertyVariables>
-            <!-- The one that people get. -->
+            <!-- Test the same jar that is shipped to users. -->
             <troupe.test.jar>${project.basedir}/../node/target/troupe-node-${project.version}-all.jar</troupe.test.jar>
             <troupe.test.summary>true</troupe.test.summary>
           </systemPropertyVariables>
@@ -76,7 +76,7 @@
       <id>long</id>
       <properties>
         <skipTests>false</skipTests>
-        <!-- No other module runs beside these. -->
+        <!-- More classes can run in parallel here, because no other module runs at the same time. -->
         <test.classes.at.once>4</test.classes.at.once>
       </properties>
     </profile>

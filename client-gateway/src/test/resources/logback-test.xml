@@ -4,7 +4,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- the simulator loses writes all the time -->
+  <!-- The simulator loses writes on purpose, which would flood the log. -->
   <logger name="io.troupe.gateway.data.FileFlusher" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="console"/>

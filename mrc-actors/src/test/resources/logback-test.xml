@@ -4,7 +4,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- The tests let commits fail. -->
+  <!-- The tests make commits fail on purpose. -->
   <logger name="io.troupe.mrc.journal.MetadataBatchCommitter" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="console"/>

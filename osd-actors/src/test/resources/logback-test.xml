@@ -4,7 +4,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Injected faults by the thousand. -->
+  <!-- The tests inject thousands of faults, which would flood the log. -->
   <logger name="io.troupe.osd" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="console"/>

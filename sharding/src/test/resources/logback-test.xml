@@ -4,7 +4,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Warns of every connection that ends, and the tests end many. -->
+  <!-- Pekko warns of every closed connection, and the tests close many. -->
   <logger name="org.apache.pekko" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="console"/>

@@ -3,7 +3,7 @@
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <encoder><pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern></encoder>
   </appender>
-  <!-- Simulated faults are told by the thousand. -->
+  <!-- The simulators inject thousands of faults, which would flood the log. -->
   <logger name="io.troupe" level="OFF"/>
   <root level="WARN"><appender-ref ref="console"/></root>
 </configuration>
