@@ -225,7 +225,7 @@ final class PackagesTest {
         ln -s /lib/systemd/system/troupe@.service $wanted/troupe@a.service
         """);
 
-    assertThat(ShellRunner.run(dir, dpkg("--purge troupe"))).contains("leaves the data");
+    assertThat(ShellRunner.run(dir, dpkg("--purge troupe"))).contains("is kept");
 
     assertThat(kept).exists();
     assertThat(kept.resolveSibling(".config")).doesNotExist();
