@@ -128,7 +128,8 @@ final class TakeOverTest {
       unflushed.write(UTF_8.encode("no MRC has heard of this"));
 
       kill();
-      unflushed.force(false); // after a takeover that outlasts the lease, it is sent in the background
+      unflushed.force(
+          false); // after a takeover that outlasts the lease, it is sent in the background
 
       assertThat(other.resolve("untold")).hasContent("no MRC has heard of this");
       assertThat(there.tryLock(5, 1, true)).isNull();

@@ -233,7 +233,8 @@ final class TroupeProcess implements AutoCloseable {
    */
   void freeze() {
     signal(19);
-    TestConditionPoller.holds("the process is frozen", Duration.ofSeconds(STOP_SECONDS), this::isFrozen);
+    TestConditionPoller.holds(
+        "the process is frozen", Duration.ofSeconds(STOP_SECONDS), this::isFrozen);
   }
 
   private boolean isFrozen() throws IOException {
