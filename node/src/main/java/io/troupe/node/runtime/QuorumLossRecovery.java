@@ -1,5 +1,7 @@
 package io.troupe.node.runtime;
 
+import static io.troupe.sharding.group.DamagedGroupMemberTracker.TRUST_REPAIRED_KEY;
+
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
@@ -10,9 +12,12 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
+import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
+import io.troupe.lsm.group.GroupMemberStorageLifecycle;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.ReplicationGroupBackingStore;
+import io.troupe.lsm.group.ReplicationGroupId;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.PartitionKeyRanges;
 import io.troupe.mrc.namespace.MetadataTableId;
@@ -160,11 +165,25 @@ public final class QuorumLossRecovery implements AutoCloseable {
   }
 
   private Optional<OfflineGroupMemberStorage> member(Optional<PartitionId> log) {
-    return OfflineGroupMemberStorage.voter(
-        ReplicationGroupBackingStore.of(store()),
-        node(),
-        log.map(ReplicationGroupIdFactory::of).orElse(ReplicationGroupIdFactory.DIR),
-        log.map(QuorumLossRecovery::ranges).orElse(DirServiceStorageKeys.RANGES));
+    ReplicationGroupBackingStore groups = ReplicationGroupBackingStore.of(store());
+    ReplicationGroupId group =
+        log.map(ReplicationGroupIdFactory::of).orElse(ReplicationGroupIdFactory.DIR);
+    GroupRanges ranges = log.map(QuorumLossRecovery::ranges).orElse(DirServiceStorageKeys.RANGES);
+    if (wasRepaired() && system.settings().config().getBoolean(TRUST_REPAIRED_KEY)) {
+      GroupMemberStorageLifecycle.salvageLog(groups, group);
+    }
+    try {
+      return OfflineGroupMemberStorage.voter(groups, node(), group, ranges);
+    } catch (StoreException e) {
+      if (e.kind() != StoreException.Kind.CORRUPT || !wasRepaired()) {
+        throw e;
+      }
+      throw new StoreException(
+          e.kind(),
+          "the store's repair left a gap in a replicated log (%s); add -D%s=on to discard the unapplied entries after the gap, even in a dry run"
+              .formatted(e.getMessage(), TRUST_REPAIRED_KEY),
+          e);
+    }
   }
 
   private static GroupRanges ranges(PartitionId log) {

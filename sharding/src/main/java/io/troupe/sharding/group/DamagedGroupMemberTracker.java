@@ -51,7 +51,9 @@ public final class DamagedGroupMemberTracker implements Extension {
   private static final String INDICES = "group.";
   private static final String NAMESPACE = "mrc.";
   private static final String ROLES = "pekko.cluster.roles";
-  private static final String TRUST_REPAIRED_KEY = "troupe.node.trust-repaired";
+
+  /** The setting by which the operator accepts what a repair of the store has discarded. */
+  public static final String TRUST_REPAIRED_KEY = "troupe.node.trust-repaired";
 
   private final Store store;
   private final Executor blocking;
@@ -91,6 +93,7 @@ public final class DamagedGroupMemberTracker implements Extension {
     }
     if (system.settings().config().getBoolean(TRUST_REPAIRED_KEY)) {
       LOG.warn("event=trusts-repaired-store groups={}", groups.size());
+      groups.forEach(group -> GroupMemberStorageLifecycle.salvageLog(all, group));
       groups.clear();
     } else if (!groups.isEmpty()) {
       LOG.warn(

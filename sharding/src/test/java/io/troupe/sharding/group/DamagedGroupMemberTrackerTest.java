@@ -2,6 +2,7 @@ package io.troupe.sharding.group;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.OsdSet;
@@ -27,6 +28,7 @@ import io.troupe.sharding.ReplicationGroupIdFactory;
 import io.troupe.sharding.directory.LocalClusterCatalogReader;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,11 +64,15 @@ final class DamagedGroupMemberTrackerTest {
   }
 
   private void start(List<String> roles, NodeRun nodeRun) throws Exception {
+    start(roles, false, nodeRun);
+  }
+
+  private void start(List<String> roles, boolean trusts, NodeRun nodeRun) throws Exception {
     ActorTestKit kit =
         ActorTestKit.create(
             "doubtful",
             ConfigFactory.parseMap(
-                    Map.of("pekko.cluster.roles", roles, "troupe.node.trust-repaired", false))
+                    Map.of("pekko.cluster.roles", roles, "troupe.node.trust-repaired", trusts))
                 .withFallback(LsmPluginConfig.forDirectory(dir.resolve("lsm")))
                 .withFallback(ConfigFactory.load()));
     try {
@@ -168,6 +174,30 @@ final class DamagedGroupMemberTrackerTest {
         List.of("dir", "dir.of.3"),
         (system, damagedMemberTracker) ->
             assertThat(damagedMemberTracker.contains(ReplicationGroupIdFactory.DIR)).isTrue());
+  }
+
+  @Test
+  void aTrustedMemberLoadsALogWithAGap() throws Exception {
+    ReplicationGroupId group = ReplicationGroupIdFactory.of(OsdSet.log(1));
+    try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
+      ReplicationGroupBackingStore groups = ReplicationGroupBackingStore.of(store);
+      VoterConfiguration members = new VoterConfiguration(1, Set.of(new GroupMemberId("a")));
+      GroupMemberStorageLifecycle.adopt(groups, group, OsdSet.log(1).toString(), members);
+      byte[] afterGap = ByteBuffer.allocate(16).putLong(group.value()).putLong(3).array();
+      store.commitAndWait(
+          new WriteBatch().put(store.index("group.log"), afterGap, new byte[1]), Durability.SYNC);
+      assertThatThrownBy(() -> GroupMemberStorageLifecycle.newestView(groups, group))
+          .hasMessageContaining("entry 3 follows 1");
+    }
+
+    start(
+        List.of("osd"),
+        true,
+        (system, damagedMemberTracker) -> {
+          var groups = ReplicationGroupBackingStore.of(LsmStores.get(system).store());
+          assertThat(damagedMemberTracker.contains(group)).isFalse();
+          assertThat(GroupMemberStorageLifecycle.newestView(groups, group)).isOne();
+        });
   }
 
   /** Loses one key of a store that has members of the DIR and of the given groups. */

@@ -158,6 +158,21 @@ public final class GroupMemberStorageLifecycle {
     return Math.max(Math.max(installing, first), loaded.logSummary().membership().view());
   }
 
+  /**
+   * Closes the gaps that a store repair has left in a group's log, if the group exists, so that its
+   * member can load. Unapplied entries after a gap are discarded, although the member may have
+   * acknowledged them. Call it only if the operator accepts that loss. The member must be closed.
+   */
+  public static void salvageLog(ReplicationGroupBackingStore store, ReplicationGroupId group) {
+    var log = new ReplicatedLogStore(store, group);
+    try (Snapshot now = store.snapshot()) {
+      if (!log.exists(now) || log.isBeingRemoved(now)) {
+        return;
+      }
+    }
+    log.salvage();
+  }
+
   /** The named groups of which the store has any state. */
   public static Map<ReplicationGroupId, String> names(ReplicationGroupBackingStore store) {
     return ReplicatedLogStore.names(store);

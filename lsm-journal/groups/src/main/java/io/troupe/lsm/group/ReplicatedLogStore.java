@@ -293,6 +293,66 @@ final class ReplicatedLogStore {
     return logSummary;
   }
 
+  /**
+   * Makes a log loadable from which a store repair has dropped records. The log then starts at the
+   * applied position, and ends before the first entry that does not continue it. An intact log is
+   * left alone. Blocks.
+   */
+  void salvage() {
+    clearStaleInstallMarker();
+    try {
+      var unused = load(new LogSizeTracker(new LogRetentionLimits(1, 1)));
+      return;
+    } catch (StoreException e) {
+      if (e.kind() != StoreException.Kind.CORRUPT) {
+        throw e;
+      }
+    }
+    var batch = new WriteBatch().reclaiming();
+    try (Snapshot now = store.snapshot()) {
+      LogPositionWithMembership base = position(now, BASE).orElseThrow();
+      LogPositionWithMembership start =
+          position(now, APPLIED).filter(at -> at.index() > base.index()).orElse(base);
+      drop(batch, start);
+      applied(batch, start);
+      truncate(batch, lastConsecutive(now, start.position()).index() + 1);
+    }
+    store.commitAndWait(batch, Durability.SYNC);
+  }
+
+  /** If later entries were applied, only the last batch of the snapshot's installation was lost. */
+  private void clearStaleInstallMarker() {
+    boolean isStale;
+    try (Snapshot now = store.snapshot()) {
+      long applied = position(now, APPLIED).map(LogPositionWithMembership::index).orElse(0L);
+      isStale = position(now, INSTALLING).filter(at -> at.index() < applied).isPresent();
+    }
+    if (isStale) {
+      store.commitAndWait(
+          new WriteBatch().delete(state, stateKey(INSTALLING)).reclaiming(), Durability.SYNC);
+    }
+  }
+
+  private Optional<LogPositionWithMembership> position(Reader reader, byte what) {
+    return reader.get(state, stateKey(what)).map(ReplicatedLogMetadataFormat::position);
+  }
+
+  /** A falling epoch marks an old entry whose truncation was lost. */
+  private LogPosition lastConsecutive(Reader now, LogPosition after) {
+    LogPosition last = after;
+    try (Cursor cursor = now.cursor(log, KeyRange.between(logKey(last.index() + 1), endOfLog()))) {
+      while (cursor.next() && index(cursor.key()) == last.index() + 1) {
+        LogPosition next =
+            LogEntryFormat.decodeHeader(last.index() + 1, cursor.valueSegment()).position();
+        if (next.epoch() < last.epoch()) {
+          break;
+        }
+        last = next;
+      }
+    }
+    return last;
+  }
+
   private StoreException corrupt(String what) {
     return new StoreException(StoreException.Kind.CORRUPT, group + ": " + what);
   }

@@ -16,8 +16,11 @@ import io.troupe.lsm.replicated.VoterConfiguration;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicatedLogStoreTest {
 
@@ -147,6 +150,56 @@ class ReplicatedLogStoreTest {
                 new ReplicatedLogStore(store, new ReplicationGroupId(77))
                     .load(new LogSizeTracker(new LogRetentionLimits(1, 1))))
         .hasMessageContaining("not created");
+  }
+
+  /** Entries 1 to 6 were written; a repair has dropped one of them. */
+  @ParameterizedTest
+  @CsvSource({
+    // lost, applied, base afterwards, last afterwards
+    "2, 4, 4, 6",
+    "4, 2, 2, 3",
+    "6, 6, 6, 6",
+    "6, 4, 0, 5"
+  })
+  void salvageKeepsTheAppliedStateAndTheEntriesThatContinueIt(
+      long lost, long applied, long base, long last) {
+    commit(
+        batch -> {
+          LongStream.rangeClosed(1, 6)
+              .filter(index -> index != lost)
+              .forEach(index -> log.put(batch, entry(1, index)));
+          log.applied(batch, new LogPositionWithMembership(new LogPosition(1, applied), FIRST));
+        });
+
+    log.salvage();
+
+    ReplicatedLogStartupState loaded = restart();
+    assertThat(loaded.applied().index()).isEqualTo(applied);
+    assertThat(loaded.logSummary().base().index()).isEqualTo(base);
+    assertThat(loaded.logSummary().lastIndex()).isEqualTo(last);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, true", "6, false"})
+  void salvageKeepsOnlyTheMarkerOfAnUnfinishedInstallation(long applied, boolean isKept) {
+    commit(
+        batch -> {
+          log.markInstalling(batch, new LogPositionWithMembership(new LogPosition(1, 4), FIRST));
+          log.applied(batch, new LogPositionWithMembership(new LogPosition(1, applied), FIRST));
+        });
+
+    log.salvage();
+
+    assertThat(restart().installing().isPresent()).isEqualTo(isKept);
+  }
+
+  @Test
+  void salvageDropsEntriesWhoseTruncationWasLost() {
+    commit(batch -> List.of(entry(2, 1), entry(1, 2)).forEach(entry -> log.put(batch, entry)));
+
+    log.salvage();
+
+    assertThat(restart().logSummary().last()).isEqualTo(new LogPosition(2, 1));
   }
 
   @Test
