@@ -36,17 +36,20 @@ final class TakeoverSimTest {
   @Test
   void aTakeoverThatOutlastsTheLeaseSendsTheBufferedWritesWithoutAnFsync() throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);
-    ScriptedClusterSim.File file = run.open(run.first);
+    run.pass(120); // during the MRC's grace period, a mount buffers no writes
+    ScriptedClusterSim.File file = run.open(run.second);
     file.store(1);
+    run.pass(1);
+    file.store(1); // the mount learns that no other client has the file open
     run.await(file.write(2)).orThrow();
 
-    run.first.killFor(Duration.ofSeconds(10));
-    ScriptedClusterSim.File reader = run.open(run.second);
+    run.second.killFor(Duration.ofSeconds(10));
+    ScriptedClusterSim.File reader = run.open(run.first);
     assertThat(run.await(reader.read()).orThrow()).isEqualTo(1);
     run.await(reader.close()).orThrow();
     run.pass(20);
 
-    assertThat(run.await(run.open(run.second).read()).orThrow()).isEqualTo(2);
+    assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(2);
   }
 
   @Test
