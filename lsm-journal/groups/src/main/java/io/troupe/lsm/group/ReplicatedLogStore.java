@@ -268,6 +268,9 @@ final class ReplicatedLogStore {
                 + " to "
                 + logSummary.last());
       }
+      if (installing.isPresent() && installing.get().index() < at.index()) {
+        throw corrupt("the snapshot being installed is older than the last applied entry");
+      }
       return new ReplicatedLogStartupState(logSummary, promised, at, installing);
     } catch (MalformedGroupDataException e) {
       throw new StoreException(StoreException.Kind.CORRUPT, group + ": " + e.getMessage(), e);
@@ -299,7 +302,6 @@ final class ReplicatedLogStore {
    * left alone. Blocks.
    */
   void salvage() {
-    clearStaleInstallMarker();
     try {
       var unused = load(new LogSizeTracker(new LogRetentionLimits(1, 1)));
       return;
@@ -315,22 +317,12 @@ final class ReplicatedLogStore {
           position(now, APPLIED).filter(at -> at.index() > base.index()).orElse(base);
       drop(batch, start);
       applied(batch, start);
+      if (position(now, INSTALLING).filter(at -> at.index() < start.index()).isPresent()) {
+        batch.delete(state, stateKey(INSTALLING)); // only the installation's last batch was lost
+      }
       truncate(batch, lastConsecutive(now, start.position()).index() + 1);
     }
     store.commitAndWait(batch, Durability.SYNC);
-  }
-
-  /** If later entries were applied, only the last batch of the snapshot's installation was lost. */
-  private void clearStaleInstallMarker() {
-    boolean isStale;
-    try (Snapshot now = store.snapshot()) {
-      long applied = position(now, APPLIED).map(LogPositionWithMembership::index).orElse(0L);
-      isStale = position(now, INSTALLING).filter(at -> at.index() < applied).isPresent();
-    }
-    if (isStale) {
-      store.commitAndWait(
-          new WriteBatch().delete(state, stateKey(INSTALLING)).reclaiming(), Durability.SYNC);
-    }
   }
 
   private Optional<LogPositionWithMembership> position(Reader reader, byte what) {

@@ -108,7 +108,7 @@ public final class RecoverCommand implements Callable<Integer> {
       if (report.recoverable().isEmpty() && !report.findings().isEmpty()) {
         throw new CommandFailedException(
             "none of the replication groups that lost their quorum can be recovered on this node;"
-                + " nothing was changed");
+                + " nothing was recovered");
       }
     }
     return 0;
@@ -214,7 +214,7 @@ public final class RecoverCommand implements Callable<Integer> {
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
     if (answer == null || !answer.strip().equals("yes")) {
       throw new CommandFailedException(
-          "not confirmed, so nothing was changed; type yes, or use --yes");
+          "not confirmed, so nothing was recovered; type yes, or use --yes");
     }
   }
 }
