@@ -16,9 +16,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -52,6 +54,10 @@ final class MultiNodeLeaseTest {
   @TempDir Path dir;
   private final Deque<ClusterNodeFixture> nodes = new ArrayDeque<>();
   private final List<BlockingQueue<TimedReply>> replies = new ArrayList<>();
+
+  /** The expiry of each node's latest grant or renewal. */
+  private final Map<Integer, Instant> expiries = new ConcurrentHashMap<>();
+
   private LeaseGroupMembership view = LeaseGroupMembership.ALONE;
 
   @BeforeEach
@@ -88,7 +94,8 @@ final class MultiNodeLeaseTest {
         Behaviors.receive(
             (context, reply) -> {
               replies.get(i).add(new TimedReply(reply, Instant.now()));
-              if (reply instanceof LeaseReply.Granted) {
+              if (reply instanceof LeaseReply.Granted grant) {
+                expiries.put(i, grant.until());
                 n.entities.tellLeases(new LeaseNodeActor.Confirm(CELL, context.getSelf()));
               }
               if (reply instanceof LeaseReply.Wanted w) {
@@ -141,10 +148,11 @@ final class MultiNodeLeaseTest {
     partition(node(1), node(0));
     partition(node(1), node(2));
 
-    TimedReply lost = await(1, LeaseReply.Lost.class, FAILOVER_TIMEOUT);
+    await(1, LeaseReply.Lost.class, FAILOVER_TIMEOUT);
     TimedReply granted = await(2, LeaseReply.Granted.class, FAILOVER_TIMEOUT);
 
-    assertThat(granted.at()).isAfter(lost.at());
+    // A holder stops by its own clock. The notification of the loss may arrive later.
+    assertThat(expiries).hasEntrySatisfying(1, until -> assertThat(granted.at()).isAfter(until));
   }
 
   @Test
