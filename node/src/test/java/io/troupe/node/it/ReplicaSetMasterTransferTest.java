@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,31 +42,27 @@ final class ReplicaSetMasterTransferTest {
       try (TroupeClient troupe = cluster.connect()) {
         TroupeVolume volume = troupe.openVolume("safe").toCompletableFuture().join();
         SyncedWriteWorkload application = new SyncedWriteWorkload(volume);
-        TestConditionPoller.holds(
-            "each serves one set",
-            LIMIT,
-            () -> osds.stream().allMatch(o -> currentMasterships(o) == 1));
+        awaitOrShowLogs(
+            "every set has a master",
+            osds,
+            () -> osds.stream().mapToLong(o -> currentMasterships(o)).sum() == osds.size());
+        application.await(40);
 
-        // The balancer leaves a recently moved set alone. The first master has a set that was not
-        // moved.
+        // The masters need not be balanced: after an unplanned failover the balancer waits for
+        // minutes. It returns a set to a restarted OSD at once, if another OSD then has two.
         TroupeProcess first =
             osds.stream()
-                .max(Comparator.comparingLong(ReplicaSetMasterTransferTest::mastershipsStarted))
+                .max(Comparator.comparingLong(ReplicaSetMasterTransferTest::currentMasterships))
                 .orElseThrow();
-        application.await(40);
         int status = first.terminate();
         assertThat(first.output()).as("status %d", status).contains("event=closed unbroken=true");
         application.await(40);
         TroupeProcess back = cluster.osd(TEST_JVM, osds.indexOf(first));
         osds.add(back);
-        try {
-          TestConditionPoller.holds(
-              "the restarted OSD serves a set",
-              LIMIT,
-              () -> currentMasterships(back) == 1 || application.hasEnded());
-        } catch (AssertionError e) {
-          throw new AssertionError("logs: " + osds.stream().map(TroupeProcess::output).toList(), e);
-        }
+        awaitOrShowLogs(
+            "the restarted OSD serves a set",
+            osds,
+            () -> currentMasterships(back) > 0 || application.hasEnded());
         application.await(40);
 
         application.stopAndVerify();
@@ -76,7 +73,16 @@ final class ReplicaSetMasterTransferTest {
     }
   }
 
-  /** Each set has a new master by now, and the MRC has not yet had to locate most of them. */
+  private static void awaitOrShowLogs(
+      String what, List<TroupeProcess> osds, BooleanSupplier condition) {
+    try {
+      TestConditionPoller.holds(what, LIMIT, condition::getAsBoolean);
+    } catch (AssertionError e) {
+      throw new AssertionError("logs: " + osds.stream().map(TroupeProcess::output).toList(), e);
+    }
+  }
+
+  /** Some sets have a new master by now, which the MRC has not yet had to locate. */
   private void deletesFreeTheirSpaceInEverySet(TroupeVolume volume) {
     for (int i = 0; i < DELETED_FILES; i++) {
       try (TroupeFile file = volume.create("/deleted" + i).toCompletableFuture().join()) {
