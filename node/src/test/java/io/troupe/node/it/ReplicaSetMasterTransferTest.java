@@ -49,10 +49,13 @@ final class ReplicaSetMasterTransferTest {
         application.await(40);
 
         // The masters need not be balanced: after an unplanned failover the balancer waits for
-        // minutes. It returns a set to a restarted OSD at once, if another OSD then has two.
+        // minutes. It also leaves a recently moved set alone, so a tie goes to the first master,
+        // which has a set that was not moved.
         TroupeProcess first =
             osds.stream()
-                .max(Comparator.comparingLong(ReplicaSetMasterTransferTest::currentMasterships))
+                .max(
+                    Comparator.comparingLong(ReplicaSetMasterTransferTest::currentMasterships)
+                        .thenComparingLong(ReplicaSetMasterTransferTest::mastershipsStarted))
                 .orElseThrow();
         int status = first.terminate();
         assertThat(first.output()).as("status %d", status).contains("event=closed unbroken=true");
