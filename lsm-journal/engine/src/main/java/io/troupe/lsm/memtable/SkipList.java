@@ -149,7 +149,7 @@ public final class SkipList {
    */
   public boolean find(byte[] key, long sequence, PointLookupResult result) {
     long prefix = prefix(key, 0, key.length);
-    int node = next(predecessor(key, key.length, prefix, sequence), 0);
+    int node = firstFrom(key, prefix, sequence);
     if (node == 0 || !isKey(node, prefix, key, 0, key.length)) {
       return false;
     }
@@ -168,7 +168,9 @@ public final class SkipList {
     return new NodeCursor(this) {
       @Override
       int step(int current) {
-        return current == 0 ? firstFrom(from) : successor(current);
+        return current == 0
+            ? firstFrom(from, InternalKeyOrder.prefix(from), Long.MAX_VALUE)
+            : successor(current);
       }
     };
   }
@@ -291,8 +293,8 @@ public final class SkipList {
     return next == 0 || !before(next, key, keyAt, keyLength, prefix, sequence);
   }
 
-  private int firstFrom(byte[] key) {
-    return successor(predecessor(key, key.length, InternalKeyOrder.prefix(key), Long.MAX_VALUE));
+  private int firstFrom(byte[] key, long prefix, long sequence) {
+    return search(key, key.length, prefix, sequence, Neighbour.SUCCESSOR);
   }
 
   private int successor(int node) {
@@ -300,11 +302,22 @@ public final class SkipList {
   }
 
   private int lastBefore(byte[] key, int keyLength, long prefix, long sequence) {
-    int node = predecessor(key, keyLength, prefix, sequence);
+    int node = search(key, keyLength, prefix, sequence, Neighbour.PREDECESSOR);
     return node == head ? 0 : node;
   }
 
-  private int predecessor(byte[] key, int keyLength, long prefix, long sequence) {
+  private enum Neighbour {
+    /** The last node before the version, or the head. */
+    PREDECESSOR,
+    /** The first node at or after the version, or 0. */
+    SUCCESSOR
+  }
+
+  /**
+   * Finds a neighbour of a version. A reader must not derive the successor from the predecessor's
+   * link: after the search, the writer may insert a node there that sorts before the version.
+   */
+  private int search(byte[] key, int keyLength, long prefix, long sequence, Neighbour wanted) {
     int at = head;
     int notBefore = 0; // known from the level above
     for (int level = MAX_HEIGHT - 1; level >= 0; level--) {
@@ -315,7 +328,7 @@ public final class SkipList {
       }
       notBefore = next;
     }
-    return at;
+    return wanted == Neighbour.PREDECESSOR ? at : notBefore;
   }
 
   private int last() {

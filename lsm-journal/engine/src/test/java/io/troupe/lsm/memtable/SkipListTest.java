@@ -8,15 +8,21 @@ import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.entry.PointLookupResult;
 import io.troupe.lsm.wal.WriteBatchCodec;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
 
 class SkipListTest {
+  private static final byte[] EXISTING = {1};
 
   private record Version(byte[] key, long sequence) {}
 
@@ -67,6 +73,65 @@ class SkipListTest {
       } else {
         assertThat(list.find(key, sequence, found)).isFalse();
       }
+    }
+  }
+
+  @Test
+  void lookupFindsKeyWhileKeysAreInsertedDirectlyBeforeIt() {
+    var found = new PointLookupResult();
+    readWhileWriting(
+        i -> ByteBuffer.allocate(5).put((byte) 0).putInt(i).array(),
+        list -> assertThat(list.find(EXISTING, 1, found)).isTrue());
+  }
+
+  @Test
+  void lookupIgnoresNewerVersionsThatAreInsertedConcurrently() {
+    var found = new PointLookupResult();
+    readWhileWriting(
+        i -> EXISTING,
+        list -> {
+          // Each version is inserted directly before the previous one, so search for the newest.
+          assertThat(list.find(EXISTING, Long.MAX_VALUE, found)).isTrue();
+          long newest = found.sequence();
+          assertThat(list.find(EXISTING, newest, found)).isTrue();
+          assertThat(found.sequence()).isEqualTo(newest);
+        });
+  }
+
+  @Test
+  void cursorStartsAtItsBoundWhileKeysAreInsertedDirectlyBeforeIt() {
+    readWhileWriting(
+        i -> ByteBuffer.allocate(5).put((byte) 0).putInt(i).array(),
+        list -> {
+          EntryCursor cursor = list.ascending(EXISTING);
+          assertThat(cursor.next()).isTrue();
+          assertThat(cursor.copyKey()).isEqualTo(EXISTING);
+        });
+  }
+
+  /**
+   * Repeats a read of a list that holds {@link #EXISTING} at sequence number 1, while another
+   * thread inserts keys with ascending sequence numbers.
+   */
+  private static void readWhileWriting(IntFunction<byte[]> keys, ThrowingConsumer<SkipList> read) {
+    var memtable = new Memtable(0, new SlabPool(0));
+    memtable.retain();
+    put(memtable, EXISTING, 1, LsmEntryType.PUT, new byte[0]);
+    SkipList list = Objects.requireNonNull(memtable.list(0));
+    CompletableFuture<Void> writer =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 2; i < 300_000; i++) {
+                put(memtable, keys.apply(i), i, LsmEntryType.PUT, new byte[0]);
+              }
+            });
+    try {
+      do {
+        read.accept(list);
+      } while (!writer.isDone());
+    } finally {
+      writer.join();
+      memtable.release();
     }
   }
 
