@@ -41,10 +41,13 @@ final class KernelReportedAttributeCache {
   /** Extends the recorded size after a write, as the kernel does with its own. */
   void written(long inode, long endOffset) {
     int slot = slot(inode);
-    Attributes a = slots.getAcquire(slot);
-    if (a != null && a.inode() == inode && a.sizeBytes() < endOffset) {
-      boolean unused = slots.compareAndSet(slot, a, a.withSize(endOffset, a.truncateEpoch()));
-    }
+    Attributes a;
+    do {
+      a = slots.getAcquire(slot);
+      if (a == null || a.inode() != inode || a.sizeBytes() >= endOffset) {
+        return;
+      }
+    } while (!slots.compareAndSet(slot, a, a.withSize(endOffset, a.truncateEpoch())));
   }
 
   /**
@@ -55,12 +58,19 @@ final class KernelReportedAttributeCache {
    */
   boolean clearPrivileges(long inode, boolean setGidToo) {
     int slot = slot(inode);
-    Attributes a = slots.getAcquire(slot);
-    if (a == null || a.inode() != inode || !FuseRequestArguments.isPrivileged(a.mode())) {
-      return false;
+    while (true) {
+      Attributes a = slots.getAcquire(slot);
+      if (a == null || a.inode() != inode || !FuseRequestArguments.isPrivileged(a.mode())) {
+        return false;
+      }
+      int without = FuseRequestArguments.withoutPrivileges(a.mode(), setGidToo);
+      if (without == a.mode()) {
+        return false;
+      }
+      if (slots.compareAndSet(slot, a, a.withMode(without))) {
+        return true;
+      }
     }
-    int without = FuseRequestArguments.withoutPrivileges(a.mode(), setGidToo);
-    return without != a.mode() && slots.compareAndSet(slot, a, a.withMode(without));
   }
 
   /** Returns the attributes last reported, or empty on a cache miss. */

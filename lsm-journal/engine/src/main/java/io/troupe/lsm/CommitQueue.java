@@ -300,10 +300,12 @@ final class CommitQueue {
         continue;
       }
       rotateForCheckpoint();
+      // Read before the queue, so that every commit submitted before the close is written.
+      boolean wasClosing = closing.get();
       boolean worked = writeGroup(groupBytes);
       boolean retryReclaim = false;
       if (!worked) {
-        if (closing.get()) {
+        if (wasClosing) {
           return; // keeps the lock, so that no other thread can write
         }
         engine.syncIfDue();

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
@@ -74,10 +75,12 @@ public final class LsmMetadataReader implements MetadataKeyValueReader {
         new LsmMetadataReader(snapshot, indices, partition, lockCache), snapshot::close);
   }
 
-  /** Rebuilds the lock cache when it is unknown which batches were written. */
+  /**
+   * Rebuilds the lock cache when it is unknown which batches were written. Concurrent readers keep
+   * seeing the locks that remain.
+   */
   public void reloadLocks() {
-    NavigableMap<byte[], byte[]> found = lockCache.orElseThrow();
-    found.clear();
+    NavigableMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
     try (Cursor c =
         reader.cursor(
             index(MetadataTableId.HOLD), KeyRange.prefix(MetadataTableId.prefixOf(partition)))) {
@@ -85,6 +88,9 @@ public final class LsmMetadataReader implements MetadataKeyValueReader {
         found.put(c.key(), c.value());
       }
     }
+    NavigableMap<byte[], byte[]> known = lockCache.orElseThrow();
+    known.putAll(found);
+    known.keySet().removeIf(key -> !found.containsKey(key));
   }
 
   /** Applies committed changes to the lock cache. */

@@ -1,6 +1,7 @@
 package io.troupe.lsm.memtable;
 
 import java.lang.foreign.MemorySegment;
+import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 
 /**
@@ -105,8 +106,12 @@ final class MemtableArena {
       add(pool.acquire()); // otherwise the large allocation would get address 0
     }
     if (count == slabs.length) {
-      slabs = Arrays.copyOf(slabs, 2 * count);
-      starts = Arrays.copyOf(starts, 2 * count);
+      MemorySegment[] grownSlabs = Arrays.copyOf(slabs, 2 * count);
+      long[] grownStarts = Arrays.copyOf(starts, 2 * count);
+      // Concurrent readers must not see the new arrays before their copied elements.
+      VarHandle.releaseFence();
+      slabs = grownSlabs;
+      starts = grownStarts;
     }
     slabs[count] = slab;
     starts[count] = slab.address();

@@ -245,21 +245,20 @@ public final class OpenSstableCache {
     SstableReader current = sstableReader;
     try {
       while (true) {
-        if (!current.retain()) {
-          current = openTable(sstableReader.number());
-          continue;
+        if (current.retain()) {
+          try {
+            current.referenced = true;
+            current.read(offset, target);
+            return;
+          } catch (ClosedChannelException e) {
+            interrupted |= Thread.interrupted();
+            target.position(position);
+            drop(sstableReader.number(), current);
+          } finally {
+            current.release();
+          }
         }
-        try {
-          current.referenced = true;
-          current.read(offset, target);
-          return;
-        } catch (ClosedChannelException e) {
-          interrupted |= Thread.interrupted();
-          target.position(position);
-          drop(sstableReader.number(), current);
-        } finally {
-          current.release();
-        }
+        current = openTable(sstableReader.number());
       }
     } finally {
       if (interrupted) {

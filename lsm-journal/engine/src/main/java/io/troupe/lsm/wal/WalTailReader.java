@@ -129,10 +129,11 @@ public final class WalTailReader implements Closeable {
     }
     WalFormat.FrameHeader found = find();
     if (found == null) {
+      // In this order, because segments are released oldest first, perhaps concurrently.
+      OptionalLong following = segments.after(number);
       if (!segments.has(number)) {
         throw gone();
       }
-      OptionalLong following = segments.after(number);
       if (following.isEmpty()) {
         throw new CorruptionException(
             WalFormat.fileName(number), offset, "batch " + next + " is corrupt");

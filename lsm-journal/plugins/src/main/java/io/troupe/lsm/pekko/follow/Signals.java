@@ -2,6 +2,7 @@ package io.troupe.lsm.pekko.follow;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Notifies live queries of new data, by topic. Without subscribers, a signal costs one map lookup.
@@ -10,11 +11,17 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class Signals {
   private final ConcurrentHashMap<Topic, Set<Runnable>> waiting = new ConcurrentHashMap<>();
 
+  /** Counted separately, because the map's size is only an estimate while it changes. */
+  private final AtomicInteger topics = new AtomicInteger();
+
   /** Calls back whenever the topic is raised, until cancelled; the callback has to be quick. */
   public void watch(Topic topic, Runnable callback) {
     waiting.compute(
         topic,
         (t, callbacks) -> {
+          if (callbacks == null) {
+            topics.incrementAndGet();
+          }
           Set<Runnable> all = callbacks == null ? ConcurrentHashMap.newKeySet() : callbacks;
           all.add(callback);
           return all;
@@ -26,13 +33,17 @@ public final class Signals {
         topic,
         (t, callbacks) -> {
           callbacks.remove(callback);
-          return callbacks.isEmpty() ? null : callbacks;
+          if (!callbacks.isEmpty()) {
+            return callbacks;
+          }
+          topics.decrementAndGet();
+          return null;
         });
   }
 
   /** Whether there are no subscribers. */
   public boolean isIdle() {
-    return waiting.isEmpty();
+    return topics.get() == 0;
   }
 
   public void raise(Topic topic) {
