@@ -28,44 +28,54 @@ final class ReplicaSetMasterTransferTest {
   private static final int DELETED_FILES = 6;
   private static final int FILE_MIB = 16;
 
+  /**
+   * The leases are long, because after an unplanned failover on a busy machine the balancer
+   * deliberately tolerates an uneven spread for minutes.
+   */
+  private static final String[] SETTINGS = {
+    "-Dtroupe.directory.balance-interval=1s",
+    "-Dtroupe.lease.duration=10s",
+    "-Dtroupe.lease.hand-over-limit=5s",
+    "-Dtroupe.osd.lease-duration=10s"
+  };
+
   @TempDir Path dir;
 
   @Test
   void masterTransferOnlyPausesWriters() throws Exception {
-    try (OsdClusterFixture cluster =
-        new OsdClusterFixture(dir, "-Dtroupe.directory.balance-interval=1s")) {
+    try (OsdClusterFixture cluster = new OsdClusterFixture(dir, SETTINGS)) {
       List<TroupeProcess> osds = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
-        osds.add(cluster.osd(TEST_JVM, i));
+        osds.add(cluster.osd(TEST_JVM, i, SETTINGS));
       }
       cluster.makeVolume();
       try (TroupeClient troupe = cluster.connect()) {
         TroupeVolume volume = troupe.openVolume("safe").toCompletableFuture().join();
-        SyncedWriteWorkload application = new SyncedWriteWorkload(volume);
         awaitOrShowLogs(
             "every set has a master",
             osds,
             () -> osds.stream().mapToLong(o -> currentMasterships(o)).sum() == osds.size());
+        SyncedWriteWorkload application = new SyncedWriteWorkload(volume);
+        awaitOrShowLogs(
+            "each serves one set",
+            osds,
+            () -> osds.stream().allMatch(o -> currentMasterships(o) == 1));
         application.await(40);
 
-        // The masters need not be balanced: after an unplanned failover the balancer waits for
-        // minutes. It also leaves a recently moved set alone, so a tie goes to the first master,
-        // which has a set that was not moved.
+        // The first master has a set that was never moved, and therefore has no cooldown.
         TroupeProcess first =
             osds.stream()
-                .max(
-                    Comparator.comparingLong(ReplicaSetMasterTransferTest::currentMasterships)
-                        .thenComparingLong(ReplicaSetMasterTransferTest::mastershipsStarted))
+                .max(Comparator.comparingLong(ReplicaSetMasterTransferTest::mastershipsStarted))
                 .orElseThrow();
         int status = first.terminate();
         assertThat(first.output()).as("status %d", status).contains("event=closed unbroken=true");
         application.await(40);
-        TroupeProcess back = cluster.osd(TEST_JVM, osds.indexOf(first));
+        TroupeProcess back = cluster.osd(TEST_JVM, osds.indexOf(first), SETTINGS);
         osds.add(back);
         awaitOrShowLogs(
             "the restarted OSD serves a set",
             osds,
-            () -> currentMasterships(back) > 0 || application.hasEnded());
+            () -> currentMasterships(back) == 1 || application.hasEnded());
         application.await(40);
 
         application.stopAndVerify();

@@ -14,7 +14,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Tracks each partition's master from the masters' reports, sent every second, and chooses
@@ -28,6 +30,12 @@ final class MasterBalancer {
   /** An older report may no longer name the current master. */
   private static final Duration REPORT_TTL = Duration.ofSeconds(5);
 
+  /**
+   * How long the last known master still counts, so that a slow failover or hand-over neither
+   * distorts the load nor hides which node lost the partition.
+   */
+  private static final Duration REPORT_RETENTION = Duration.ofMinutes(1);
+
   /** How long a master is asked to hand over. After that, the request must be repeated. */
   private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(30);
 
@@ -40,7 +48,11 @@ final class MasterBalancer {
    */
   private static final Duration RESIGNATION_BACKOFF = Duration.ofMinutes(15);
 
-  private record Report(PartitionStatus status, Instant at) {}
+  private record Report(PartitionStatus status, Instant at) {
+    boolean isOlderThan(Duration age, Instant now) {
+      return now.isAfter(at.plus(age));
+    }
+  }
 
   private record ManualMove(NodeId to, Instant until) {}
 
@@ -58,6 +70,9 @@ final class MasterBalancer {
   private final Map<PartitionId, ManualMove> manualMoves = new HashMap<>();
   private final Map<PartitionId, Instant> cooldowns = new HashMap<>();
 
+  /** Unlike the other cooldowns, these are not cancelled by a restart. */
+  private final Map<PartitionId, Instant> manualCooldowns = new HashMap<>();
+
   /**
    * A hand-over that a master was asked to perform.
    *
@@ -68,9 +83,10 @@ final class MasterBalancer {
   private final Map<PartitionId, PendingHandover> pendingHandovers = new HashMap<>();
 
   /** A master that gave up a partition without being asked. */
-  private record Resignation(NodeId master, Instant until) {}
+  private record Resignation(PartitionId partition, NodeId master) {}
 
-  private final Map<PartitionId, Resignation> resignations = new HashMap<>();
+  /** The end of each resignation's backoff. */
+  private final Map<Resignation, Instant> resignations = new HashMap<>();
 
   /** The start time of each node's process. */
   private final Map<NodeId, Instant> startTimes = new HashMap<>();
@@ -92,13 +108,18 @@ final class MasterBalancer {
         NodeId master = before.status().master();
         PendingHandover successor = pendingHandovers.remove(p.partition());
         if (successor != null && p.master().equals(successor.to())) {
-          cooldowns.merge(p.partition(), now.plus(COOLDOWN), (a, b) -> a.isAfter(b) ? a : b);
+          cooldowns.put(p.partition(), now.plus(COOLDOWN));
         } else if (!p.master().equals(master)) {
-          resignations.put(p.partition(), new Resignation(master, now.plus(RESIGNATION_BACKOFF)));
+          resignations.put(new Resignation(p.partition(), master), now.plus(RESIGNATION_BACKOFF));
         }
       }
+      // A lower epoch is a deposed master's late report, unless the newer master has gone silent.
       Report newest =
-          before != null && p.epoch() < before.status().epoch() ? before : new Report(p, now);
+          before != null
+                  && p.epoch() < before.status().epoch()
+                  && !before.isOlderThan(REPORT_TTL, now)
+              ? before
+              : new Report(p, now);
       reports.put(p.partition(), newest);
       if (p.bytes() > 0) {
         bytes.put(p.partition(), p.bytes());
@@ -119,23 +140,34 @@ final class MasterBalancer {
     }
     Instant previousRestart = restarted.put(node, at);
     if (previousRestart == null || at.isAfter(previousRestart.plus(COOLDOWN))) {
-      cooldowns.keySet().removeIf(partition -> hasResigned(partition, node));
+      cooldowns.keySet().removeIf(p -> hasResigned(p, node) || isLastKnownMaster(p, node));
     }
-    resignations.values().removeIf(l -> l.master().equals(node));
+    resignations.keySet().removeIf(r -> r.master().equals(node));
+    // Forget the node's reports, so that its successors' first reports record no resignation.
+    reports.values().removeIf(r -> r.status().master().equals(node));
   }
 
   /** Drops expired state and returns the recent reports. */
   List<PartitionStatus> currentReports(Instant now) {
-    reports.values().removeIf(h -> now.isAfter(h.at().plus(REPORT_TTL)));
+    reports.values().removeIf(r -> r.isOlderThan(REPORT_RETENTION, now));
     manualMoves.values().removeIf(a -> now.isAfter(a.until()));
     cooldowns.values().removeIf(now::isAfter);
-    resignations.values().removeIf(l -> now.isAfter(l.until()));
+    manualCooldowns.values().removeIf(now::isAfter);
+    resignations.values().removeIf(now::isAfter);
     pendingHandovers.keySet().retainAll(reports.keySet());
-    pendingHandovers.values().removeIf(t -> now.isAfter(t.until()));
-    backfillTimes.retain(reports.keySet());
-    return reports.values().stream()
-        .map(h -> backfillTimes.withEstimates(h.status(), now))
-        .toList();
+    List<PartitionStatus> recent =
+        reports.values().stream()
+            .filter(r -> !r.isOlderThan(REPORT_TTL, now))
+            .map(Report::status)
+            .toList();
+    Set<PartitionId> served =
+        recent.stream().map(PartitionStatus::partition).collect(Collectors.toSet());
+    // A hand-over has failed only if the old master still reports after the deadline.
+    pendingHandovers
+        .entrySet()
+        .removeIf(h -> served.contains(h.getKey()) && now.isAfter(h.getValue().until()));
+    backfillTimes.retain(served);
+    return recent.stream().map(p -> backfillTimes.withEstimates(p, now)).toList();
   }
 
   /** The last reported size of a set, or 0 if there was no report. */
@@ -146,7 +178,7 @@ final class MasterBalancer {
   /** Requests a manual move of the master. */
   void requestMove(PartitionId partition, NodeId to, Instant now) {
     manualMoves.put(partition, new ManualMove(to, now.plus(HANDOVER_TIMEOUT)));
-    cooldowns.put(partition, now.plus(MANUAL_MOVE_COOLDOWN));
+    manualCooldowns.put(partition, now.plus(MANUAL_MOVE_COOLDOWN));
   }
 
   /**
@@ -157,8 +189,8 @@ final class MasterBalancer {
    */
   List<LeadershipTransferRequest> handoversFor(
       NodeId master, Map<NodeId, Long> unreplicatedCounts, Predicate<NodeId> online, Instant now) {
-    List<PartitionStatus> all = currentReports(now);
-    List<PartitionStatus> own = all.stream().filter(p -> p.master().equals(master)).toList();
+    List<PartitionStatus> own =
+        currentReports(now).stream().filter(p -> p.master().equals(master)).toList();
     List<LeadershipTransferRequest> handovers = new ArrayList<>();
     for (PartitionStatus p : own) {
       ManualMove a = manualMoves.get(p.partition());
@@ -170,10 +202,10 @@ final class MasterBalancer {
     if (handovers.isEmpty() && !interval.isZero() && !now.isBefore(nextAt)) {
       Map<NodeId, Long> counts = new HashMap<>(unreplicatedCounts);
       // A partition being handed over counts for its destination.
-      all.forEach(
-          p -> {
-            PendingHandover t = pendingHandovers.get(p.partition());
-            counts.merge(t == null ? p.master() : t.to(), 1L, Long::sum);
+      reports.forEach(
+          (partition, report) -> {
+            PendingHandover t = pendingHandovers.get(partition);
+            counts.merge(t == null ? report.status().master() : t.to(), 1L, Long::sum);
           });
       balance(own, counts, online)
           .ifPresent(
@@ -199,6 +231,7 @@ final class MasterBalancer {
               .filter(n -> !hasResigned(p.partition(), n))
               .min(Comparator.comparingLong(n -> counts.getOrDefault(n, 0L)));
       if (!cooldowns.containsKey(p.partition())
+          && !manualCooldowns.containsKey(p.partition())
           && !isBackfillingSet(p)
           && fewest.isPresent()
           && counts.getOrDefault(fewest.get(), 0L) + 2 <= masterLoad) {
@@ -218,8 +251,11 @@ final class MasterBalancer {
   }
 
   private boolean hasResigned(PartitionId partition, NodeId node) {
-    return Optional.ofNullable(resignations.get(partition))
-        .filter(l -> l.master().equals(node))
-        .isPresent();
+    return resignations.containsKey(new Resignation(partition, node));
+  }
+
+  private boolean isLastKnownMaster(PartitionId partition, NodeId node) {
+    Report report = reports.get(partition);
+    return report != null && report.status().master().equals(node);
   }
 }

@@ -12,6 +12,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,9 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class MasterBalancerTest {
   private static final Duration PACE = Duration.ofSeconds(30);
@@ -171,6 +175,105 @@ final class MasterBalancerTest {
     restartFirstNode(alone);
     assertThat(masterAfter(500, alone)).isEqualTo(node(1));
     assertThat(masterAfter(140, alone)).isEqualTo(node(0));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRestartedNodeGetsItsPartitionBackAfterASlowFailover(boolean restartsFirst) {
+    Map<NodeId, Long> alone = Map.of(node(1), 1L, node(2), 1L);
+    masters.put(partition(0), node(1));
+    masterBalancer.recordStart(node(0), Instant.EPOCH);
+    assertThat(masterAfter(40, alone)).as("the balance starts a cooldown").isEqualTo(node(0));
+
+    masters.remove(partition(0));
+    for (int s = 0; s < 6; s++) {
+      advanceOneSecond(alone);
+    }
+    assertThat(masterBalancer.currentReports(now)).isEmpty();
+    if (restartsFirst) {
+      masterBalancer.recordStart(node(0), now);
+      masters.put(partition(0), node(1));
+    } else {
+      restartFirstNode(alone);
+    }
+
+    assertThat(masterAfter(40, alone)).isEqualTo(node(0));
+  }
+
+  @Test
+  void aSecondFailoverDoesNotHideTheFirstResignation() {
+    Map<NodeId, Long> alone = Map.of(node(2), 1L);
+    for (NodeId master : NODES) {
+      masters.put(partition(0), master);
+      advanceOneSecond(alone);
+    }
+
+    assertThat(masterAfter(700, alone)).isEqualTo(node(2));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {6, 35})
+  void aSlowHandoverStillCountsForItsDestination(int seconds) {
+    MasterBalancer fast = new MasterBalancer(Duration.ofSeconds(1), now);
+    List<MemberStatus> members = NODES.stream().map(n -> new MemberStatus(n, true, 100)).toList();
+    List<PartitionStatus> served = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      served.add(new PartitionStatus(partition(i), node(0), 1, 1, members));
+    }
+    now = now.plusSeconds(1);
+    fast.reported(served, now);
+    LeadershipTransferRequest first =
+        fast.handoversFor(node(0), Map.of(), n -> true, now).getFirst();
+
+    served.removeIf(p -> p.partition().equals(first.partition()));
+    now = now.plusSeconds(seconds);
+    fast.reported(served, now);
+
+    assertThat(fast.handoversFor(node(0), Map.of(), n -> true, now))
+        .extracting(LeadershipTransferRequest::to)
+        .hasSize(1)
+        .doesNotContain(first.to());
+  }
+
+  @Test
+  void aRemovedPartitionStopsCountingAsLoad() {
+    Map<NodeId, Long> alone = Map.of(node(0), 1L, node(2), 5L);
+    masters.put(partition(0), node(0));
+    masters.put(partition(1), node(1));
+    assertThat(masterAfter(40, alone)).isEqualTo(node(0));
+
+    masters.remove(partition(1));
+
+    assertThat(masterAfter(55, alone)).isEqualTo(node(0));
+    assertThat(masterAfter(10, alone)).isEqualTo(node(1));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 0", "6, 1"})
+  void aLowerEpochIsIgnoredOnlyWhileTheNewerMasterReports(int seconds, int master) {
+    masterBalancer.reported(
+        List.of(new PartitionStatus(partition(0), node(0), 2, 1, List.of())), now);
+
+    now = now.plusSeconds(seconds);
+    masterBalancer.reported(
+        List.of(new PartitionStatus(partition(0), node(1), 1, 1, List.of())), now);
+
+    assertThat(masterBalancer.currentReports(now))
+        .extracting(PartitionStatus::master)
+        .containsExactly(node(master));
+  }
+
+  @Test
+  void aRestartDoesNotCancelTheCooldownOfAManualMove() {
+    Map<NodeId, Long> alone = Map.of(node(0), 5L);
+    masters.put(partition(0), node(1));
+    masterBalancer.recordStart(node(0), Instant.EPOCH);
+    masterBalancer.requestMove(partition(0), node(0), now);
+    assertThat(masterAfter(2, alone)).isEqualTo(node(0));
+
+    masterBalancer.recordStart(node(0), now);
+
+    assertThat(masterAfter(3000, alone)).isEqualTo(node(0));
   }
 
   private void restartFirstNode(Map<NodeId, Long> alone) {
