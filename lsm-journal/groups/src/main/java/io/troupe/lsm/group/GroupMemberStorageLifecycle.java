@@ -147,10 +147,8 @@ public final class GroupMemberStorageLifecycle {
    */
   public static int newestView(ReplicationGroupBackingStore store, ReplicationGroupId group) {
     var log = new ReplicatedLogStore(store, group);
-    try (Snapshot now = store.snapshot()) {
-      if (!log.exists(now) || log.isBeingRemoved(now)) {
-        return -1;
-      }
+    if (!log.isLive()) {
+      return -1;
     }
     ReplicatedLogStartupState loaded = log.load(new LogSizeTracker(new LogRetentionLimits(1, 1)));
     int installing = loaded.installing().map(at -> at.membership().view()).orElse(0);
@@ -165,12 +163,9 @@ public final class GroupMemberStorageLifecycle {
    */
   public static void salvageLog(ReplicationGroupBackingStore store, ReplicationGroupId group) {
     var log = new ReplicatedLogStore(store, group);
-    try (Snapshot now = store.snapshot()) {
-      if (!log.exists(now) || log.isBeingRemoved(now)) {
-        return;
-      }
+    if (log.isLive()) {
+      log.salvage();
     }
-    log.salvage();
   }
 
   /** The named groups of which the store has any state. */

@@ -194,6 +194,13 @@ final class ReplicatedLogStore {
     return reader.get(state, stateKey(BASE)).isPresent() || isBeingRemoved(reader);
   }
 
+  /** Whether the group exists and is not being removed. */
+  boolean isLive() {
+    try (Snapshot now = store.snapshot()) {
+      return exists(now) && !isBeingRemoved(now);
+    }
+  }
+
   boolean isBeingRemoved(Reader reader) {
     return reader.get(state, stateKey(REMOVING)).isPresent();
   }
@@ -209,7 +216,7 @@ final class ReplicatedLogStore {
   Optional<LogPositionWithMembership> applied(Reader reader) {
     return reader.get(state, stateKey(INSTALLING)).isPresent()
         ? Optional.empty()
-        : reader.get(state, stateKey(APPLIED)).map(ReplicatedLogMetadataFormat::position);
+        : position(reader, APPLIED);
   }
 
   /**
@@ -247,16 +254,13 @@ final class ReplicatedLogStore {
     try (Snapshot now = store.snapshot()) {
       checkNotBeingRemoved(now);
       LogPositionWithMembership base =
-          now.get(state, stateKey(BASE))
-              .map(ReplicatedLogMetadataFormat::position)
+          position(now, BASE)
               .orElseThrow(
                   () -> new IllegalStateException(group + " was not created in this store"));
       long promised =
           now.get(state, stateKey(PROMISE)).map(ReplicatedLogMetadataFormat::promise).orElse(0L);
-      Optional<LogPositionWithMembership> applied =
-          now.get(state, stateKey(APPLIED)).map(ReplicatedLogMetadataFormat::position);
-      Optional<LogPositionWithMembership> installing =
-          now.get(state, stateKey(INSTALLING)).map(ReplicatedLogMetadataFormat::position);
+      Optional<LogPositionWithMembership> applied = position(now, APPLIED);
+      Optional<LogPositionWithMembership> installing = position(now, INSTALLING);
       LogEpochIndex logSummary = loadEpochIndex(now, base, sizes);
       LogPositionWithMembership at = applied.orElse(base);
       if (at.index() < base.index() || at.index() > logSummary.lastIndex()) {
@@ -268,8 +272,8 @@ final class ReplicatedLogStore {
                 + " to "
                 + logSummary.last());
       }
-      if (installing.isPresent() && installing.get().index() < at.index()) {
-        throw corrupt("the snapshot being installed is older than the last applied entry");
+      if (installing.isPresent() && installing.get().index() <= at.index()) {
+        throw corrupt("the snapshot being installed is not newer than the last applied entry");
       }
       return new ReplicatedLogStartupState(logSummary, promised, at, installing);
     } catch (MalformedGroupDataException e) {
@@ -317,7 +321,7 @@ final class ReplicatedLogStore {
           position(now, APPLIED).filter(at -> at.index() > base.index()).orElse(base);
       drop(batch, start);
       applied(batch, start);
-      if (position(now, INSTALLING).filter(at -> at.index() < start.index()).isPresent()) {
+      if (position(now, INSTALLING).filter(at -> at.index() <= start.index()).isPresent()) {
         batch.delete(state, stateKey(INSTALLING)); // only the installation's last batch was lost
       }
       truncate(batch, lastConsecutive(now, start.position()).index() + 1);

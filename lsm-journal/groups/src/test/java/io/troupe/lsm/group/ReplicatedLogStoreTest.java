@@ -180,7 +180,7 @@ class ReplicatedLogStoreTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, true", "6, false"})
+  @CsvSource({"2, true", "4, false", "6, false"})
   void salvageKeepsOnlyTheMarkerOfAnUnfinishedInstallation(long applied, boolean isKept) {
     commit(
         batch -> {
@@ -191,6 +191,20 @@ class ReplicatedLogStoreTest {
     log.salvage();
 
     assertThat(restart().installing().isPresent()).isEqualTo(isKept);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1", "2"})
+  void refusesTheMarkerOfAFinishedInstallation(long marker) {
+    commit(
+        batch -> {
+          List.of(entry(1, 1), entry(1, 2)).forEach(entry -> log.put(batch, entry));
+          log.markInstalling(
+              batch, new LogPositionWithMembership(new LogPosition(1, marker), FIRST));
+          log.applied(batch, new LogPositionWithMembership(new LogPosition(1, 2), FIRST));
+        });
+
+    assertThatThrownBy(this::load).hasMessageContaining("not newer than the last applied entry");
   }
 
   @Test
