@@ -449,11 +449,14 @@ public final class MetadataRpcClient {
    * ignored, because reads would otherwise block while there is no master.
    */
   private void recordOwnChange(PartitionId partition, @Nullable Result<?> result) {
-    boolean byMaster =
-        result != null && !(result instanceof Result.Failed<?> f && f.errno() == Errno.EIO);
-    if (byMaster) {
+    if (!isOutcomeUnknown(result)) {
       relaxed.ifPresent(r -> r.changed(partition.volume()));
     }
+  }
+
+  /** Whether a change got no answer or EIO, so that it may or may not have been committed. */
+  public static boolean isOutcomeUnknown(@Nullable Result<?> result) {
+    return result == null || (result instanceof Result.Failed<?> f && f.errno() == Errno.EIO);
   }
 
   private <T> CompletionStage<Result<T>> changeAfterFlush(

@@ -1,6 +1,5 @@
 package io.troupe.gateway.opens;
 
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
@@ -15,7 +14,6 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Truncates files, open or not. Confined to the gateway actor.
@@ -60,17 +58,13 @@ record TruncateClient(
         (result, failure) -> {
           if (result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)) {
             clock.onReply(requestedAt, d.attributes().ctime());
-          } else if (mayBeCommitted(result)) {
+          } else if (MetadataRpcClient.isOutcomeUnknown(result)) {
+            // The truncate may be pending, and would discard writes with the old epoch.
             OpenInode open = openFileTable.ofInode(file.inode()); // perhaps opened meanwhile
             if (open != null) {
               open.content().invalidateLocation();
             }
           }
         });
-  }
-
-  /** After EIO the truncate may be pending, and would discard writes with the old epoch. */
-  private static boolean mayBeCommitted(@Nullable Result<?> result) {
-    return result == null || (result instanceof Result.Failed<?> f && f.errno() == Errno.EIO);
   }
 }
