@@ -322,7 +322,7 @@ final class ReplicatedLogStore {
       drop(batch, start);
       applied(batch, start);
       if (position(now, INSTALLING).filter(at -> at.index() <= start.index()).isPresent()) {
-        batch.delete(state, stateKey(INSTALLING)); // only the installation's last batch was lost
+        batch.delete(state, stateKey(INSTALLING)); // the repair dropped only its deletion
       }
       truncate(batch, lastConsecutive(now, start.position()).index() + 1);
     }

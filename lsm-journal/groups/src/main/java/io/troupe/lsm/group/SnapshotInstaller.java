@@ -156,6 +156,9 @@ final class SnapshotInstaller {
       LocalGroupKeyRanges ranges,
       ReplicatedLogStartupState loaded) {
     LogPositionWithMembership at = loaded.installing().orElseThrow();
+    try (Snapshot now = store.snapshot()) {
+      staging.checkConsecutive(now);
+    }
     var clear = new WriteBatch();
     ranges.delete(clear);
     store.commitAndWait(clear, Durability.OS);

@@ -4,8 +4,10 @@ import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Reader;
+import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Optional;
 
 /**
@@ -44,6 +46,32 @@ final class SnapshotStagingArea {
     try (Cursor cursor = reader.cursor(index, KeyRange.between(key(0), end()))) {
       return !cursor.next();
     }
+  }
+
+  /**
+   * Checks that the chunks start at number 0 and have no gap. Even an empty snapshot has one chunk.
+   *
+   * @throws StoreException CORRUPT otherwise, which only a repair of the store can cause
+   */
+  void checkConsecutive(Reader reader) {
+    long expected = 0;
+    try (Cursor cursor = reader.cursor(index, KeyRange.between(key(0), end()))) {
+      while (cursor.next()) {
+        if (!Arrays.equals(cursor.key(), key(expected))) {
+          throw missing(expected);
+        }
+        expected++;
+      }
+    }
+    if (expected == 0) {
+      throw missing(0);
+    }
+  }
+
+  private StoreException missing(long number) {
+    return new StoreException(
+        StoreException.Kind.CORRUPT,
+        group + ": chunk " + number + " of the snapshot being installed is missing");
   }
 
   private byte[] key(long number) {

@@ -6,6 +6,7 @@ import static io.troupe.lsm.group.ReplicationGroupMemberFixture.C;
 import static io.troupe.lsm.group.ReplicationGroupMemberFixture.GROUP;
 import static io.troupe.lsm.group.ReplicationGroupMemberFixture.append;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
@@ -172,6 +173,27 @@ class SnapshotInstallerTest {
     assertThat(loaded.logSummary().last()).isEqualTo(new LogPosition(lastEpoch, lastIndex));
     assertThat(member.state()).containsOnlyKeys("a2001");
     assertThat(member.isStaged()).isFalse();
+  }
+
+  /** A repair has dropped the second of three chunks, or all of them. */
+  @ParameterizedTest
+  @CsvSource({"true, 1", "false, 0"})
+  void installationIsNotResumedWithMissingChunks(boolean hasOtherChunks, long missing) {
+    SimLsmStore store = member.store();
+    var batch = new WriteBatch();
+    new ReplicatedLogStore(store, GROUP)
+        .markInstalling(batch, new LogPositionWithMembership(new LogPosition(1, 5), ALL));
+    if (hasOtherChunks) {
+      var staging = new SnapshotStagingArea(store, GROUP);
+      staging.put(batch, 0, ReplicationGroupMemberFixture.chunk((byte) 1));
+      staging.put(batch, 2, ReplicationGroupMemberFixture.chunk((byte) 2));
+    }
+    batch.put(store.index("a"), new byte[] {0x20, 9}, new byte[0]);
+    store.commitAndWait(batch, Durability.SYNC);
+
+    assertThatThrownBy(member::restart)
+        .hasMessageContaining("chunk " + missing + " of the snapshot being installed is missing");
+    assertThat(member.state()).containsOnlyKeys("a2009");
   }
 
   @Test
