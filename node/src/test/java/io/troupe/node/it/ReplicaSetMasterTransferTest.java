@@ -12,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
@@ -62,15 +61,11 @@ final class ReplicaSetMasterTransferTest {
             () -> osds.stream().allMatch(o -> currentMasterships(o) == 1));
         application.await(40);
 
-        // The first master has a set that was never moved, and therefore has no cooldown.
-        TroupeProcess first =
-            osds.stream()
-                .max(Comparator.comparingLong(ReplicaSetMasterTransferTest::mastershipsStarted))
-                .orElseThrow();
+        TroupeProcess first = osds.getFirst();
         int status = first.terminate();
         assertThat(first.output()).as("status %d", status).contains("event=closed unbroken=true");
         application.await(40);
-        TroupeProcess back = cluster.osd(TEST_JVM, osds.indexOf(first), SETTINGS);
+        TroupeProcess back = cluster.osd(TEST_JVM, 0, SETTINGS);
         osds.add(back);
         awaitOrShowLogs(
             "the restarted OSD serves a set",

@@ -14,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -113,6 +112,8 @@ final class MasterBalancer {
           resignations.put(new Resignation(p.partition(), master), now.plus(RESIGNATION_BACKOFF));
         }
       }
+      // A hand-over has failed only if the old master still reports after the deadline.
+      pendingHandovers.computeIfPresent(p.partition(), (k, h) -> now.isAfter(h.until()) ? null : h);
       // A lower epoch is a deposed master's late report, unless the newer master has gone silent.
       Report newest =
           before != null
@@ -160,13 +161,8 @@ final class MasterBalancer {
             .filter(r -> !r.isOlderThan(REPORT_TTL, now))
             .map(Report::status)
             .toList();
-    Set<PartitionId> served =
-        recent.stream().map(PartitionStatus::partition).collect(Collectors.toSet());
-    // A hand-over has failed only if the old master still reports after the deadline.
-    pendingHandovers
-        .entrySet()
-        .removeIf(h -> served.contains(h.getKey()) && now.isAfter(h.getValue().until()));
-    backfillTimes.retain(served);
+    backfillTimes.retain(
+        recent.stream().map(PartitionStatus::partition).collect(Collectors.toSet()));
     return recent.stream().map(p -> backfillTimes.withEstimates(p, now)).toList();
   }
 
