@@ -26,6 +26,9 @@ public final class BenchCluster implements AutoCloseable {
   private static final int OSDS = 4;
   private static final long RECOVERY_TIMEOUT_SECONDS = 300;
 
+  /** The part of {@code troupe status --json} that says that no data replica is missing. */
+  private static final String FULLY_REPLICATED = "\"degraded\":false";
+
   /** The output of {@code troupe check} for replicas that differed. */
   private static final String REPAIRED = "copies were damaged";
 
@@ -244,7 +247,7 @@ public final class BenchCluster implements AutoCloseable {
   public void awaitFullReplication() throws IOException, InterruptedException {
     Deadline deadline = Deadline.after(Duration.ofSeconds(RECOVERY_TIMEOUT_SECONDS));
     String status = status();
-    while (status.contains("! content")) {
+    while (!status.contains(FULLY_REPLICATED)) {
       if (deadline.hasExpired()) {
         throw new DataMismatchException(
             "replicas are still missing after " + RECOVERY_TIMEOUT_SECONDS + " s: " + status);
@@ -257,10 +260,10 @@ public final class BenchCluster implements AutoCloseable {
   /** Runs {@code status} with one retry, since a new JVM on a busy machine may time out. */
   private String status() throws IOException {
     try {
-      return run("status");
+      return run("status", "--json");
     } catch (IllegalStateException e) {
       System.out.println("    troupe status failed; retrying");
-      return run("status");
+      return run("status", "--json");
     }
   }
 
