@@ -169,8 +169,10 @@ public final class QuorumLossRecovery implements AutoCloseable {
     ReplicationGroupId group =
         log.map(ReplicationGroupIdFactory::of).orElse(ReplicationGroupIdFactory.DIR);
     GroupRanges ranges = log.map(QuorumLossRecovery::ranges).orElse(DirServiceStorageKeys.RANGES);
-    if (wasRepaired() && system.settings().config().getBoolean(TRUST_REPAIRED_KEY)) {
-      GroupMemberStorageLifecycle.salvageLog(groups, group);
+    if (wasRepaired()
+        && system.settings().config().getBoolean(TRUST_REPAIRED_KEY)
+        && !GroupMemberStorageLifecycle.salvageLog(groups, group)) {
+      return Optional.empty();
     }
     try {
       return OfflineGroupMemberStorage.voter(groups, node(), group, ranges);

@@ -93,8 +93,7 @@ public final class DamagedGroupMemberTracker implements Extension {
     }
     if (system.settings().config().getBoolean(TRUST_REPAIRED_KEY)) {
       LOG.warn("event=trusts-repaired-store groups={}", groups.size());
-      groups.forEach(group -> GroupMemberStorageLifecycle.salvageLog(all, group));
-      groups.clear();
+      groups.removeIf(group -> GroupMemberStorageLifecycle.salvageLog(all, group));
     } else if (!groups.isEmpty()) {
       LOG.warn(
           "event=repaired-store groups={} detail=\"a repair dropped part of this node's replicated"

@@ -160,11 +160,18 @@ public final class GroupMemberStorageLifecycle {
    * Closes the gaps that a store repair has left in a group's log, if the group exists, so that its
    * member can load. Unapplied entries after a gap are discarded, although the member may have
    * acknowledged them. Call it only if the operator accepts that loss. The member must be closed.
+   *
+   * @return false if the member still cannot load, because the repair has dropped part of a
+   *     snapshot that was being installed
    */
-  public static void salvageLog(ReplicationGroupBackingStore store, ReplicationGroupId group) {
+  public static boolean salvageLog(ReplicationGroupBackingStore store, ReplicationGroupId group) {
     var log = new ReplicatedLogStore(store, group);
-    if (log.isLive()) {
-      log.salvage();
+    if (!log.isLive()) {
+      return true;
+    }
+    log.salvage();
+    try (Snapshot now = store.snapshot()) {
+      return !log.isInstalling(now) || !new SnapshotStagingArea(store, group).hasGap(now);
     }
   }
 

@@ -205,6 +205,10 @@ final class ReplicatedLogStore {
     return reader.get(state, stateKey(REMOVING)).isPresent();
   }
 
+  boolean isInstalling(Reader reader) {
+    return reader.get(state, stateKey(INSTALLING)).isPresent();
+  }
+
   private void checkNotBeingRemoved(Reader reader) {
     if (isBeingRemoved(reader)) {
       throw new IllegalStateException(
@@ -214,9 +218,7 @@ final class ReplicatedLogStore {
 
   /** The applied position that the reader sees; empty if the ranges are invalid. */
   Optional<LogPositionWithMembership> applied(Reader reader) {
-    return reader.get(state, stateKey(INSTALLING)).isPresent()
-        ? Optional.empty()
-        : position(reader, APPLIED);
+    return isInstalling(reader) ? Optional.empty() : position(reader, APPLIED);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.troupe.lsm.group;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Snapshot;
+import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.replicated.ReplicatedLog;
 import io.troupe.lsm.replicated.ReplicatedLogInput;
@@ -157,7 +158,11 @@ final class SnapshotInstaller {
       ReplicatedLogStartupState loaded) {
     LogPositionWithMembership at = loaded.installing().orElseThrow();
     try (Snapshot now = store.snapshot()) {
-      staging.checkConsecutive(now);
+      if (staging.hasGap(now)) {
+        throw new StoreException(
+            StoreException.Kind.CORRUPT,
+            "chunks of the snapshot at " + at.position() + " are missing");
+      }
     }
     var clear = new WriteBatch();
     ranges.delete(clear);

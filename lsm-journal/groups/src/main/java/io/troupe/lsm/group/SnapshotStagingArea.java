@@ -4,7 +4,6 @@ import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Reader;
-import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -49,29 +48,20 @@ final class SnapshotStagingArea {
   }
 
   /**
-   * Checks that the chunks start at number 0 and have no gap. Even an empty snapshot has one chunk.
-   *
-   * @throws StoreException CORRUPT otherwise, which only a repair of the store can cause
+   * Whether a repair of the store has dropped chunks of a fully received snapshot, which has at
+   * least one. The number of chunks is not stored, so the loss of only the last ones goes
+   * unnoticed.
    */
-  void checkConsecutive(Reader reader) {
+  boolean hasGap(Reader reader) {
     long expected = 0;
     try (Cursor cursor = reader.cursor(index, KeyRange.between(key(0), end()))) {
       while (cursor.next()) {
-        if (!Arrays.equals(cursor.key(), key(expected))) {
-          throw missing(expected);
+        if (!Arrays.equals(cursor.key(), key(expected++))) {
+          return true;
         }
-        expected++;
       }
     }
-    if (expected == 0) {
-      throw missing(0);
-    }
-  }
-
-  private StoreException missing(long number) {
-    return new StoreException(
-        StoreException.Kind.CORRUPT,
-        group + ": chunk " + number + " of the snapshot being installed is missing");
+    return expected == 0;
   }
 
   private byte[] key(long number) {

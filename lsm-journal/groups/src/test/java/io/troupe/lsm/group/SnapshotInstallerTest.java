@@ -21,6 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the effect of a snapshot installation on a member's log and staged chunks. */
 class SnapshotInstallerTest {
@@ -164,6 +165,7 @@ class SnapshotInstallerTest {
     batch.put(store.index("a"), new byte[] {0x20, 9}, new byte[0]); // old state
     store.commitAndWait(batch, Durability.SYNC);
 
+    assertThat(GroupMemberStorageLifecycle.salvageLog(store, GROUP)).isTrue();
     member.restart();
 
     ReplicatedLogStartupState loaded = member.loaded();
@@ -177,8 +179,8 @@ class SnapshotInstallerTest {
 
   /** A repair has dropped the second of three chunks, or all of them. */
   @ParameterizedTest
-  @CsvSource({"true, 1", "false, 0"})
-  void installationIsNotResumedWithMissingChunks(boolean hasOtherChunks, long missing) {
+  @ValueSource(booleans = {true, false})
+  void installationIsNotResumedWithMissingChunks(boolean hasOtherChunks) {
     SimLsmStore store = member.store();
     var batch = new WriteBatch();
     new ReplicatedLogStore(store, GROUP)
@@ -191,8 +193,8 @@ class SnapshotInstallerTest {
     batch.put(store.index("a"), new byte[] {0x20, 9}, new byte[0]);
     store.commitAndWait(batch, Durability.SYNC);
 
-    assertThatThrownBy(member::restart)
-        .hasMessageContaining("chunk " + missing + " of the snapshot being installed is missing");
+    assertThat(GroupMemberStorageLifecycle.salvageLog(store, GROUP)).isFalse();
+    assertThatThrownBy(member::restart).hasMessageContaining("chunks of the snapshot");
     assertThat(member.state()).containsOnlyKeys("a2009");
   }
 
