@@ -26,6 +26,9 @@ final class AeronOsdLink implements OsdLink {
   /** How long requests fail immediately after a failed connection attempt. */
   private static final long RECONNECT_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  /** The same after the OSD's process has exited. Its restart takes longer than this. */
+  private static final long CLOSED_PORT_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private enum Phase {
     /** The route to the OSD is being resolved. */
     ROUTING,
@@ -39,6 +42,7 @@ final class AeronOsdLink implements OsdLink {
   private final PollerIdleStrategy poller;
   private final UnreachableOsdLogger unreachable;
   private final ObjectStreamClientProtocol protocol;
+  private final ClosedPortProbe portProbe;
   private final FrameAssembler frameAssembler;
   private final ObjectStreamSettings settings;
   private final int replyStream =
@@ -55,6 +59,7 @@ final class AeronOsdLink implements OsdLink {
   private boolean serverInOtherProcess;
 
   private volatile long backoffUntil = System.nanoTime();
+  private boolean isPortClosed;
   private long subscriptionId;
   private long publicationId;
   private @Nullable Subscription replies;
@@ -80,7 +85,9 @@ final class AeronOsdLink implements OsdLink {
       ObjectStreamSettings settings,
       CompletableFuture<OsdStreamRoute> routing,
       PollerIdleStrategy poller,
-      UnreachableOsdLogger unreachable) {
+      UnreachableOsdLogger unreachable,
+      Executor blocking) {
+    this.portProbe = new ClosedPortProbe(osd.udp(), blocking);
     this.unreachable = unreachable;
     this.osd = osd;
     this.routing = routing;
@@ -157,6 +164,7 @@ final class AeronOsdLink implements OsdLink {
       tickedNanos = now;
       protocol.tick(now);
       checkDriverAlive(now);
+      checkPortOpen(now);
     }
     return work;
   }
@@ -276,6 +284,15 @@ final class AeronOsdLink implements OsdLink {
     }
   }
 
+  /** Ends the connection to a killed OSD early, so that its requests can go to the next master. */
+  private void checkPortOpen(long now) {
+    if (route != null && !route.sameHost() && protocol.isOverdue(now) && portProbe.poll()) {
+      isPortClosed = true;
+      backoffUntil = now + CLOSED_PORT_BACKOFF_NANOS;
+      fail("its UDP port is closed; check that the OSD runs and that no firewall rejects it");
+    }
+  }
+
   @Override
   public PollerIdleStrategy.Urgency urgency() {
     if (protocol.window().isBackPressured()) {
@@ -320,7 +337,7 @@ final class AeronOsdLink implements OsdLink {
   private void reportFailure() {
     if (protocol.hasTimedOut()) {
       unreachable.report(osd.udp(), endReason() + ": " + diagnosis());
-    } else if (hasEnded() && !protocol.isOpen()) {
+    } else if (isPortClosed || (hasEnded() && !protocol.isOpen())) {
       unreachable.report(osd.udp(), endReason());
     }
   }
@@ -328,7 +345,7 @@ final class AeronOsdLink implements OsdLink {
   @Override
   public void close(String reason, Executor blocking) {
     reportFailure();
-    if (!protocol.isOpen()) {
+    if (!protocol.isOpen() && !isPortClosed) {
       backoffUntil = System.nanoTime() + RECONNECT_BACKOFF_NANOS;
     }
     OsdStreamRoute r = route;

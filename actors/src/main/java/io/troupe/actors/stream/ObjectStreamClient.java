@@ -159,7 +159,8 @@ public final class ObjectStreamClient implements AutoCloseable {
                         settings,
                         routing,
                         poller.idle(),
-                        unreachable));
+                        unreachable,
+                        connecting));
     if (poller.add(c) && localServer.isEmpty()) {
       var unused = routing.completeAsync(() -> route(osd), connecting);
     }

@@ -19,6 +19,9 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
    */
   static final long HELLO_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+  /** Longer than a usual reply or handshake, and shorter than a failover. */
+  private static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
   private enum Phase {
     /** There is no stream yet. */
     SILENT,
@@ -169,6 +172,11 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
         fail("its stream has ended");
       }
     }
+  }
+
+  /** Whether requests are waiting, and the OSD has sent nothing for unusually long. */
+  boolean isOverdue(long now) {
+    return now - lastReceivedNanos > OVERDUE_NANOS && !window.isEmpty();
   }
 
   private void timeOut(String reason) {

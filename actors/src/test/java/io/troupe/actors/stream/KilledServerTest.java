@@ -67,6 +67,32 @@ final class KilledServerTest {
     }
   }
 
+  /** Every timeout is longer than the test's wait, so only the closed port can end the requests. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void requestsToAKilledRemoteServerFailBeforeAnyTimeout(boolean isConnected) throws Exception {
+    ObjectStreamSettings patient =
+        ObjectStreamSettingsFixture.of(
+            "request-timeout = 10m, silence = 10m, connect-timeout = 10m, send-timeout = 10m");
+    try (ObjectStreamClient client = ObjectStreamClient.start(patient);
+        StreamServerProcess server = StreamServerProcess.start()) {
+      StreamEndpoint osd = server.endpoint(false);
+      if (isConnected) {
+        assertThat(write(client, osd, 1).get(20, TimeUnit.SECONDS)).isInstanceOf(Result.Ok.class);
+      }
+
+      server.kill();
+
+      assertThat(write(client, osd, 1).get(20, TimeUnit.SECONDS))
+          .isInstanceOfSatisfying(
+              Result.Failed.class,
+              f -> {
+                assertThat(f.errno()).isEqualTo(Errno.ETIMEDOUT);
+                assertThat(f.detail()).contains("its UDP port is closed");
+              });
+    }
+  }
+
   @Test
   void theDirectoryOfADeadDriverIsRefusedAtOnce() throws Exception {
     try (ObjectStreamClient client = ObjectStreamClient.start(StreamServerProcess.SETTINGS);
