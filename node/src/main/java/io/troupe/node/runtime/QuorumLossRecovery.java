@@ -97,6 +97,9 @@ public final class QuorumLossRecovery implements AutoCloseable {
 
   /** The catalog, if this node has a replica of the DIR. */
   public Optional<DirectoryView> catalog() {
+    if (!salvageIfTrusted(ReplicationGroupIdFactory.DIR)) {
+      return Optional.empty();
+    }
     var unused = member(Optional.empty()); // finishes an interrupted snapshot installation
     return LocalClusterCatalogReader.catalog(system);
   }
@@ -169,9 +172,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
     ReplicationGroupId group =
         log.map(ReplicationGroupIdFactory::of).orElse(ReplicationGroupIdFactory.DIR);
     GroupRanges ranges = log.map(QuorumLossRecovery::ranges).orElse(DirServiceStorageKeys.RANGES);
-    if (wasRepaired()
-        && system.settings().config().getBoolean(TRUST_REPAIRED_KEY)
-        && !GroupMemberStorageLifecycle.salvageLog(groups, group)) {
+    if (!salvageIfTrusted(group)) {
       return Optional.empty();
     }
     try {
@@ -186,6 +187,13 @@ public final class QuorumLossRecovery implements AutoCloseable {
               .formatted(e.getMessage(), TRUST_REPAIRED_KEY),
           e);
     }
+  }
+
+  /** Returns false if the operator trusts the repaired store, but the replica is unusable. */
+  private boolean salvageIfTrusted(ReplicationGroupId group) {
+    return !wasRepaired()
+        || !system.settings().config().getBoolean(TRUST_REPAIRED_KEY)
+        || GroupMemberStorageLifecycle.salvageLog(ReplicationGroupBackingStore.of(store()), group);
   }
 
   private static GroupRanges ranges(PartitionId log) {

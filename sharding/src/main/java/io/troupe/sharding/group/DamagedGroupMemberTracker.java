@@ -92,8 +92,12 @@ public final class DamagedGroupMemberTracker implements Extension {
       groups.add(ReplicationGroupIdFactory.DIR);
     }
     if (system.settings().config().getBoolean(TRUST_REPAIRED_KEY)) {
-      LOG.warn("event=trusts-repaired-store groups={}", groups.size());
+      int affected = groups.size();
       groups.removeIf(group -> GroupMemberStorageLifecycle.salvageLog(all, group));
+      LOG.warn(
+          "event=trusts-repaired-store groups={} still-damaged={}",
+          affected - groups.size(),
+          groups.size());
     } else if (!groups.isEmpty()) {
       LOG.warn(
           "event=repaired-store groups={} detail=\"a repair dropped part of this node's replicated"
