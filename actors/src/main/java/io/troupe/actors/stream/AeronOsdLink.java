@@ -286,7 +286,9 @@ final class AeronOsdLink implements OsdLink {
 
   /** Ends the connection to a killed OSD early, so that its requests can go to the next master. */
   private void checkPortOpen(long now) {
-    if (route != null && !route.sameHost() && protocol.isOverdue(now) && portProbe.poll()) {
+    if (route == null || route.sameHost() || !protocol.isOverdue(now)) {
+      portProbe.reset();
+    } else if (portProbe.poll()) {
       isPortClosed = true;
       backoffUntil = now + CLOSED_PORT_BACKOFF_NANOS;
       fail("its UDP port is closed; check that the OSD runs and that no firewall rejects it");

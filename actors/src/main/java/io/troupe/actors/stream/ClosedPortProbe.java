@@ -18,9 +18,11 @@ final class ClosedPortProbe {
   /** How long a probe waits for the ICMP error. */
   private static final int WAIT_MILLIS = 300;
 
+  private static final CompletableFuture<Boolean> NONE = CompletableFuture.completedFuture(false);
+
   private final String address;
   private final Executor blocking;
-  private CompletableFuture<Boolean> latest = CompletableFuture.completedFuture(false);
+  private CompletableFuture<Boolean> latest = NONE;
 
   ClosedPortProbe(String address, Executor blocking) {
     this.address = address;
@@ -41,6 +43,11 @@ final class ClosedPortProbe {
       // The client is closing, which ends the connection anyway.
     }
     return false;
+  }
+
+  /** Discards the last probe, whose result is outdated once the OSD has answered. */
+  void reset() {
+    latest = NONE;
   }
 
   private boolean isRefused() {

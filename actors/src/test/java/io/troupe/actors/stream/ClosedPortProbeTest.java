@@ -27,5 +27,7 @@ final class ClosedPortProbeTest {
     }
 
     TestConditionPoller.holds("the port is closed", Duration.ofSeconds(20), probe::poll);
+    probe.reset();
+    assertThat(probe.poll()).isFalse();
   }
 }

@@ -95,6 +95,9 @@ final class EncryptedStreamsTest {
       try {
         DatagramPacket p = new DatagramPacket(bytes, bytes.length);
         socket.receive(p);
+        if (p.getLength() == 1) {
+          continue; // a port probe, which comes from another socket of the client
+        }
         boolean isAnswer = p.getSocketAddress().equals(osd);
         client = isAnswer ? client : p.getSocketAddress();
         if (new String(bytes, 0, p.getLength(), StandardCharsets.ISO_8859_1).contains(TEXT)) {

@@ -158,6 +158,9 @@ final class StreamsBehindNatTest {
       while (true) {
         DatagramPacket packet = new DatagramPacket(bytes, bytes.length);
         socket.receive(packet);
+        if (packet.getLength() == 1) {
+          continue; // a port probe, which comes from another socket of the client
+        }
         boolean incoming = packet.getSocketAddress().equals(osd);
         client = incoming ? client : packet.getSocketAddress();
         if (passes.test(bytes[TYPE_FIELD_OFFSET])) {
