@@ -14,7 +14,7 @@ final class ClosedPortProbeTest {
   @Test
   void aSilentPortCountsAsOpenUntilItIsClosed() throws IOException {
     ClosedPortProbe probe;
-    try (DatagramSocket silent = new DatagramSocket(0, InetAddress.getByName("127.0.0.1"))) {
+    try (DatagramSocket silent = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
       probe = new ClosedPortProbe("127.0.0.1:" + silent.getLocalPort(), Runnable::run);
 
       assertThat(probe.poll()).as("the first call only starts a probe").isFalse();
