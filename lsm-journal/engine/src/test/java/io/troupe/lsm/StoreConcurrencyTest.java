@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -34,7 +33,9 @@ class StoreConcurrencyTest {
   @Test
   void everyReaderSeesWholeBatches() throws Exception {
     var stop = new AtomicBoolean();
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    // Virtual threads are not preempted. Two busy readers would starve the third, and with it any
+    // thread of the store that waits behind it for a lock.
+    try (ExecutorService threads = Executors.newCachedThreadPool();
         Store store = Store.open(directory, BUSY)) {
       Index left = store.index("left");
       Index right = store.index("right");
@@ -44,7 +45,6 @@ class StoreConcurrencyTest {
       }
       StoreTest.commit(store, start);
 
-      var checkedOnce = new CountDownLatch(3);
       List<Future<Integer>> readers = new ArrayList<>();
       for (int reader = 0; reader < 3; reader++) {
         int kind = reader;
@@ -59,9 +59,6 @@ class StoreConcurrencyTest {
                       assertThat(snapshot.get(left, key(0))).isPresent();
                     }
                     checks++;
-                    // Virtual threads are not preempted, so two readers could starve the third.
-                    checkedOnce.countDown();
-                    assertThat(checkedOnce.await(20, TimeUnit.SECONDS)).isTrue();
                   }
                   return checks;
                 }));
@@ -188,7 +185,10 @@ class StoreConcurrencyTest {
               .toCompletableFuture());
       if (window.size() == 100) {
         for (CompletableFuture<Long> done : window) {
-          assertThat(done.get(20, TimeUnit.SECONDS)).isPositive();
+          assertThat(done)
+              .as(() -> "a commit; the store has " + store.stats())
+              .succeedsWithin(20, TimeUnit.SECONDS);
+          assertThat(done.join()).isPositive();
         }
         window.clear();
       }
