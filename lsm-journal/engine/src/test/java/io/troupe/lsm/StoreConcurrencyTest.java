@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -45,6 +46,7 @@ class StoreConcurrencyTest {
       }
       StoreTest.commit(store, start);
 
+      var checkedOnce = new CountDownLatch(3);
       List<Future<Integer>> readers = new ArrayList<>();
       for (int reader = 0; reader < 3; reader++) {
         int kind = reader;
@@ -58,13 +60,19 @@ class StoreConcurrencyTest {
                       assertThat(sum).isEqualTo(TOTAL);
                       assertThat(snapshot.get(left, key(0))).isPresent();
                     }
-                    checks++;
+                    if (++checks == 1) {
+                      checkedOnce.countDown();
+                    }
                   }
                   return checks;
                 }));
       }
-      transfer(store, left, right, 20_000);
-      stop.set(true);
+      try {
+        assertThat(checkedOnce.await(20, TimeUnit.SECONDS)).as("every reader runs").isTrue();
+        transfer(store, left, right, 20_000);
+      } finally {
+        stop.set(true);
+      }
       for (Future<Integer> reader : readers) {
         assertThat(reader.get(20, TimeUnit.SECONDS)).isPositive();
       }
