@@ -255,6 +255,7 @@ final class AeronOsdLink implements OsdLink {
     TlsTunnel currentTunnel = tunnel;
     if (in.poll(currentTunnel == null ? frameAssembler : currentTunnel, FRAGMENTS_PER_POLL) > 0) {
       protocol.onReceived(now);
+      portProbe.reset();
       if (route != null && !route.sameHost()) {
         // The OSD is waiting for a flow control update.
         PollerWakeupRegistry.wake(route.listener());
