@@ -95,7 +95,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
     return clusterPeerStore.fenced();
   }
 
-  /** The catalog, if this node has a replica of the DIR. */
+  /** The catalog, if this node has a usable replica of the DIR. */
   public Optional<DirectoryView> catalog() {
     if (!salvageIfTrusted(ReplicationGroupIdFactory.DIR)) {
       return Optional.empty();

@@ -122,8 +122,8 @@ public final class RecoverCommand implements Callable<Integer> {
           .orElseThrow(
               () ->
                   new CommandFailedException(
-                      "this node has no replica of the DIR: add --node with the address of a"
-                          + " running node, after recovering the DIR if necessary"));
+                      "this node has no usable replica of the DIR: add --node with the address of"
+                          + " a running node, after recovering the DIR if necessary"));
     }
     ClusterAddressOptions cluster = new ClusterAddressOptions();
     cluster.node = node;
