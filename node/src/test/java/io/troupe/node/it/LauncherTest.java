@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the arguments that {@code bin/troupe} passes to the JVM, using a stub that prints them. */
 final class LauncherTest {
@@ -103,6 +105,33 @@ final class LauncherTest {
                 .toList())
         .contains("io.troupe.bench.BenchMain", "faults")
         .anyMatch(line -> line.contains("bench/target/troupe-bench-1.jar:"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, '', true", "true, no, false", "false, '', false"})
+  void benchmarkBuildRenewsExistingCaches(boolean hasCache, String setting, boolean trains)
+      throws IOException {
+    Files.copy(Path.of("..", "bin", "bench").toAbsolutePath(), dir.resolve("bin/bench"));
+    ShellRunner.run(
+        dir,
+        """
+        mkdir -p bench/target node/target
+        echo ': >bench/target/troupe-bench-1.jar' >>tools/mvn
+        printf '#!/bin/sh\\necho trained\\n' >bin/train
+        chmod +x bin/train
+        """);
+    if (hasCache) {
+      Files.createFile(dir.resolve("node/target/troupe-node-1-all-jdk-25.0.9+1.aot"));
+    }
+    String bench =
+        "PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" TROUPE_CACHE=%s sh bin/bench"
+            .formatted(setting);
+
+    String first = ShellRunner.run(dir, bench);
+
+    assertThat(first.lines().filter("trained"::equals)).hasSize(trains ? 1 : 0);
+    assertThat(first).contains("BenchMain");
+    assertThat(ShellRunner.run(dir, bench)).doesNotContain("trained");
   }
 
   @Test
