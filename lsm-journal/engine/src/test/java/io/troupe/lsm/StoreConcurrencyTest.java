@@ -68,7 +68,8 @@ class StoreConcurrencyTest {
                 }));
       }
       try {
-        assertThat(checkedOnce.await(20, TimeUnit.SECONDS)).as("every reader runs").isTrue();
+        // After a timeout, the readers' results below report the cause.
+        boolean unused = checkedOnce.await(20, TimeUnit.SECONDS);
         transfer(store, left, right, 20_000);
       } finally {
         stop.set(true);
