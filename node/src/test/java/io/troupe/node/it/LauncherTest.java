@@ -107,10 +107,7 @@ final class LauncherTest {
         .anyMatch(line -> line.contains("bench/target/troupe-bench-1.jar:"));
   }
 
-  @ParameterizedTest
-  @CsvSource({"true, '', true", "true, no, false", "false, '', false"})
-  void benchmarkBuildRenewsExistingCaches(boolean hasCache, String setting, boolean trains)
-      throws IOException {
+  private void installUnbuiltBenchmarks() throws IOException {
     Files.copy(Path.of("..", "bin", "bench").toAbsolutePath(), dir.resolve("bin/bench"));
     ShellRunner.run(
         dir,
@@ -120,6 +117,13 @@ final class LauncherTest {
         printf '#!/bin/sh\\necho trained\\n' >bin/train
         chmod +x bin/train
         """);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, '', true", "true, no, false", "false, '', false"})
+  void benchmarkBuildRenewsExistingCaches(boolean hasCache, String setting, boolean trains)
+      throws IOException {
+    installUnbuiltBenchmarks();
     if (hasCache) {
       Files.createFile(dir.resolve("node/target/troupe-node-1-all-jdk-25.0.9+1.aot"));
     }
@@ -132,6 +136,29 @@ final class LauncherTest {
     assertThat(first.lines().filter("trained"::equals)).hasSize(trains ? 1 : 0);
     assertThat(first).contains("BenchMain");
     assertThat(ShellRunner.run(dir, bench)).doesNotContain("trained");
+  }
+
+  @Test
+  void benchmarkBuildWaitsForARunningTraining() throws IOException {
+    installUnbuiltBenchmarks();
+
+    String output =
+        ShellRunner.run(
+            dir,
+            """
+            export PATH="$PWD/tools:$PATH" TROUPE_JAVA_HOME="$PWD/jdk" TROUPE_CACHE=
+            mkfifo output
+            exec 8<bin/train
+            flock -s 8
+            sh bin/bench >output 2>&1 8<&- &
+            exec <output
+            read -r first && echo "$first"
+            touch node/target/troupe-node-1-all.aot
+            exec 8<&-
+            cat
+            """);
+
+    assertThat(output).containsSubsequence("waiting for bin/train", "building", "trained");
   }
 
   @Test
