@@ -13,7 +13,9 @@ public interface WriteBackDelegationView {
   /** The current lease generation of the file's partition, a positive number. */
   long leaseGeneration(long inode);
 
-  /** The MRC's number of the current lease; 0 if there is none. */
+  /**
+   * The number that identifies the current lease and those that continue it; 0 if there is none.
+   */
   long leaseNumber(long inode);
 
   /** The minimum remaining time of the lease; 0 if it has expired and may still be renewed. */

@@ -1,5 +1,6 @@
 package io.troupe.gateway.data;
 
+import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
@@ -74,13 +75,10 @@ public final class WriteJournalRecovery {
   /**
    * A delegation lease of the dead process, which the MRC has just confirmed until {@code
    * endNanos}.
-   *
-   * @param recallsAll a restarted Volume waits for the process, so the lease continues its last one
    */
-  public record PredecessorLease(long holder, long number, boolean recallsAll, long endNanos) {
+  public record PredecessorLease(long holder, DelegationLease lease, long endNanos) {
     private boolean protects(WriteJournalEntry entry) {
-      return entry.holder() == holder
-          && (entry.leaseNumber() == number || (recallsAll && entry.leaseNumber() != 0));
+      return entry.holder() == holder && lease.continues(entry.leaseNumber());
     }
   }
 

@@ -238,10 +238,13 @@ public final class DelegationClient implements Delegations {
     }
   }
 
-  /** The MRC's number of the lease from the inode's partition; 0 if there is none. */
+  /**
+   * The number that identifies the lease from the inode's partition and those that continue it; 0
+   * if there is none.
+   */
   public long termNumber(long inode) {
     synchronized (cache) {
-      return leases.map(t -> t.number(PartitionId.numberOf(inode))).orElse(0L);
+      return leases.map(t -> t.continuityToken(PartitionId.numberOf(inode))).orElse(0L);
     }
   }
 

@@ -88,8 +88,8 @@ final class DelegationLeaseRenewer {
   }
 
   /** See {@link DelegationClient#termNumber}; under the monitor. */
-  long number(int partition) {
-    return leaseOf(partition).number.orElse(0);
+  long continuityToken(int partition) {
+    return leaseOf(partition).continuityToken;
   }
 
   /** See {@link DelegationClient#tenure}; under the monitor. */
@@ -231,8 +231,6 @@ final class DelegationLeaseRenewer {
 
   private void onRenewed(
       int partition, long requestNumber, DelegationLease grantedLease, long nanos, long millis) {
-    boolean recallsAll =
-        grantedLease.recalls().stream().anyMatch(r -> r.cause() == DelegationRecall.Cause.ALL);
     boolean isNewLease;
     synchronized (cache) {
       DelegationLeaseState lease = leaseOf(partition);
@@ -247,16 +245,16 @@ final class DelegationLeaseRenewer {
         LOG.debug("partition={} term={} event=term-begins", id(partition), grantedLease.number());
         cache.beginLease(partition);
       }
-      // A restarted Volume that recalls everything has let no other client at the files.
-      if (isNewLease && (lease.number.isEmpty() || !recallsAll)) {
+      if (isNewLease && !grantedLease.continues(lease.continuityToken)) {
         lease.generation++;
       }
+      lease.continuityToken = grantedLease.continuityToken();
       lease.number = OptionalLong.of(grantedLease.number());
       lease.untilNanos =
           nanos + TimeUnit.MILLISECONDS.toNanos(grantedLease.millis() - MARGIN_MILLIS);
       lease.untilMillis = millis + grantedLease.millis() - MARGIN_MILLIS;
     }
-    if (isNewLease && !recallsAll) {
+    if (isNewLease && !grantedLease.recallsAll()) {
       var unused =
           reportSizes(filesIn(partition)).thenCombine(outer.lost(partition), (a, b) -> Done.DONE);
     }
@@ -367,6 +365,7 @@ final class DelegationLeaseRenewer {
         return CompletableFuture.completedFuture(Done.DONE);
       }
       lease.number = OptionalLong.empty();
+      lease.continuityToken = 0;
       cache.endLease(partition);
       number = ++lastRequestNumber;
       lease.lastAnswered = number;

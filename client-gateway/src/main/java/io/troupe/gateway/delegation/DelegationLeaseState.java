@@ -13,6 +13,9 @@ import java.util.concurrent.TimeUnit;
 final class DelegationLeaseState {
   OptionalLong number = OptionalLong.empty();
 
+  /** See {@link io.troupe.actors.delegation.DelegationLease#continuityToken}; 0 without a lease. */
+  long continuityToken;
+
   /** Grows when a lease begins that does not continue the previous one. */
   long generation = 1;
 

@@ -2,7 +2,6 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.delegation.DelegationLease;
-import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -161,11 +160,7 @@ record MountProcessTakeover(
             answer.map(
                 lease ->
                     new WriteJournalRecovery.PredecessorLease(
-                        dead,
-                        lease.number(),
-                        lease.recalls().stream()
-                            .anyMatch(r -> r.cause() == DelegationRecall.Cause.ALL),
-                        beginNanos + TimeUnit.MILLISECONDS.toNanos(lease.millis()))));
+                        dead, lease, beginNanos + TimeUnit.MILLISECONDS.toNanos(lease.millis()))));
   }
 
   /** Replays the backlogs of dead processes. Without them this mount would show stale data. */

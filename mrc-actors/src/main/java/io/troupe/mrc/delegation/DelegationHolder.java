@@ -14,6 +14,9 @@ final class DelegationHolder {
   final long id;
   final long leaseId;
 
+  /** See {@link io.troupe.actors.delegation.DelegationLease#origin}. */
+  long origin;
+
   /** The holder list shared by all cache keys that only this mount holds. */
   final List<DelegationHolder> singletonList = List.of(this);
 
@@ -43,6 +46,7 @@ final class DelegationHolder {
   DelegationHolder(long id, long leaseId, long nowMillis) {
     this.id = id;
     this.leaseId = leaseId;
+    this.origin = leaseId;
     this.renewedMillis = nowMillis;
   }
 

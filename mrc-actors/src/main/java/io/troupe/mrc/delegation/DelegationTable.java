@@ -125,11 +125,16 @@ public final class DelegationTable {
 
   // ---- delegation leases
 
-  /** Recalls everything from the recorded holders, since an earlier Volume's grants are unknown. */
-  public void begin(List<Long> recordedHolders) {
+  /**
+   * Recalls everything from the recorded holders, since an earlier Volume's grants are unknown.
+   *
+   * @param recordedHolders each holder's {@link DelegationLease#origin}
+   */
+  public void begin(Map<Long, Long> recordedHolders) {
     if (rules.contains(DelegationSafetyRule.RECALL_ALL_AT_BEGIN)) {
-      for (long id : recordedHolders) {
-        DelegationHolder holder = holder(id);
+      for (Map.Entry<Long, Long> recorded : recordedHolders.entrySet()) {
+        DelegationHolder holder = holder(recorded.getKey());
+        holder.origin = recorded.getValue();
         holder.isRecorded = true;
         recall(holder, DelegationRecall.Cause.ALL, List.of(), List.of());
       }
@@ -204,7 +209,8 @@ public final class DelegationTable {
             .limit(MAX_RESENT)
             .map(r -> r.recall)
             .toList();
-    return new DelegationLease(holder.leaseId, (int) (since + LEASE_MILLIS - now), repeated);
+    return new DelegationLease(
+        holder.leaseId, (int) (since + LEASE_MILLIS - now), repeated, holder.origin);
   }
 
   private void answered(DelegationHolder holder, long number, Consumer<PendingRecall> step) {

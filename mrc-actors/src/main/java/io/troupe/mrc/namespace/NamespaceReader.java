@@ -355,8 +355,8 @@ public final class NamespaceReader {
             && tables.isLive());
   }
 
-  /** Returns the clients that may hold delegations. */
-  public List<Long> holders() {
+  /** Returns the clients that may hold delegations, each with the origin of its lease. */
+  public Map<Long, Long> holders() {
     return tables.holders();
   }
 

@@ -173,16 +173,16 @@ public final class NamespaceWriter {
   /**
    * Records that a client may hold delegations. Fails with ENOENT if the volume is being removed.
    */
-  public Result<Done> addHolder(long holder) {
+  public Result<Done> addHolder(long holder, long leaseOrigin) {
     if (!tables.isLive()) {
       return volumeRemoved();
     }
-    tables.setHolder(holder, true);
+    tables.addHolder(holder, leaseOrigin);
     return NamespaceReader.done();
   }
 
   public Result<Done> removeHolder(long holder) {
-    tables.setHolder(holder, false);
+    tables.removeHolder(holder);
     return NamespaceReader.done();
   }
 

@@ -59,13 +59,18 @@ public class PartitionMetadataReader {
     return head().filter(h -> !h.removing()).isPresent();
   }
 
-  List<Long> holders() {
-    List<Long> all = new ArrayList<>();
+  Map<Long, Long> holders() {
+    Map<Long, Long> all = new LinkedHashMap<>();
     records.scan(
         MetadataTableId.HOLDER,
         keys.firstOf(partition),
         keys.endOf(partition),
-        (key, value) -> !NamespaceKeys.isNumbered(key) || all.add(NamespaceKeys.numberIn(key)));
+        (key, value) -> {
+          if (NamespaceKeys.isNumbered(key)) {
+            all.put(NamespaceKeys.numberIn(key), DelegationHolderCodec.leaseOrigin(value));
+          }
+          return true;
+        });
     return all;
   }
 

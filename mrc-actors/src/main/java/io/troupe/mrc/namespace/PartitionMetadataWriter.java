@@ -244,12 +244,15 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
     overlay.delete(MetadataTableId.DECISION, keys.transaction(partition, id));
   }
 
-  void setHolder(long holder, boolean isHolder) {
-    if (isHolder) {
-      overlay.put(MetadataTableId.HOLDER, keys.numbered(partition, holder), new byte[] {1});
-    } else {
-      overlay.delete(MetadataTableId.HOLDER, keys.numbered(partition, holder));
-    }
+  void addHolder(long holder, long leaseOrigin) {
+    overlay.put(
+        MetadataTableId.HOLDER,
+        keys.numbered(partition, holder),
+        DelegationHolderCodec.encode(leaseOrigin));
+  }
+
+  void removeHolder(long holder) {
+    overlay.delete(MetadataTableId.HOLDER, keys.numbered(partition, holder));
   }
 
   void addGarbage(long inode, ReplicaLocationList xlocs) {

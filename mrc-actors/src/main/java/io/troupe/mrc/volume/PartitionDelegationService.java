@@ -137,7 +137,7 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
     // Synced: after a power loss, the next Volume recalls only from the holders on record.
     changes.accept(
         QueuedMetadataChange.<Done>reclaiming(
-                n -> n.addHolder(c.holder()),
+                n -> n.addHolder(c.holder(), term.origin()),
                 recorded -> {
                   if (recorded instanceof Result.Ok<Done>
                       && !delegations.markRecorded(c.holder(), term.number())) {

@@ -28,8 +28,30 @@ final class DelegationHolderDurabilitySimTest {
         20, DelegationHolderDurabilitySimTest::losePowerAfterLeaseIsGranted);
   }
 
-  private static void losePowerAfterLeaseIsGranted(long seed) {
-    SimEventLoop events = new SimEventLoop(seed);
+  @Test
+  void leaseContinuesAcrossRestartsButNotAcrossItsExpiry() {
+    SimEventLoop events = new SimEventLoop(1);
+    SimMrc mrc = startMrc(events);
+    long first = acquireLease(events, mrc, HOLDER).continuityToken();
+    for (int restart = 0; restart < 2; restart++) {
+      mrc.kill();
+      mrc.start();
+      assertThat(acquireLease(events, mrc, HOLDER).continues(first)).isTrue();
+    }
+
+    events.runFor(Duration.ofSeconds(20));
+    assertThat(mrc.namespace.holders()).as("the lease has expired").isEmpty();
+    long second = acquireLease(events, mrc, HOLDER).continuityToken();
+    mrc.kill();
+    mrc.start();
+    DelegationLease afterRestart = acquireLease(events, mrc, HOLDER);
+
+    assertThat(afterRestart.recallsAll()).isTrue();
+    assertThat(afterRestart.continues(second)).isTrue();
+    assertThat(afterRestart.continues(first)).isFalse();
+  }
+
+  private static SimMrc startMrc(SimEventLoop events) {
     VolumePolicy policy =
         new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0).with(MetadataDurability.INTERVAL);
     SimMrc mrc =
@@ -40,15 +62,21 @@ final class DelegationHolderDurabilitySimTest {
             EnumSet.allOf(DelegationSafetyRule.class),
             new SimMrc.Cluster() {});
     mrc.start();
+    return mrc;
+  }
+
+  private static void losePowerAfterLeaseIsGranted(long seed) {
+    SimEventLoop events = new SimEventLoop(seed);
+    SimMrc mrc = startMrc(events);
 
     acquireLease(events, mrc, HOLDER - 1); // the first batch of an MRC is always synced
     acquireLease(events, mrc, HOLDER);
     mrc.losePower();
 
-    assertThat(mrc.namespace.holders()).contains(HOLDER);
+    assertThat(mrc.namespace.holders()).containsKey(HOLDER);
   }
 
-  private static void acquireLease(SimEventLoop events, SimMrc mrc, long holder) {
+  private static DelegationLease acquireLease(SimEventLoop events, SimMrc mrc, long holder) {
     CompletableFuture<Result<DelegationLease>> term = new CompletableFuture<>();
     mrc.ask(
         new VolumeCommand.RenewTerm(
@@ -60,7 +88,7 @@ final class DelegationHolderDurabilitySimTest {
             List.of(),
             false,
             SimActorRefs.to(term::complete)));
-    events.runUntil(term::isDone, Duration.ofSeconds(1));
-    assertThat(term.join()).isInstanceOf(Result.Ok.class);
+    events.runUntil(term::isDone, Duration.ofMinutes(1));
+    return term.join().orThrow();
   }
 }

@@ -389,7 +389,9 @@ public final class SimMrc {
           pause.equals(DelegationTable.TICK) ? tickDelay : pause,
           () -> {
             List<Long> recorded =
-                namespace.holders().stream().filter(server.delegations()::isRecorded).toList();
+                namespace.holders().keySet().stream()
+                    .filter(server.delegations()::isRecorded)
+                    .toList();
             ExclusiveDelegationTable exclusiveDelegationTable = server.delegations().claims();
             List<Long> trusted =
                 holders.stream().filter(h -> !exclusiveDelegationTable.isEvicted(h)).toList();
