@@ -166,10 +166,23 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
     session.tell(new SessionEvent.Recalled(partition, recall));
   }
 
-  /** If this commit fails, the next Volume waits for the holder once, and then retries. */
+  /** Retries until committed, because the next Volume would continue the recorded lease. */
   @Override
   public void holderRemoved(long holder) {
-    changes.accept(QueuedMetadataChange.reclaiming(n -> n.removeHolder(holder), result -> {}));
+    changes.accept(
+        QueuedMetadataChange.<Done>reclaiming(
+            n -> n.removeHolder(holder),
+            result -> {
+              if (result instanceof Result.Failed<Done>) {
+                context.schedule(DelegationTable.TICK, () -> retryRemoval(holder));
+              }
+            }));
+  }
+
+  private void retryRemoval(long holder) {
+    if (!delegations.hasLease(holder)) { // a new lease overwrites the record
+      holderRemoved(holder);
+    }
   }
 
   @Override
