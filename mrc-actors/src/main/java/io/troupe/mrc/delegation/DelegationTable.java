@@ -14,8 +14,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -57,6 +59,7 @@ public final class DelegationTable {
   private static final int MIN_PER_HOLDER = 16;
   private static final int MAX_RECALLED = 1_024;
   private static final int MAX_RESENT = 64;
+  private static final int MAX_RECORDS_PER_BATCH = 1_024;
 
   /** Further reads are dropped, and their clients retry. */
   private static final int MAX_PARKED = 10_000;
@@ -65,8 +68,8 @@ public final class DelegationTable {
   public interface DelegationEffects {
     void recall(ActorRef<SessionEvent> session, DelegationRecall recall);
 
-    /** The holder's record can be deleted. */
-    void holderRemoved(long holder);
+    /** A holder's record is out of date, and a batch has to {@linkplain #saveHolders save} it. */
+    void holderRecordChanged();
 
     /**
      * The holder has answered a recall or was evicted. Called before the waiting requests resume.
@@ -80,6 +83,9 @@ public final class DelegationTable {
   private final Set<DelegationSafetyRule> rules;
   private final Map<Long, DelegationHolder> holders = new LinkedHashMap<>();
   private final DelegationIndex index = new DelegationIndex();
+
+  /** The holders whose record may still name a lease that has ended, each with that lease. */
+  private final Map<Long, Long> endedLeases = new LinkedHashMap<>();
 
   /**
    * The pseudo-holder whose recalls represent {@linkplain #block blocked} files. No client has its
@@ -161,6 +167,12 @@ public final class DelegationTable {
     return holders.containsKey(id);
   }
 
+  /** Whether the holder still has the given lease. */
+  public boolean hasLease(long id, long leaseId) {
+    DelegationHolder holder = holders.get(id);
+    return holder != null && holder.leaseId == leaseId;
+  }
+
   /** Whether the holder is recorded. It must not be granted a lease before that. */
   public boolean isRecorded(long id) {
     DelegationHolder holder = holders.get(id);
@@ -175,6 +187,31 @@ public final class DelegationTable {
     }
     holder.isRecorded = true;
     return true;
+  }
+
+  /** Whether the records of all holders and claims are up to date. */
+  public boolean isSaved() {
+    return endedLeases.isEmpty() && exclusiveDelegationTable.isSaved();
+  }
+
+  /**
+   * Adds the records of ended leases to a batch, up to {@link #MAX_RECORDS_PER_BATCH}. The next
+   * Volume continues each recorded lease, so a removal must be durable no later than any change
+   * that the expiry has unblocked.
+   *
+   * @param batch receives each holder with the origin of its current lease, if it has one
+   * @return the action to run when that batch is committed
+   */
+  public Runnable saveHolders(BiConsumer<Long, OptionalLong> batch) {
+    Map<Long, Long> subset = new LinkedHashMap<>();
+    endedLeases.entrySet().stream()
+        .limit(MAX_RECORDS_PER_BATCH)
+        .forEach(e -> subset.put(e.getKey(), e.getValue()));
+    for (Long id : subset.keySet()) {
+      DelegationHolder current = holders.get(id);
+      batch.accept(id, current == null ? OptionalLong.empty() : OptionalLong.of(current.origin));
+    }
+    return () -> subset.forEach(endedLeases::remove);
   }
 
   public DelegationLease renew(VolumeCommand.RenewTerm c) {
@@ -257,7 +294,8 @@ public final class DelegationTable {
   }
 
   private void endRecalls(DelegationHolder holder) {
-    effects.holderRemoved(holder.id);
+    endedLeases.put(holder.id, holder.leaseId);
+    effects.holderRecordChanged();
     List.copyOf(holder.recalls.values()).forEach(this::done);
     effects.released(holder.id);
   }

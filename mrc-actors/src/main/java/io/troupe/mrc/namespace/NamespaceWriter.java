@@ -34,6 +34,7 @@ import io.troupe.mrc.placement.FilePlacement;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -181,9 +182,13 @@ public final class NamespaceWriter {
     return NamespaceReader.done();
   }
 
-  public Result<Done> removeHolder(long holder) {
-    tables.removeHolder(holder);
-    return NamespaceReader.done();
+  /** Replaces the record of an ended lease with that of the holder's next lease, or deletes it. */
+  public void updateHolderRecord(long holder, OptionalLong leaseOrigin) {
+    if (leaseOrigin.isPresent() && tables.isLive()) {
+      tables.addHolder(holder, leaseOrigin.getAsLong());
+    } else {
+      tables.removeHolder(holder);
+    }
   }
 
   /** See {@link io.troupe.actors.volume.VolumeCommand.Watch}. */

@@ -364,8 +364,12 @@ final class MetadataChangeBatcher {
       if (isAborted) {
         continue;
       }
-      if (!delegationTable.claims().isSaved()) {
-        saveClaims(change, batchAnswers);
+      if (batch.isEmpty()) {
+        ended(); // all had expired, and a commit without changes would not count as in flight
+        continue;
+      }
+      if (!delegationTable.isSaved()) {
+        saveDelegationRecords(change, batchAnswers);
       }
       for (long inode : change.unlinked()) {
         quotaSource.orphaned(inode);
@@ -394,7 +398,8 @@ final class MetadataChangeBatcher {
     }
   }
 
-  private void saveClaims(NamespaceWriter change, List<Runnable> batchAnswers) {
+  private void saveDelegationRecords(NamespaceWriter change, List<Runnable> batchAnswers) {
+    guarded(() -> batchAnswers.addFirst(delegationTable.saveHolders(change::updateHolderRecord)));
     guarded(() -> batchAnswers.addFirst(delegationTable.claims().save(change::recordClaims)));
   }
 

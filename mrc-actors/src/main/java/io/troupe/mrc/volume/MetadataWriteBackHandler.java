@@ -81,7 +81,7 @@ final class MetadataWriteBackHandler {
             .toList();
     c.replyTo()
         .tell(Result.ok(new ExclusiveDelegationGrant(grantedInodes, FileTime.of(clock.instant()))));
-    delegationHandler.saveClaims(); // the holder does not wait for this commit
+    delegationHandler.saveRecords(); // the holder does not wait for this commit
   }
 
   void reserve(VolumeCommand.Reserve c) {

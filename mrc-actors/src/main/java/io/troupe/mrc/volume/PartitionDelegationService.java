@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PartitionDelegationService implements DelegationTable.DelegationEffects {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionDelegationService.class);
+  private static final String LEASE_ENDED = "the delegation lease ended before it was recorded";
 
   private final PartitionId partition;
   private final NamespaceReader namespace;
@@ -98,15 +99,17 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
             + " needs its files");
   }
 
-  /** Starts a batch if the claims have changed. Every batch carries their records along. */
-  void saveClaims() {
-    if (!exclusiveDelegationTable.isSaved()) {
+  /**
+   * Starts a batch if claims have changed or leases have ended. Every batch carries those records.
+   */
+  void saveRecords() {
+    if (!delegations.isSaved()) {
       changes.accept(QueuedMetadataChange.reclaiming(n -> Result.ok(Done.DONE), result -> {}));
     }
   }
 
   void scheduleTick() {
-    if (!isTickScheduled && !(delegations.isIdle() && exclusiveDelegationTable.isSaved())) {
+    if (!isTickScheduled && !(delegations.isIdle() && delegations.isSaved())) {
       isTickScheduled = true;
       clock.tick();
       context.schedule(
@@ -118,7 +121,7 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
             // While the disk hangs, holders cannot flush and must not expire.
             if (now.isEmpty() || !now.equals(batchAtLastTick)) {
               delegations.tick();
-              saveClaims();
+              saveRecords();
             } else {
               clock.pause();
             }
@@ -137,11 +140,15 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
     // Synced: after a power loss, the next Volume recalls only from the holders on record.
     changes.accept(
         QueuedMetadataChange.<Done>reclaiming(
-                n -> n.addHolder(c.holder(), term.origin()),
+                // An earlier batch may have carried the removal of this lease's record.
+                n ->
+                    delegations.hasLease(c.holder(), term.number())
+                        ? n.addHolder(c.holder(), term.origin())
+                        : Result.failed(Errno.EAGAIN, LEASE_ENDED),
                 recorded -> {
                   if (recorded instanceof Result.Ok<Done>
                       && !delegations.markRecorded(c.holder(), term.number())) {
-                    c.refuse(Errno.EAGAIN, "the delegation lease ended before it was recorded");
+                    c.refuse(Errno.EAGAIN, LEASE_ENDED);
                   } else {
                     c.replyTo().tell(recorded.map(done -> term));
                   }
@@ -166,23 +173,10 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
     session.tell(new SessionEvent.Recalled(partition, recall));
   }
 
-  /** Retries until committed, because the next Volume would continue the recorded lease. */
   @Override
-  public void holderRemoved(long holder) {
-    changes.accept(
-        QueuedMetadataChange.<Done>reclaiming(
-            n -> n.removeHolder(holder),
-            result -> {
-              if (result instanceof Result.Failed<Done>) {
-                context.schedule(DelegationTable.TICK, () -> retryRemoval(holder));
-              }
-            }));
-  }
-
-  private void retryRemoval(long holder) {
-    if (!delegations.hasLease(holder)) { // a new lease overwrites the record
-      holderRemoved(holder);
-    }
+  public void holderRecordChanged() {
+    saveRecords();
+    scheduleTick(); // which retries if the batch fails
   }
 
   @Override

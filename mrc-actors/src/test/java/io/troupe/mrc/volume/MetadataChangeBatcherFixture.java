@@ -45,6 +45,31 @@ final class MetadataChangeBatcherFixture {
           10,
           10);
 
+  private final DelegationTable delegations =
+      new DelegationTable(
+          new DelegationTable.DelegationEffects() {
+            @Override
+            public void recall(ActorRef<SessionEvent> session, DelegationRecall recall) {
+              throw new AssertionError("nobody holds anything");
+            }
+
+            @Override
+            public void released(long holder) {}
+
+            @Override
+            public void holderRecordChanged() {
+              throw new AssertionError("nobody has a term");
+            }
+          },
+          new ExclusiveDelegationTable(
+              SETTINGS.claimTimeout(),
+              () -> 0,
+              EnumSet.allOf(DelegationSafetyRule.class),
+              holder -> {}),
+          () -> 0,
+          0,
+          EnumSet.allOf(DelegationSafetyRule.class));
+
   private final MetadataChangeBatcher changeBatcher;
   private final PermanentLeadershipStub leadership = new PermanentLeadershipStub();
   private DiskSpaceStatus diskSpace = DiskSpaceStatus.THERE;
@@ -72,29 +97,7 @@ final class MetadataChangeBatcherFixture {
             clock,
             new RetryDeduplicator(),
             new NoOpenFiles(),
-            new DelegationTable(
-                new DelegationTable.DelegationEffects() {
-                  @Override
-                  public void recall(ActorRef<SessionEvent> session, DelegationRecall recall) {
-                    throw new AssertionError("nobody holds anything");
-                  }
-
-                  @Override
-                  public void released(long holder) {}
-
-                  @Override
-                  public void holderRemoved(long holder) {
-                    throw new AssertionError("nobody has a term");
-                  }
-                },
-                new ExclusiveDelegationTable(
-                    SETTINGS.claimTimeout(),
-                    () -> 0,
-                    EnumSet.allOf(DelegationSafetyRule.class),
-                    holder -> {}),
-                () -> 0,
-                0,
-                EnumSet.allOf(DelegationSafetyRule.class)),
+            delegations,
             new MetadataChangeBatcher.QuotaSource() {
               @Override
               public void find(
@@ -148,6 +151,12 @@ final class MetadataChangeBatcherFixture {
 
   void whenRecovered(Runnable action, Optional<Consumer<String>> refuse) {
     changeBatcher.whenRecovered(action, refuse);
+  }
+
+  /** Evicts a holder, whose record the next batch then carries. */
+  void evict(long holder) {
+    delegations.claims().startRecording();
+    delegations.claims().evict(holder);
   }
 
   /** Another member is about to serve. */

@@ -241,6 +241,20 @@ final class MetadataChangeBatcherTest {
   }
 
   @Test
+  void delegationRecordsDoNotStartABatchThatOverlapsTheNext() {
+    make("a");
+    ask(1, "b", false);
+    batches.evict(7);
+    advanceTime(StartupRequestStash.MAX_WAIT.plusSeconds(1));
+    records.commit(commits.remove());
+    batches.committed();
+
+    make("c");
+
+    assertThat(commits).as("batches in flight").hasSize(1);
+  }
+
+  @Test
   void actionsWithoutRetryAreNeverDropped() {
     List<String> done = new ArrayList<>();
     List<String> refused = new ArrayList<>();

@@ -15,7 +15,9 @@ import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** A restarted MRC recalls delegations only from the holders that its records name. */
@@ -49,6 +51,55 @@ final class DelegationHolderDurabilitySimTest {
     assertThat(afterRestart.recallsAll()).isTrue();
     assertThat(afterRestart.continues(second)).isTrue();
     assertThat(afterRestart.continues(first)).isFalse();
+  }
+
+  @Test
+  void expiryIsDurableBeforeAnyLaterChange() {
+    SimEventLoop events = new SimEventLoop(1);
+    SimMrc mrc = startMrc(events);
+    long expired = acquireLease(events, mrc, HOLDER).continuityToken();
+    refuseRemovalAtExpiry(events, mrc);
+
+    acquireLease(events, mrc, HOLDER + 1);
+    mrc.losePower();
+    mrc.start();
+
+    assertThat(acquireLease(events, mrc, HOLDER).continues(expired)).isFalse();
+  }
+
+  @Test
+  void refusedRemovalIsRetried() {
+    SimEventLoop events = new SimEventLoop(1);
+    SimMrc mrc = startMrc(events);
+    acquireLease(events, mrc, HOLDER);
+    refuseRemovalAtExpiry(events, mrc);
+
+    events.runFor(Duration.ofSeconds(1));
+
+    assertThat(mrc.namespace.holders()).isEmpty();
+  }
+
+  @Test
+  void refusedRemovalDoesNotDeleteTheRecordOfTheNextLease() {
+    SimEventLoop events = new SimEventLoop(1);
+    SimMrc mrc = startMrc(events);
+    acquireLease(events, mrc, HOLDER);
+    refuseRemovalAtExpiry(events, mrc);
+
+    long next = acquireLease(events, mrc, HOLDER).continuityToken();
+    events.runFor(Duration.ofSeconds(1));
+
+    assertThat(mrc.namespace.holders()).containsExactly(Map.entry(HOLDER, next));
+  }
+
+  private static void refuseRemovalAtExpiry(SimEventLoop events, SimMrc mrc) {
+    mrc.refuseNextCommit();
+    await(events, () -> !mrc.hasCommitsToRefuse(), Duration.ofSeconds(20));
+    assertThat(mrc.namespace.holders()).containsKey(HOLDER);
+  }
+
+  private static void await(SimEventLoop events, BooleanSupplier isOver, Duration limit) {
+    events.runUntil(isOver, limit.plusNanos(events.nanos()));
   }
 
   private static SimMrc startMrc(SimEventLoop events) {
@@ -88,7 +139,7 @@ final class DelegationHolderDurabilitySimTest {
             List.of(),
             false,
             SimActorRefs.to(term::complete)));
-    events.runUntil(term::isDone, Duration.ofMinutes(1));
+    await(events, term::isDone, Duration.ofSeconds(5));
     return term.join().orThrow();
   }
 }

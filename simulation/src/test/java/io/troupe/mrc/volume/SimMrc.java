@@ -112,6 +112,7 @@ public final class SimMrc {
   private Duration tickDelay = DelegationTable.TICK;
   private int protocol = ProtocolVersions.NEWEST;
   private int starts;
+  private int commitsToRefuse;
   private boolean hasServed;
   private @Nullable MrcProcess running;
 
@@ -258,6 +259,15 @@ public final class SimMrc {
 
   // ---- faults
 
+  /** Makes the journal refuse the next batch, as a full disk does. */
+  void refuseNextCommit() {
+    commitsToRefuse++;
+  }
+
+  boolean hasCommitsToRefuse() {
+    return commitsToRefuse > 0;
+  }
+
   public boolean isRunning() {
     return running != null;
   }
@@ -336,6 +346,10 @@ public final class SimMrc {
     /** Readers see a batch a while before the Volume is told that it is committed. */
     @Override
     public void commit(MetadataBatchEvent event) {
+      if (commitsToRefuse > 0) {
+        schedule(Duration.ZERO, this::refuseCommit);
+        return;
+      }
       inFlight = event.changes();
       schedule(
           randomDelay(),
@@ -343,6 +357,12 @@ public final class SimMrc {
             write(event instanceof SyncedMetadataBatchEvent);
             schedule(randomDelay(), server.batches()::committed);
           });
+    }
+
+    private void refuseCommit() {
+      commitsToRefuse--;
+      server.batches().refused("the disk is full");
+      server.batches().recovered(disk.batches());
     }
 
     private Duration randomDelay() {
