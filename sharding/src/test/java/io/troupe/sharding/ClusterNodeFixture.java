@@ -27,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -126,8 +125,8 @@ final class ClusterNodeFixture implements AutoCloseable {
   }
 
   private ServiceRecord describe(Set<Role> roles) {
-    return new ServiceRecord(
-        id, roles.stream().sorted().toList(), address(), Optional.empty(), 100, 10);
+    List<Role> sorted = roles.stream().sorted().toList();
+    return new ServiceRecord(id, sorted, address(), StreamEndpoints.of(sorted), 100, 10);
   }
 
   private static HostedEntitySpec<ReplicaCommand> replicas(int number) {

@@ -10,7 +10,7 @@ import java.util.Optional;
  * node.
  *
  * @param address {@code host:port} of the node's Artery transport
- * @param stream present on OSDs
+ * @param stream present on an OSD once it is listening; the DIR ignores its earlier heartbeats
  * @param capacityBytes size of the file system that holds the data directory
  * @param freeBytes space there that is available to an unprivileged writer
  * @param build empty if the node's release does not report it

@@ -345,10 +345,7 @@ public final class NodeRuntime implements AutoCloseable {
     // After a full outage, the node also waits for the operator to start a majority.
     boolean wasMember = !clusterPeerStore.read().isEmpty();
     StartupWaiter.awaitRegistered(
-        system,
-        data.node(),
-        osd.isPresent(),
-        hostsReplicatedDir || wasMember ? FOREVER : READY_TIMEOUT);
+        system, data.node(), hostsReplicatedDir || wasMember ? FOREVER : READY_TIMEOUT);
     osd.ifPresent(o -> FreeSpaceReporter.start(system, o));
     clusterPeerStore.track(Cluster.get(system.classicSystem()));
     LOG.info(
@@ -431,15 +428,9 @@ public final class NodeRuntime implements AutoCloseable {
       // A node that cannot write must get no new files.
       long free =
           store.availableBytes(osd.isPresent() ? osd.get().freeBytes() : disk.getUsableSpace());
-      // Advertise role osd only once the object stream is listening.
-      List<Role> roles =
-          options.roles().stream()
-              .filter(r -> r != Role.OSD || endpoint.isPresent())
-              .sorted()
-              .toList();
       return new ServiceRecord(
           data.node(),
-          roles,
+          options.roles().stream().sorted().toList(),
           NodeAddresses.addressOf(system),
           endpoint,
           capacity,

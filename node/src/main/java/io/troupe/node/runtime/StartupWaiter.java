@@ -1,5 +1,7 @@
 package io.troupe.node.runtime;
 
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.sharding.ClusterViewCache;
@@ -46,8 +48,8 @@ final class StartupWaiter {
     requireMember(system, node);
   }
 
-  static void awaitRegistered(
-      ActorSystem<?> system, NodeId node, boolean withStream, Duration limit)
+  /** Waits until the DIR has the complete record of this process. */
+  static void awaitRegistered(ActorSystem<?> system, NodeId node, Duration limit)
       throws InterruptedException {
     ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     StartupWaitReason startupWaitReason = StartupWaitReason.get(system);
@@ -60,7 +62,7 @@ final class StartupWaiter {
           dirViewCache
               .view()
               .service(node)
-              .filter(s -> s.online() && (!withStream || s.record().stream().isPresent()))
+              .filter(s -> s.online() && isCurrent(s.record(), system.startTime()))
               .isPresent();
       if (known) {
         startupWaitReason.set("");
@@ -76,5 +78,15 @@ final class StartupWaiter {
         "the DIR did not answer within "
             + limit.toSeconds()
             + " s; is a node with role dir running in this cluster?");
+  }
+
+  /**
+   * Whether a record is complete and comes from the process with the given start time. After a
+   * quick restart, the previous process's record is still online. A DIR of 0.2 also stores the
+   * record of an OSD that is not listening yet.
+   */
+  static boolean isCurrent(ServiceRecord record, long startMillis) {
+    return record.build().filter(b -> b.started().toEpochMilli() == startMillis).isPresent()
+        && record.has(Role.OSD) == record.stream().isPresent();
   }
 }

@@ -1,12 +1,20 @@
 package io.troupe.node.runtime;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.Entities;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -18,6 +26,20 @@ import org.junit.jupiter.api.Timeout;
 final class StartupWaiterTest {
   private static final NodeId NODE = new NodeId(new UUID(0, 1));
 
+  private static ServiceRecord osd(long startMillis, Optional<StreamEndpoint> stream) {
+    Build build = Build.ofNodeStartedAt(Instant.ofEpochMilli(startMillis));
+    return new ServiceRecord(NODE, List.of(Role.OSD), "h:1", stream, 1, 1, Optional.of(build));
+  }
+
+  @Test
+  void onlyTheCompleteRecordOfThisProcessEndsTheWait() {
+    Optional<StreamEndpoint> listening = Optional.of(new StreamEndpoint("host", "/driver", "h:2"));
+
+    assertThat(StartupWaiter.isCurrent(osd(1_000, listening), 2_000)).isFalse();
+    assertThat(StartupWaiter.isCurrent(osd(2_000, Optional.empty()), 2_000)).isFalse();
+    assertThat(StartupWaiter.isCurrent(osd(2_000, listening), 2_000)).isTrue();
+  }
+
   @Test
   void evictedNodeStopsWaiting() {
     ActorSystem<Void> system =
@@ -26,7 +48,7 @@ final class StartupWaiterTest {
 
     system.terminate();
 
-    assertThatThrownBy(() -> StartupWaiter.awaitRegistered(system, NODE, false, Duration.ofDays(1)))
+    assertThatThrownBy(() -> StartupWaiter.awaitRegistered(system, NODE, Duration.ofDays(1)))
         .hasMessage(StartupWaiter.EVICTED);
     assertThatThrownBy(() -> StartupWaiter.await(system, NODE, new CompletableFuture<>()))
         .hasMessage(StartupWaiter.EVICTED);

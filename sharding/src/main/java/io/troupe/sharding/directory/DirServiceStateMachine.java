@@ -122,7 +122,8 @@ final class DirServiceStateMachine {
   /**
    * Records a heartbeat, and returns a new state only if more than the load changed. Fails with
    * EAGAIN if no more services fit. Fails with EINVAL if the service's protocol is too old; it may
-   * have joined before the cluster's protocol was known.
+   * have joined before the cluster's protocol was known. The heartbeat of a starting OSD changes
+   * nothing: the node needs the view in the reply, but cannot serve yet.
    */
   Result<Optional<ClusterCatalogState>> heartbeat(
       ClusterCatalogState state, ServiceRecord service, Instant now) {
@@ -131,6 +132,9 @@ final class DirServiceStateMachine {
           Errno.EINVAL,
           "the node supports protocol %d, but the cluster uses %d: install the version that the other nodes run"
               .formatted(service.protocol(), state.protocol()));
+    }
+    if (isStartingOsd(state, service)) {
+      return Result.ok(Optional.empty());
     }
     boolean registered = state.services().stream().anyMatch(s -> s.node().equals(service.node()));
     if (!registered && state.services().size() >= limits.maxServices()) {
@@ -155,6 +159,26 @@ final class DirServiceStateMachine {
         (same ? state : state.with(service)).withCommonProtocol(s -> isAbandonedGateway(s, now));
     return Result.ok(
         same && next.protocol() == state.protocol() ? Optional.empty() : Optional.of(next));
+  }
+
+  /**
+   * Whether a heartbeat comes from an OSD whose object stream is not listening yet. Until then, an
+   * OSD of 0.2 omits its role, and a record without roles would mark it as decommissioned.
+   */
+  private static boolean isStartingOsd(ClusterCatalogState state, ServiceRecord beat) {
+    return beat.stream().isEmpty()
+        && (beat.has(Role.OSD) || beat.roles().isEmpty() || omitsOsdRoleAtStart(state, beat));
+  }
+
+  /**
+   * Whether a 0.2 node with several roles is restarting its OSD. A node opens its request port
+   * after the object stream, so one that has given up role osd is registered a moment later.
+   */
+  private static boolean omitsOsdRoleAtStart(ClusterCatalogState state, ServiceRecord beat) {
+    return beat.protocol() < ProtocolVersions.RESILIENCE
+        && beat.requestPort() == 0
+        && state.services().stream()
+            .anyMatch(s -> s.node().equals(beat.node()) && s.has(Role.OSD) && s.requestPort() != 0);
   }
 
   /**

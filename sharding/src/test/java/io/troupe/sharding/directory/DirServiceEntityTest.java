@@ -23,6 +23,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.LsmPluginConfig;
+import io.troupe.sharding.StreamEndpoints;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.testkit.TestConditionPoller;
@@ -101,7 +102,7 @@ final class DirServiceEntityTest {
                 new NodeId(new UUID(0, 1)),
                 List.of(Role.MRC, Role.OSD),
                 "h:1",
-                Optional.empty(),
+                StreamEndpoints.LISTENING,
                 1_000,
                 10),
             ViewVersion.NONE,

@@ -17,6 +17,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -40,7 +41,18 @@ final class DirServiceStateMachineTest {
 
   private static ServiceRecord service(int n, long free, Role... roles) {
     return new ServiceRecord(
-        new NodeId(new UUID(0, n)), List.of(roles), "h:" + n, Optional.empty(), 1_000, free);
+        new NodeId(new UUID(0, n)),
+        List.of(roles),
+        "h:" + n,
+        StreamEndpoints.of(List.of(roles)),
+        1_000,
+        free);
+  }
+
+  /** The record of a node whose object stream is not listening yet. */
+  private static ServiceRecord starting(int n, Role... roles) {
+    return new ServiceRecord(
+        new NodeId(new UUID(0, n)), List.of(roles), "h:" + n, Optional.empty(), 1_000, 10);
   }
 
   private void beat(ServiceRecord s) {
@@ -352,6 +364,65 @@ final class DirServiceStateMachineTest {
     DirServiceStateMachine restarted =
         new DirServiceStateMachine(LIMITS, NOW.plus(Duration.ofDays(31)));
     assertThat(restarted.dropSilentServices(state, NOW.plus(Duration.ofDays(32)))).isEmpty();
+  }
+
+  @Test
+  void restartingOsdKeepsItsRecordAndStaysOfflineUntilItListens() {
+    ServiceRecord before = service(1, 10, Role.OSD);
+    beat(before);
+    Instant later = NOW.plusSeconds(6);
+
+    assertThat(core.heartbeat(state, starting(1, Role.OSD), later).orThrow()).isEmpty();
+    assertThat(core.heartbeat(state, starting(1), later).orThrow()).as("from 0.2").isEmpty();
+
+    assertThat(core.view(state, later).service(before.node()))
+        .hasValueSatisfying(
+            s -> {
+              assertThat(s.record()).isEqualTo(before);
+              assertThat(s.online()).isFalse();
+              assertThat(s.gone()).isFalse();
+            });
+    assertThat(core.heartbeat(state, before, later).orThrow()).isEmpty();
+    assertThat(core.view(state, later).online(Role.OSD)).hasSize(1);
+  }
+
+  private static ServiceRecord withRequestPort(ServiceRecord s, int port) {
+    return new ServiceRecord(
+        s.node(),
+        s.roles(),
+        s.address(),
+        s.stream(),
+        s.capacityBytes(),
+        s.freeBytes(),
+        s.build(),
+        s.zone(),
+        s.onlyHere(),
+        s.filesOnlyHere(),
+        s.damagedObjects(),
+        port);
+  }
+
+  @Test
+  void startingOsdOfAnOlderReleaseKeepsItsRole() {
+    beat(withRequestPort(service(1, 10, Role.MRC, Role.OSD), 4000));
+    ServiceRecord withoutRole = starting(1, Role.MRC);
+
+    assertThat(core.heartbeat(state, withoutRole, NOW).orThrow()).isEmpty();
+    assertThat(core.heartbeat(state, withRequestPort(withoutRole, 4000), NOW).orThrow())
+        .as("the operator has removed the role")
+        .isPresent();
+  }
+
+  @Test
+  void osdThatNeverFinishesStartingIsReplaced() {
+    ServiceRecord before = service(1, 10, Role.MRC, Role.OSD);
+    beat(before);
+    Instant later = NOW.plus(LIMITS.replaceAfter()).plusSeconds(1);
+
+    assertThat(core.heartbeat(state, starting(1, Role.MRC, Role.OSD), later).orThrow()).isEmpty();
+
+    assertThat(core.view(state, later).service(before.node()))
+        .hasValueSatisfying(s -> assertThat(s.gone()).isTrue());
   }
 
   @Test

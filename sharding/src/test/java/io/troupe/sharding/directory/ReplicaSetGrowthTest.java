@@ -13,6 +13,7 @@ import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -43,7 +44,13 @@ final class ReplicaSetGrowthTest {
         Optional<Build> build = Optional.of(new Build("v", ProtocolVersions.NEWEST, Instant.EPOCH));
         ServiceRecord osd =
             new ServiceRecord(
-                node(n), List.of(Role.OSD), "h" + n + ":1", Optional.empty(), 1_000, 900, build);
+                node(n),
+                List.of(Role.OSD),
+                "h" + n + ":1",
+                StreamEndpoints.LISTENING,
+                1_000,
+                900,
+                build);
         core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
       }
       core.addSets(state, set -> 0, now).ifPresent(next -> state = next);
@@ -92,7 +99,7 @@ final class ReplicaSetGrowthTest {
             node(1),
             List.of(Role.OSD),
             "h1:1",
-            Optional.empty(),
+            StreamEndpoints.LISTENING,
             1_000,
             900,
             Optional.of(new Build("v", ProtocolVersions.NEWEST, Instant.EPOCH)),

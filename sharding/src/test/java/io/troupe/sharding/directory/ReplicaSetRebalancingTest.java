@@ -9,6 +9,7 @@ import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -61,7 +62,7 @@ final class ReplicaSetRebalancingTest {
             node(n),
             List.of(Role.OSD),
             "h" + n + ":1",
-            Optional.empty(),
+            StreamEndpoints.LISTENING,
             CAPACITY_BYTES,
             CAPACITY_BYTES - usedBytes(n),
             Optional.of(new Build("v", ProtocolVersions.NEWEST, Instant.EPOCH)));

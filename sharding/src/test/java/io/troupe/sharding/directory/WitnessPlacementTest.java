@@ -9,6 +9,7 @@ import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -52,7 +53,7 @@ final class WitnessPlacementTest {
                 node(n),
                 List.of(Role.OSD, Role.MRC),
                 "h" + n / 10 + ":" + n,
-                Optional.empty(),
+                StreamEndpoints.LISTENING,
                 1_000,
                 900,
                 build,
