@@ -5,6 +5,7 @@ import io.troupe.bench.report.BenchTempDirectory;
 import io.troupe.bench.report.BenchmarkReport;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -67,6 +68,7 @@ final class DataSetScalingRun {
                 (engine, points) -> {
                   List<String> line = new ArrayList<>(List.of(name, engine));
                   points.forEach(p -> line.add(BenchmarkReport.formatNumber(p.y())));
+                  line.addAll(Collections.nCopies(head.size() - line.size(), "-")); // unfinished
                   lines.add(line);
                 }));
     return BenchmarkReport.aligned(lines);

@@ -63,8 +63,9 @@ public final class EngineComparisonBench implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "S",
-      description = "timeout in seconds per workload and engine (default: ${DEFAULT-VALUE})")
-  private long limitSeconds = 600;
+      description =
+          "timeout in seconds per workload and engine (default: 100 per million records, at least 600)")
+  private @Nullable Long limitSeconds;
 
   @Option(
       names = "--growth",
@@ -90,10 +91,10 @@ public final class EngineComparisonBench implements Callable<Integer> {
   public Integer call() throws Exception {
     List<BenchEngineKind> selectedEngines = selectedEngines();
     Set<EngineWorkloadKind> chosen = selectedWorkloads();
-    WorkloadProcessLauncher launcher = new WorkloadProcessLauncher(jvmOptions, limitSeconds);
+    WorkloadProcessLauncher launcher =
+        new WorkloadProcessLauncher(jvmOptions, Optional.ofNullable(limitSeconds));
     if (!growth.isEmpty()) {
-      grow(launcher);
-      return 0;
+      return grow(launcher);
     }
     EngineComparisonReport engineComparisonReport = new EngineComparisonReport(selectedEngines);
     List<String> failures = new ArrayList<>();
@@ -114,23 +115,32 @@ public final class EngineComparisonBench implements Callable<Integer> {
     return failures.isEmpty() ? 0 : 1;
   }
 
-  private void grow(WorkloadProcessLauncher launcher) throws Exception {
+  /** Prints the figures measured so far even if a workload fails, and returns the exit code. */
+  private int grow(WorkloadProcessLauncher launcher) throws Exception {
     DataSetScalingRun curves =
         new DataSetScalingRun(
             engines.isEmpty()
                 ? List.of(BenchEngineKind.TROUPE, BenchEngineKind.ROCKSDB)
                 : selectedEngines());
     List<Long> sizes = growth.stream().map(millions -> (long) (millions * 1e6)).toList();
+    Optional<String> failure = Optional.empty();
     try (BenchTempDirectory scratch = directory.scratch()) {
       Path own = scratch.resolve("data");
       curves.run(sizes, own, launcher, (engine, size) -> setup(engine, own, size));
+    } catch (WorkloadProcessLauncher.WorkloadFailedException e) {
+      failure = Optional.of(String.valueOf(e.getMessage()));
     }
     BenchRunOptions.clearProgress();
     System.out.print(curves.table(sizes));
+    if (failure.isPresent()) {
+      System.err.println("engines: " + failure.get());
+      return 1;
+    }
     Path chartFile = svg;
     if (chartFile != null) {
       Files.writeString(chartFile, curves.svg());
     }
+    return 0;
   }
 
   private EngineBenchConfig setup(BenchEngineKind engine, Path own, long size) {

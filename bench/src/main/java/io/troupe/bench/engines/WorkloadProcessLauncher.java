@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -13,9 +14,15 @@ import java.util.concurrent.TimeUnit;
  * Starts {@link WorkloadProcessMain} processes with identical flags, and reads their measurements.
  *
  * @param jvmOptions additional options, such as a profiler's
- * @param limitSeconds the time after which a process is killed
+ * @param limitSeconds the time after which a process is killed; if empty, it depends on the size of
+ *     the data set
  */
-record WorkloadProcessLauncher(List<String> jvmOptions, long limitSeconds) {
+record WorkloadProcessLauncher(List<String> jvmOptions, Optional<Long> limitSeconds) {
+  private static final long MIN_LIMIT_SECONDS = 600;
+
+  /** A third of the slowest engine's load rate on two cores. */
+  private static final long MIN_RECORDS_PER_SECOND = 10_000;
+
   /** The node's flags, plus the module access that LMDB's binding needs. */
   private static final List<String> FLAGS =
       List.of(
@@ -55,17 +62,16 @@ record WorkloadProcessLauncher(List<String> jvmOptions, long limitSeconds) {
     }
     List<MeasurementWriter.Line> lines = new ArrayList<>();
     Process process = start(WorkloadProcessMain.arguments(work.label(), setup));
+    CompletableFuture<Boolean> timedOut = killOnTimeout(process, setup);
     try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
-      CompletableFuture<Void> late = killOnTimeout(process);
       for (String line = output.readLine(); line != null; line = output.readLine()) {
         MeasurementWriter.parse(line).ifPresent(lines::add);
       }
-      late.cancel(false);
     }
     int code = process.waitFor();
+    timedOut.complete(false);
     if (code != 0) {
-      throw new WorkloadFailedException(
-          setup.engine().label() + ", " + work.label() + ": exit code " + code);
+      throw failure(work.label(), setup, timedOut.join(), code);
     }
     return lines;
   }
@@ -73,23 +79,45 @@ record WorkloadProcessLauncher(List<String> jvmOptions, long limitSeconds) {
   private void fillAndKill(EngineBenchConfig setup) throws Exception {
     Process process = start(WorkloadProcessMain.fillArguments(setup));
     try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
-      CompletableFuture<Void> late = killOnTimeout(process);
+      CompletableFuture<Boolean> timedOut = killOnTimeout(process, setup);
       String line = output.readLine();
       while (line != null && !MeasurementWriter.isReady(line)) {
         line = output.readLine();
       }
-      late.cancel(false);
-      process.destroyForcibly().waitFor();
+      timedOut.complete(false);
+      int code = process.destroyForcibly().waitFor();
       if (line == null) {
-        throw new WorkloadFailedException(
-            setup.engine().label() + ": the process that fills the store failed or timed out");
+        throw failure("filling the store", setup, timedOut.join(), code);
       }
     }
   }
 
-  private CompletableFuture<Void> killOnTimeout(Process process) {
-    return CompletableFuture.runAsync(
-        process::destroyForcibly,
-        CompletableFuture.delayedExecutor(limitSeconds, TimeUnit.SECONDS));
+  private WorkloadFailedException failure(
+      String step, EngineBenchConfig setup, boolean timedOut, int code) {
+    String cause =
+        timedOut
+            ? "not finished after " + limitSeconds(setup.records()) + " s; raise --limit"
+            : "exit code " + code;
+    return new WorkloadFailedException(setup.engine().label() + ", " + step + ": " + cause);
+  }
+
+  long limitSeconds(long records) {
+    return limitSeconds.orElse(Math.max(MIN_LIMIT_SECONDS, records / MIN_RECORDS_PER_SECOND));
+  }
+
+  /** Kills the process at the time limit, unless the caller completes the result with false. */
+  private CompletableFuture<Boolean> killOnTimeout(Process process, EngineBenchConfig setup) {
+    CompletableFuture<Boolean> timedOut =
+        new CompletableFuture<Boolean>()
+            .completeOnTimeout(true, limitSeconds(setup.records()), TimeUnit.SECONDS);
+    var unused =
+        timedOut.thenAccept(
+            isLate -> {
+              if (isLate) {
+                // Unlike Process.destroyForcibly, this leaves the output open for its reader.
+                process.toHandle().destroyForcibly();
+              }
+            });
+    return timedOut;
   }
 }
