@@ -69,7 +69,10 @@ public final class ProtocolVersions {
    */
   public static final int RESILIENCE = 18;
 
-  public static final int NEWEST = RESILIENCE;
+  /** Adds snapshots. */
+  public static final int SNAPSHOTS = 19;
+
+  public static final int NEWEST = SNAPSHOTS;
 
   private ProtocolVersions() {}
 }

@@ -55,10 +55,23 @@ public sealed interface ReplicaCommand {
    *
    * @param sizeBytes the size of the whole file. For an extending truncate it is the old size,
    *     because data beyond that was never part of the file
+   * @param lastSnapshot for a deleted file, the newest snapshot that may have it; otherwise 0
    */
   record Truncate(
-      int truncateEpoch, long sizeBytes, ReplicaLocation location, ActorRef<Result<Done>> replyTo)
-      implements ReplicaCommand {}
+      int truncateEpoch,
+      long sizeBytes,
+      ReplicaLocation location,
+      ActorRef<Result<Done>> replyTo,
+      @AddedInLaterRelease int lastSnapshot)
+      implements ReplicaCommand {
+    public Truncate(
+        int truncateEpoch,
+        long sizeBytes,
+        ReplicaLocation location,
+        ActorRef<Result<Done>> replyTo) {
+      this(truncateEpoch, sizeBytes, location, replyTo, 0);
+    }
+  }
 
   /**
    * Removes all objects, if any, durably before the reply. Later requests for the file fail with
@@ -150,13 +163,20 @@ public sealed interface ReplicaCommand {
    * @param number the attempt; ESTALE if there was a later one
    * @param from the source. A striped file has several, and a second source gets EEXIST while
    *     another part is migrating to this target
+   * @param newestSnapshot EBUSY until the target knows this snapshot
    */
   record Receive(
       int number,
       int truncateEpoch,
       ActorRef<Result<Done>> replyTo,
-      @AddedInLaterRelease Optional<OsdId> from)
-      implements ReplicaCommand {}
+      @AddedInLaterRelease Optional<OsdId> from,
+      @AddedInLaterRelease int newestSnapshot)
+      implements ReplicaCommand {
+    public Receive(
+        int number, int truncateEpoch, ActorRef<Result<Done>> replyTo, Optional<OsdId> from) {
+      this(number, truncateEpoch, replyTo, from, 0);
+    }
+  }
 
   /**
    * Sent by the source to commit a migration attempt. The target then owns the data.
@@ -199,6 +219,29 @@ public sealed interface ReplicaCommand {
 
   /** Asks for the size and modification time that synced writes have left with this OSD. */
   record GetSyncedEnd(ActorRef<Result<SyncedSizeAndMtime>> replyTo) implements ReplicaCommand {}
+
+  /** See {@link StoreSnapshotRequest}. */
+  record Snapshots(StoreSnapshotRequest request) implements ReplicaCommand {}
+
+  /**
+   * Frees those blocks of the file's preserved versions that no snapshot needs. Since protocol 19.
+   */
+  record TrimVersions(int snapshot, List<Long> objects, ActorRef<Result<Done>> replyTo)
+      implements ReplicaCommand {
+    public TrimVersions {
+      objects = List.copyOf(objects);
+    }
+  }
+
+  /**
+   * Like {@link FindExtents}, for a snapshot. ESTALE if the snapshot does not exist, or the data
+   * has migrated; EBUSY if this store does not know the snapshot yet. Since protocol 19.
+   *
+   * @param since an older snapshot, to list instead the ranges that may differ from it; otherwise 0
+   */
+  record FindSnapshotExtents(
+      int snapshot, int since, long fromObject, ActorRef<Result<ReplicaExtents>> replyTo)
+      implements ReplicaCommand {}
 
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}

@@ -75,11 +75,19 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.replica.ReplicaScrubResult;
+import io.troupe.actors.replica.StoreSnapshotRequest;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
+import io.troupe.actors.snapshot.InformedStores;
+import io.troupe.actors.snapshot.QuiesceStep;
+import io.troupe.actors.snapshot.RetentionPolicy;
+import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.snapshot.SnapshotList;
+import io.troupe.actors.snapshot.SnapshotSchedule;
+import io.troupe.actors.snapshot.SnapshotSet;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.transaction.AncestorWalkResult;
 import io.troupe.actors.transaction.PrepareVote;
@@ -102,6 +110,11 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.SessionOpenCount;
+import io.troupe.actors.volume.SnapshotEntryChange;
+import io.troupe.actors.volume.SnapshotInode;
+import io.troupe.actors.volume.SnapshotInodeChange;
+import io.troupe.actors.volume.SnapshotRequest;
+import io.troupe.actors.volume.SnapshotScanPage;
 import io.troupe.actors.volume.SubtreeHardLinkCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
@@ -411,5 +424,55 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         BufferedMetadataChange.RemoveDirectory.class,
         ReplicaCommand.GetSyncedEnd.class,
         SyncedSizeAndMtime.class);
+    r.addAll(
+        1000,
+        SnapshotInfo.class,
+        SnapshotInfo.Origin.class,
+        SnapshotSet.class,
+        InformedStores.class,
+        RetentionPolicy.class,
+        RetentionPolicy.Rule.class,
+        RetentionPolicy.Period.class,
+        SnapshotSchedule.class,
+        SnapshotList.class,
+        QuiesceStep.class,
+        QuiesceStep.Action.class,
+        SnapshotInode.class,
+        SnapshotInode.Xattr.class,
+        SnapshotInodeChange.class,
+        SnapshotEntryChange.class,
+        SnapshotEntryChange.Link.class,
+        SnapshotScanPage.class,
+        VolumeCommand.At.class,
+        VolumeCommand.Snapshots.class,
+        ReplicaCommand.Snapshots.class,
+        ReplicaCommand.TrimVersions.class,
+        ReplicaCommand.FindSnapshotExtents.class,
+        SnapshotRequest.Create.class,
+        SnapshotRequest.ListAll.class,
+        SnapshotRequest.Remove.class,
+        SnapshotRequest.SetSchedule.class,
+        SnapshotRequest.Poll.class,
+        SnapshotRequest.Leave.class,
+        SnapshotRequest.ScanInodes.class,
+        SnapshotRequest.ScanEntries.class,
+        SnapshotRequest.GetInode.class,
+        SnapshotRequest.DescribeRetained.class,
+        SnapshotRequest.Freeze.class,
+        SnapshotRequest.Frozen.class,
+        SnapshotRequest.Install.class,
+        SnapshotRequest.Thaw.class,
+        SnapshotRequest.Trim.class,
+        StoreSnapshotRequest.Install.class,
+        StoreSnapshotRequest.Trim.class,
+        StoreSnapshotRequest.Trimmed.class,
+        StoreSnapshotRequest.FileVersions.class,
+        StoreSnapshotRequest.Retain.class,
+        StoreSnapshotRequest.RetainedFile.class,
+        StoreSnapshotRequest.ListChanged.class,
+        StoreSnapshotRequest.ChangedFiles.class,
+        StoreSnapshotRequest.Measure.class,
+        StoreSnapshotRequest.Measured.class,
+        StoreSnapshotRequest.ExclusiveBytes.class);
   }
 }

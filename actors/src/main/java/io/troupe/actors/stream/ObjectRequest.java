@@ -20,6 +20,8 @@ import java.util.Optional;
  *     ObjectIoResult#isSynced}
  * @param mtime the file's modification time; the OSD commits it with the end of a write that syncs,
  *     see {@link io.troupe.actors.replica.SyncedSizeAndMtime}
+ * @param snapshot the number of the snapshot to read, which makes the truncate epoch irrelevant; 0
+ *     for live data
  */
 public record ObjectRequest(
     Kind kind,
@@ -34,7 +36,8 @@ public record ObjectRequest(
     Optional<Rewrite> rewrite,
     Optional<ReadRedirectRequestFields> referral,
     boolean syncs,
-    Optional<FileTime> mtime) {
+    Optional<FileTime> mtime,
+    int snapshot) {
   /** A view version of at least this value marks a write as a copy from another OSD. */
   public static final int COPIES = 1 << 30;
 
@@ -120,7 +123,8 @@ public record ObjectRequest(
         Optional.empty(),
         Optional.empty(),
         false,
-        Optional.empty());
+        Optional.empty(),
+        0);
   }
 
   /** Returns this write with a sync, and optionally the file's modification time. */
@@ -138,7 +142,8 @@ public record ObjectRequest(
         rewrite,
         referral,
         true,
-        time);
+        time,
+        snapshot);
   }
 
   /** Returns a replay of this write. */
@@ -156,7 +161,27 @@ public record ObjectRequest(
         Optional.of(as),
         Optional.empty(),
         false,
-        Optional.empty());
+        Optional.empty(),
+        0);
+  }
+
+  /** Returns this read of live data as a read of a snapshot. */
+  public ObjectRequest inSnapshot(int number) {
+    return new ObjectRequest(
+        kind,
+        file,
+        object,
+        offsetInObject,
+        lengthBytes,
+        0,
+        viewVersion,
+        append,
+        set,
+        rewrite,
+        referral,
+        syncs,
+        mtime,
+        number);
   }
 
   /** Returns a copy addressed to a replica set. */
@@ -174,7 +199,8 @@ public record ObjectRequest(
         rewrite,
         referral,
         syncs,
-        mtime);
+        mtime,
+        snapshot);
   }
 
   public ObjectRequest with(Optional<ReadRedirectRequestFields> by) {
@@ -191,6 +217,7 @@ public record ObjectRequest(
         rewrite,
         by,
         syncs,
-        mtime);
+        mtime,
+        snapshot);
   }
 }

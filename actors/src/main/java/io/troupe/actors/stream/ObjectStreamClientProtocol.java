@@ -233,7 +233,7 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
         yield Optional.empty();
       }
       case REPLY, BATCH_REPLY -> reply(frame);
-      case HELLO, READ, WRITE, REWRITE, SHOW, BATCH, PING, BYE -> Optional.empty();
+      case HELLO, READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH, PING, BYE -> Optional.empty();
     };
   }
 

@@ -52,6 +52,8 @@ import org.agrona.MutableDirectBuffer;
  * is on stable storage. An OSD of release 0.2 ignores the request and replies with 0. Such a WRITE
  * may have the modification time of the file at 96, in nanoseconds.
  *
+ * <p>A SNAPSHOT_READ is a READ with the number of a snapshot in place of the truncate epoch.
+ *
  * <p>A SHOW is a WRITE whose payload is a capability. Only untrusted clients send it, and they do
  * not exist in clusters with older OSDs.
  *
@@ -160,7 +162,8 @@ record ObjectStreamFrameHeader(
     REWRITE,
     SHOW,
     BATCH,
-    BATCH_REPLY
+    BATCH_REPLY,
+    SNAPSHOT_READ
   }
 
   static ObjectStreamFrameHeader control(
@@ -224,7 +227,7 @@ record ObjectStreamFrameHeader(
       MemorySegment payload) {
     return new ObjectStreamFrameHeader(
         switch (r.kind()) {
-          case READ -> Kind.READ;
+          case READ -> r.snapshot() == 0 ? Kind.READ : Kind.SNAPSHOT_READ;
           case SHOW -> Kind.SHOW;
           case BATCH -> Kind.BATCH;
           case WRITE, PUNCH -> r.rewrite().isPresent() ? Kind.REWRITE : Kind.WRITE;
@@ -236,7 +239,7 @@ record ObjectStreamFrameHeader(
         r.object(),
         r.offsetInObject(),
         r.lengthBytes(),
-        r.truncateEpoch(),
+        r.snapshot() == 0 ? r.truncateEpoch() : r.snapshot(),
         r.viewVersion(),
         size(payload),
         checksum(payload),
@@ -320,16 +323,21 @@ record ObjectStreamFrameHeader(
         object,
         offset,
         length,
-        truncateEpoch,
+        kind == Kind.SNAPSHOT_READ ? 0 : truncateEpoch,
         viewVersion,
         append,
         errnoOrSet,
         kind == Kind.REWRITE
             ? Optional.of(new ObjectRequest.Rewrite(sequence, end < 0 ? ~end : end, end < 0))
             : Optional.empty(),
-        kind == Kind.READ ? ReadRedirectRequestFields.of(sequence, end) : Optional.empty(),
+        isRead() ? ReadRedirectRequestFields.of(sequence, end) : Optional.empty(),
         syncs(),
-        syncs() && sequence != 0 ? Optional.of(FileTime.ofNanos(sequence)) : Optional.empty());
+        syncs() && sequence != 0 ? Optional.of(FileTime.ofNanos(sequence)) : Optional.empty(),
+        kind == Kind.SNAPSHOT_READ ? truncateEpoch : 0);
+  }
+
+  private boolean isRead() {
+    return kind == Kind.READ || kind == Kind.SNAPSHOT_READ;
   }
 
   private boolean syncs() {
@@ -337,7 +345,7 @@ record ObjectStreamFrameHeader(
   }
 
   private ObjectRequest.Kind requestKind() {
-    if (kind == Kind.READ) {
+    if (isRead()) {
       return ObjectRequest.Kind.READ;
     }
     if (kind == Kind.SHOW) {
@@ -514,7 +522,7 @@ record ObjectStreamFrameHeader(
   private void check() {
     checkErrnoOrSet();
     switch (kind) {
-      case READ, WRITE, REWRITE, SHOW -> {
+      case READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW -> {
         checkRange(object, offset, length);
         if (truncateEpoch < 0 || viewVersion < 0) {
           throw new IllegalArgumentException(
@@ -523,7 +531,7 @@ record ObjectStreamFrameHeader(
                   + ", view version "
                   + viewVersion);
         }
-        expectPayload(kind == Kind.READ ? 0 : length);
+        expectPayload(isRead() ? 0 : length);
         append.ifPresent(this::checkAppend);
       }
       case REPLY -> {
@@ -573,7 +581,7 @@ record ObjectStreamFrameHeader(
     int highest =
         switch (kind) {
           case REPLY -> MAX_ERRNO;
-          case READ, WRITE, REWRITE, SHOW, BATCH -> Integer.MAX_VALUE;
+          case READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH -> Integer.MAX_VALUE;
           case HELLO, WELCOME, PING, PONG, BYE, BATCH_REPLY -> 0;
         };
     if (errnoOrSet < 0 || errnoOrSet > highest) {

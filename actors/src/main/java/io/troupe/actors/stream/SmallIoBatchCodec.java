@@ -16,10 +16,13 @@ import java.util.function.Consumer;
  *
  * <pre>
  *   request | bytes of the whole request i32 | members i32 |
- *     each: | is a write u8 | inode i64 | length i32 | truncate epoch i32 | view i32 | written bytes |
+ *     each: | kind u8 | inode i64 | length i32 | truncate epoch i32 | view i32 | written bytes |
  *   reply, in the order of the request
  *     each: | served u8 | incarnation i64 | sequence i64 | truncate epoch i32 | read bytes, if served |
  * </pre>
+ *
+ * <p>The kind is 0 for a read, 1 for a write, and 2 for a read of a snapshot, whose number replaces
+ * the truncate epoch.
  *
  * <p>The OSD either serves a member or declines it. A reply carries no error codes: the client
  * sends a declined member again as a request of its own, and that request reports the error. A
@@ -38,6 +41,10 @@ public final class SmallIoBatchCodec {
 
   /** The header size of a member, in both request and reply. */
   private static final int ENTRY_BYTES = 21;
+
+  private static final byte READ = 0;
+  private static final byte WRITE = 1;
+  private static final byte SNAPSHOT_READ = 2;
 
   /**
    * One read or write.
@@ -116,8 +123,11 @@ public final class SmallIoBatchCodec {
     out.putInt(requestBytes).putInt(members.size());
     for (Member m : members) {
       ObjectRequest r = m.request();
-      out.put((byte) (m.isWrite() ? 1 : 0)).putLong(r.file().inode());
-      out.putInt(r.lengthBytes()).putInt(r.truncateEpoch()).putInt(r.viewVersion());
+      out.put(m.isWrite() ? WRITE : r.snapshot() == 0 ? READ : SNAPSHOT_READ)
+          .putLong(r.file().inode());
+      out.putInt(r.lengthBytes())
+          .putInt(r.snapshot() == 0 ? r.truncateEpoch() : r.snapshot())
+          .putInt(r.viewVersion());
       if (m.isWrite()) {
         take(out, memory, r.lengthBytes()).copyFrom(m.memory());
       }
@@ -141,7 +151,9 @@ public final class SmallIoBatchCodec {
     require(in.remaining() >= HEAD_BYTES && in.getInt() == payload.byteSize(), "wrong size");
     for (int left = in.getInt(); left > 0; left--) {
       require(in.remaining() >= ENTRY_BYTES, "truncated request");
-      boolean isWrite = in.get() != 0;
+      byte kind = in.get();
+      require(kind >= READ && kind <= SNAPSHOT_READ, "unknown kind of request");
+      boolean isWrite = kind == WRITE;
       ObjectRequest r =
           new ObjectRequest(
                   isWrite ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.READ,
@@ -154,7 +166,9 @@ public final class SmallIoBatchCodec {
               .of(carrier.set());
       require(accepts(r), "a request that cannot be batched");
       MemorySegment bytes = take(in, payload, isWrite ? r.lengthBytes() : 0);
-      require(batch.add(new Member(r, bytes)), "too large");
+      require(
+          batch.add(new Member(kind == SNAPSHOT_READ ? r.inSnapshot(r.truncateEpoch()) : r, bytes)),
+          "too large");
     }
     require(!in.hasRemaining(), "trailing bytes");
     require(

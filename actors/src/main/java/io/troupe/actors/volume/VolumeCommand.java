@@ -301,6 +301,27 @@ public sealed interface VolumeCommand {
    */
   record GetPosition(ActorRef<Result<Long>> replyTo) implements OfMember {}
 
+  // ---- snapshots
+
+  /**
+   * Reads names, attributes or permissions as a snapshot has them; ESTALE if that snapshot does not
+   * exist. Data locations are the current ones. Since protocol 19.
+   */
+  record At(int snapshot, Read read) implements Asked {
+    @Override
+    public ActorRef<? extends Result<?>> replyTo() {
+      return read.replyTo();
+    }
+  }
+
+  /** See {@link SnapshotRequest}. */
+  record Snapshots(SnapshotRequest request) implements Asked {
+    @Override
+    public ActorRef<? extends Result<?>> replyTo() {
+      return request.replyTo();
+    }
+  }
+
   // ---- delegations
 
   /**

@@ -1,0 +1,26 @@
+package io.troupe.actors.snapshot;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The snapshots of a volume.
+ *
+ * @param snapshots oldest first
+ * @param removing the number of removed snapshots whose space is still being freed
+ * @param scheduleFailure why the last scheduled snapshot could not be taken; empty after a success
+ */
+public record SnapshotList(
+    List<SnapshotInfo> snapshots,
+    int removing,
+    Optional<SnapshotSchedule> schedule,
+    Optional<String> scheduleFailure) {
+  public SnapshotList {
+    snapshots = List.copyOf(snapshots);
+  }
+
+  /** Finds a snapshot by its name. */
+  public Optional<SnapshotInfo> named(String name) {
+    return snapshots.stream().filter(s -> s.name().equals(name)).findAny();
+  }
+}
