@@ -1,6 +1,7 @@
 package io.troupe.gateway.client;
 
 import io.troupe.actors.access.PermissionBits;
+import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -11,6 +12,7 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
@@ -20,6 +22,7 @@ import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.fs.VolumeQuotas;
 import io.troupe.gateway.fs.VolumeStatistics;
+import io.troupe.gateway.snapshot.VolumeSnapshots;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.watch.DirectoryTreeWatcher;
 import java.util.ArrayList;
@@ -315,6 +318,43 @@ public final class TroupeVolume implements AutoCloseable {
   /** Returns the interface for setting and listing the volume's quotas. */
   public VolumeQuotas quotas() {
     return fs.quotas();
+  }
+
+  /**
+   * Returns the asynchronous interface to the volume's snapshots. Their files are also visible as
+   * {@code DIR/.snapshots/NAME/}.
+   */
+  public VolumeSnapshots snapshots() {
+    return fs.snapshots();
+  }
+
+  /**
+   * Takes a snapshot of the whole volume, and blocks until it exists.
+   *
+   * @param snapshotName empty to name the snapshot after the current time in UTC
+   * @throws FsException see {@link VolumeSnapshots#create}
+   */
+  public SnapshotInfo createSnapshot(String snapshotName) {
+    return await(snapshots().create(snapshotName, SnapshotInfo.Origin.MANUAL));
+  }
+
+  /** Returns the volume's snapshots, oldest first. Blocks, and throws {@link FsException}. */
+  public List<SnapshotInfo> listSnapshots() {
+    return await(snapshots().list()).snapshots();
+  }
+
+  /**
+   * Removes a snapshot, and blocks until it is gone. Its space is freed in the background.
+   *
+   * @throws FsException with ENOENT if the snapshot does not exist
+   */
+  public void removeSnapshot(String snapshotName) {
+    await(snapshots().remove(snapshotName));
+  }
+
+  private static <T> T await(CompletionStage<Result<T>> stage) {
+    CallerRunsThread.beforeWaiting();
+    return stage.toCompletableFuture().join().orThrow();
   }
 
   public CompletionStage<Attributes> truncate(String path, long sizeBytes) {

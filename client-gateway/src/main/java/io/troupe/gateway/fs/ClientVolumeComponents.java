@@ -36,6 +36,10 @@ import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.GatewayActorRpcClient;
 import io.troupe.gateway.rpc.MrcSyncedClock;
 import io.troupe.gateway.session.SessionLeaseRenewer;
+import io.troupe.gateway.snapshot.ClusterVolumeSnapshots;
+import io.troupe.gateway.snapshot.SnapshotDataReader;
+import io.troupe.gateway.snapshot.SnapshotRpcClient;
+import io.troupe.gateway.snapshot.VolumeSnapshots;
 import java.time.Clock;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -80,6 +84,7 @@ final class ClientVolumeComponents {
   final WriteJournalRecovery recovery;
   final XattrOperations xattrs;
   final FsyncOperations syncs;
+  final VolumeSnapshots snapshots;
 
   // The owner of the file system sets these from its own thread.
   volatile Optional<JournalStore> journals = Optional.empty();
@@ -207,6 +212,9 @@ final class ClientVolumeComponents {
         new SessionOpensAndLocks(
             volume, opener.openTracker(), speculativeFileOpener, files, locks, fence);
     this.xattrs = new XattrOperations(volume, cluster, mrc, holder, reads);
+    SnapshotRpcClient snapshotRpc = new SnapshotRpcClient(volume, cluster, plain, retry);
+    SnapshotDataReader snapshotData = new SnapshotDataReader(snapshotRpc, unfenced);
+    this.snapshots = new ClusterVolumeSnapshots(snapshotRpc, snapshotData, setup.id());
     this.syncs =
         new FsyncOperations(
             volume, mrc, partitionBroadcaster, calls, flush, metadataWriteBack, fence, refusals);

@@ -43,6 +43,7 @@ import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.snapshot.VolumeSnapshots;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.watch.Feeds;
@@ -246,6 +247,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         ? VolumeFeatureSwitch.unsupportedByCluster()
         : parts.mrc.ask(
             new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
+  }
+
+  /** Returns the interface for taking, listing, reading and removing snapshots. */
+  public VolumeSnapshots snapshots() {
+    return parts.snapshots;
   }
 
   /** Returns access to the volume's change feeds. */

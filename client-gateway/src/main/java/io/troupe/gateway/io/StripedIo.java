@@ -1,9 +1,11 @@
 package io.troupe.gateway.io;
 
+import static io.troupe.actors.ask.AsyncResultCombinators.allOf;
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
@@ -192,6 +194,39 @@ public final class StripedIo {
           then.accept(result);
           return result;
         });
+  }
+
+  /** Fills the whole segment with a range of the file in a snapshot. Holes read as zeros. */
+  public CompletionStage<Result<Done>> readSnapshot(
+      FileId file, ReplicaLocationList xlocs, int snapshot, long offset, MemorySegment memory) {
+    List<CompletionStage<Result<Done>>> parts = new ArrayList<>();
+    for (ObjectRange r :
+        ObjectRange.of(xlocs.first().striping(), offset, (int) memory.byteSize())) {
+      MemorySegment part = memory.asSlice(r.offsetInRange(), r.length());
+      ObjectRequest request =
+          new ObjectRequest(
+                  ObjectRequest.Kind.READ,
+                  file,
+                  r.object(),
+                  r.offsetInObject(),
+                  r.length(),
+                  0,
+                  xlocs.version())
+              .inSnapshot(snapshot);
+      parts.add(
+          map(
+              objects.transfer(xlocs.first().osdOf(r.object()), request, part),
+              read -> {
+                part.asSlice(read.bytes()).fill((byte) 0);
+                return Done.DONE;
+              }));
+    }
+    // A chain of stages could overflow the stack if the first part is the last to complete.
+    return CompletableFuture.allOf(
+            parts.stream()
+                .map(CompletionStage::toCompletableFuture)
+                .toArray(CompletableFuture<?>[]::new))
+        .thenCompose(all -> allOf(parts));
   }
 
   /** See {@link ThrottledObjectIo#transferOnce}. */

@@ -1,0 +1,119 @@
+package io.troupe.gateway.snapshot;
+
+import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.snapshot.SnapshotList;
+import io.troupe.actors.snapshot.SnapshotSchedule;
+import io.troupe.actors.volume.SnapshotRequest;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+
+/** Manages a volume's snapshots by requests to its first partition. */
+public final class ClusterVolumeSnapshots implements VolumeSnapshots {
+  /** Covers a fail-over of the coordinator, and clients that have much to flush. */
+  private static final Duration CREATE_TIMEOUT = Duration.ofMinutes(5);
+
+  private static final Duration CREATE_POLL_PAUSE = Duration.ofMillis(10);
+
+  private final SnapshotRpcClient rpc;
+  private final SnapshotDataReader data;
+  private final AtomicLong lastToken;
+
+  /**
+   * Creates the instance for one open volume.
+   *
+   * @param seed a random number, from which the tokens of {@link SnapshotRequest.Create} derive
+   */
+  public ClusterVolumeSnapshots(SnapshotRpcClient rpc, SnapshotDataReader data, long seed) {
+    this.rpc = rpc;
+    this.data = data;
+    this.lastToken = new AtomicLong(new SplittableRandom(seed).nextLong());
+  }
+
+  @Override
+  public CompletionStage<Result<SnapshotInfo>> create(String name, SnapshotInfo.Origin origin) {
+    long token = lastToken.incrementAndGet();
+    return rpc.mrc()
+        .mailbox()
+        .call(() -> create(name, origin, token, rpc.retry().timer().awakeNanos()));
+  }
+
+  private CompletionStage<Result<SnapshotInfo>> create(
+      String name, SnapshotInfo.Origin origin, long token, long begunNanos) {
+    return AsyncResultCombinators.then(
+        rpc.<Optional<SnapshotInfo>>askCoordinator(
+            r -> new SnapshotRequest.Create(name, origin, token, r)),
+        created -> {
+          if (created.isPresent()) {
+            return AsyncResultCombinators.ok(created.get());
+          }
+          if (rpc.retry().timer().awakeNanos() - begunNanos > CREATE_TIMEOUT.toNanos()) {
+            return AsyncResultCombinators.failed(
+                Errno.ETIMEDOUT,
+                "the snapshot was not complete after "
+                    + CREATE_TIMEOUT.toMinutes()
+                    + " minutes, but may still appear; run 'troupe status' to look for offline nodes");
+          }
+          CompletableFuture<Done> paused = new CompletableFuture<>();
+          rpc.retry().timer().after(CREATE_POLL_PAUSE, () -> paused.complete(Done.DONE));
+          return paused.thenCompose(done -> create(name, origin, token, begunNanos));
+        });
+  }
+
+  @Override
+  public CompletionStage<Result<SnapshotList>> list() {
+    return rpc.askCoordinator(SnapshotRequest.ListAll::new);
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> remove(String name) {
+    return AsyncResultCombinators.then(
+        list(),
+        all ->
+            all.named(name)
+                .map(
+                    snapshot ->
+                        rpc.<Done>askCoordinator(
+                            r -> new SnapshotRequest.Remove(snapshot.number(), r)))
+                .orElseGet(
+                    () ->
+                        AsyncResultCombinators.failed(
+                            Errno.ENOENT, "the volume has no snapshot named " + name)));
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> setSchedule(Optional<SnapshotSchedule> schedule) {
+    return rpc.askCoordinator(r -> new SnapshotRequest.SetSchedule(schedule, r));
+  }
+
+  @Override
+  public CompletionStage<Result<Map<Integer, Long>>> exclusiveBytes() {
+    return AsyncResultCombinators.then(
+        list(),
+        all ->
+            all.snapshots().isEmpty()
+                ? AsyncResultCombinators.ok(Map.of())
+                : AsyncResultCombinators.map(
+                    new ObjectStoreScanner(rpc).exclusiveBytes(),
+                    sums ->
+                        all.snapshots().stream()
+                            .collect(
+                                Collectors.toUnmodifiableMap(
+                                    SnapshotInfo::number,
+                                    s -> sums.getOrDefault(s.number(), 0L)))));
+  }
+
+  @Override
+  public SnapshotReader reader(SnapshotInfo snapshot) {
+    return new ClusterSnapshotReader(snapshot, rpc, data);
+  }
+}

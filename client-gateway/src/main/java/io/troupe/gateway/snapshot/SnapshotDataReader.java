@@ -1,0 +1,132 @@
+package io.troupe.gateway.snapshot;
+
+import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.stream.ObjectIoResult;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.gateway.io.ObjectIo;
+import io.troupe.gateway.io.StripedIo;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Reads the data and the extents of files in snapshots, without opening them. Confined to the
+ * gateway actor.
+ */
+public final class SnapshotDataReader {
+  private static final long MAX_READ_BYTES = 64L << 20;
+
+  private final SnapshotRpcClient rpc;
+  private final SnapshotLayoutCache layouts;
+  private final StripedIo io;
+
+  public SnapshotDataReader(SnapshotRpcClient rpc, StripedIo io) {
+    this.rpc = rpc;
+    this.layouts = new SnapshotLayoutCache(rpc);
+    this.io = io.withFilter(delegate -> new LayoutCheckingObjectIo(delegate, layouts));
+  }
+
+  /**
+   * Checks the location before each attempt, because the retries for a silent OSD may never end.
+   */
+  private record LayoutCheckingObjectIo(ObjectIo delegate, SnapshotLayoutCache layouts)
+      implements ObjectIo {
+    @Override
+    public CompletionStage<Result<ObjectIoResult>> transfer(
+        OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
+      long inode = request.file().inode();
+      return AsyncResultCombinators.then(
+          layouts.get(request.snapshot(), inode),
+          xlocs ->
+              xlocs.version() != request.viewVersion()
+                  ? AsyncResultCombinators.failed(Errno.EAGAIN, "the file's data was migrated")
+                  : delegate
+                      .transfer(osd, request, memory, timeout)
+                      .thenApply(
+                          reply -> {
+                            layouts.onReply(inode, reply);
+                            return reply;
+                          }));
+    }
+
+    @Override
+    public boolean isAlive(OsdId osd) {
+      return delegate.isAlive(osd);
+    }
+  }
+
+  SnapshotLayoutCache layouts() {
+    return layouts;
+  }
+
+  /**
+   * Reads a range of a regular file.
+   *
+   * @param file the attributes in the snapshot
+   * @return the number of bytes, which is less than requested only at the end of the file
+   */
+  CompletionStage<Result<Integer>> read(
+      int snapshot, Attributes file, long offset, MemorySegment destination) {
+    if (offset < 0 || destination.byteSize() > MAX_READ_BYTES) {
+      return AsyncResultCombinators.failed(
+          Errno.EINVAL,
+          "offset or length out of range; one call transfers at most "
+              + MAX_READ_BYTES
+              + " bytes, not "
+              + destination.byteSize());
+    }
+    int length = (int) Math.clamp(file.sizeBytes() - offset, 0, destination.byteSize());
+    if (length == 0) {
+      return AsyncResultCombinators.ok(0);
+    }
+    FileId id = new FileId(rpc.volume(), file.inode());
+    MemorySegment range = destination.asSlice(0, length);
+    return AsyncResultCombinators.map(
+        withLayout(
+            snapshot, file.inode(), xlocs -> io.readSnapshot(id, xlocs, snapshot, offset, range)),
+        done -> length);
+  }
+
+  /** Lists extents of one column of the stripe; see {@link ReplicaCommand.FindSnapshotExtents}. */
+  CompletionStage<Result<ReplicaExtents>> extents(
+      int snapshot, int since, long inode, int column, long fromObject) {
+    return withLayout(
+        snapshot,
+        inode,
+        xlocs ->
+            rpc.cluster()
+                .<ReplicaExtents>askReplica(
+                    xlocs.first().osds().get(column),
+                    new FileId(rpc.volume(), inode),
+                    r -> new ReplicaCommand.FindSnapshotExtents(snapshot, since, fromObject, r))
+                .thenApply(
+                    reply -> {
+                      layouts.onReply(inode, reply);
+                      return SnapshotRpcClient.eagainIfTransient(reply);
+                    }));
+  }
+
+  /** Repeats a request to OSDs while they refuse the location. Only the MRC's ESTALE is final. */
+  private <T> CompletionStage<Result<T>> withLayout(
+      int snapshot, long inode, Function<ReplicaLocationList, CompletionStage<Result<T>>> request) {
+    return rpc.retry()
+        .whileUnanswered(
+            () ->
+                AsyncResultCombinators.then(
+                    layouts.get(snapshot, inode),
+                    xlocs ->
+                        AsyncResultCombinators.recover(
+                            request.apply(xlocs),
+                            Errno.ESTALE,
+                            f -> AsyncResultCombinators.failed(Errno.EAGAIN, f.detail()))));
+  }
+}
