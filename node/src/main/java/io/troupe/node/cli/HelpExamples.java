@@ -22,6 +22,12 @@ final class HelpExamples {
       troupe watch /mnt/home/inbox
       troupe info /mnt/home/disk.img
       troupe check home /physics
+      troupe snapshot create home before-upgrade
+      troupe snapshot list home
+      troupe snapshot remove home before-upgrade
+      troupe snapshot diff home monday friday
+      troupe snapshot restore home monday /physics --dry-run
+      troupe snapshot schedule home --every 1h --keep 24h,7d,4w
       troupe partition list home
       troupe partition move home/0 node2:2551
       troupe partition add home node4:2551

@@ -30,6 +30,7 @@ final class HelpLayout {
           new Group(
               "Volumes and files",
               List.of("mkvol", "lsvol", "chvol", "rmvol", "replicas", "quota", "info", "watch")),
+          new Group("Snapshots and backup", List.of("snapshot", "backup")),
           new Group("Cluster", List.of("status", "osd", "partition", "directory", "decommission")),
           new Group("Access", List.of("invite", "login", "client", "key", "audit")),
           new Group(

@@ -21,6 +21,7 @@ import io.troupe.node.cli.process.RunNodeCommand;
 import io.troupe.node.cli.process.SingleNodeUpCommand;
 import io.troupe.node.cli.process.TokenFileArgumentExpander;
 import io.troupe.node.cli.process.UnmountCommand;
+import io.troupe.node.cli.snapshot.SnapshotCommand;
 import io.troupe.node.cli.volume.ChangeVolumeCommand;
 import io.troupe.node.cli.volume.FileInfoCommand;
 import io.troupe.node.cli.volume.ListVolumesCommand;
@@ -74,6 +75,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ScrubCommand.class,
       PartitionAdminCommand.class,
       ReplicaCountCommand.class,
+      SnapshotCommand.class,
       DirMembershipCommand.class,
       OsdAdminCommand.class,
       DecommissionCommand.class,
