@@ -25,13 +25,14 @@ import javax.crypto.spec.SecretKeySpec;
  * <pre>
  *   | format u8 | signer uuid | its key's number i64 | bearer uuid | volume uuid | inode i64 |
  *   | rights u8 | view i32 | until, ms i64 | OSDs u16 | each a uuid |
- *   | only in format 2: files u16 | HMAC-SHA-256 of all before |
+ *   | only in format 2: files u16 | only in format 3: snapshot i32 | HMAC-SHA-256 of all before |
  * </pre>
  *
  * @param bearer the id of the client's key
  * @param rights {@link PermissionBits#READ}, {@link PermissionBits#WRITE} or both
  * @param osds the OSDs that store the data in that view
  * @param files how many inode numbers it covers, beginning with that of {@code file}
+ * @param snapshot the only snapshot that may be read; 0 for a capability that covers only live data
  */
 public record FileCapabilityToken(
     NodeId signer,
@@ -42,12 +43,14 @@ public record FileCapabilityToken(
     int view,
     Instant expiresAt,
     List<OsdId> osds,
-    int files) {
+    int files,
+    int snapshot) {
   /** Stays below a minute, even when added to the time for which a gate caches path checks. */
   public static final Duration VALIDITY = Duration.ofSeconds(50);
 
   private static final byte FORMAT = 1;
   private static final byte RANGE_FORMAT = 2;
+  private static final byte SNAPSHOT_FORMAT = 3;
   private static final String HMAC = "HmacSHA256";
   private static final int SIGNATURE_BYTES = 32;
   private static final int UUID_BYTES = 16;
@@ -56,6 +59,24 @@ public record FileCapabilityToken(
 
   public FileCapabilityToken {
     osds = List.copyOf(osds);
+    if (snapshot != 0 && files != 1) {
+      throw new IllegalArgumentException(
+          "a capability for a snapshot covers one file, not " + files);
+    }
+  }
+
+  /** Creates a capability for live data. */
+  public FileCapabilityToken(
+      NodeId signer,
+      long keyNumber,
+      UUID bearer,
+      FileId file,
+      int rights,
+      int view,
+      Instant expiresAt,
+      List<OsdId> osds,
+      int files) {
+    this(signer, keyNumber, bearer, file, rights, view, expiresAt, osds, files, 0);
   }
 
   /** Creates a capability for a single file. */
@@ -82,8 +103,10 @@ public record FileCapabilityToken(
         .toList();
   }
 
-  private static int length(int osds, boolean isRange) {
-    return FIXED_BYTES + osds * UUID_BYTES + (isRange ? Short.BYTES : 0) + SIGNATURE_BYTES;
+  private static int length(int osds, int format) {
+    int optionalBytes =
+        format == RANGE_FORMAT ? Short.BYTES : format == SNAPSHOT_FORMAT ? Integer.BYTES : 0;
+    return FIXED_BYTES + osds * UUID_BYTES + optionalBytes + SIGNATURE_BYTES;
   }
 
   public boolean allows(int wanted) {
@@ -92,8 +115,9 @@ public record FileCapabilityToken(
 
   /** Returns the encoded and signed form that the client receives. */
   public byte[] signed(byte[] secret) {
-    ByteBuffer out = ByteBuffer.allocate(length(osds.size(), files > 1));
-    put(out.put(files > 1 ? RANGE_FORMAT : FORMAT), signer.uuid()).putLong(keyNumber);
+    byte format = snapshot != 0 ? SNAPSHOT_FORMAT : files > 1 ? RANGE_FORMAT : FORMAT;
+    ByteBuffer out = ByteBuffer.allocate(length(osds.size(), format));
+    put(out.put(format), signer.uuid()).putLong(keyNumber);
     put(put(out, bearer), file.volume().uuid()).putLong(file.inode());
     out.put((byte) rights)
         .putInt(view)
@@ -102,6 +126,8 @@ public record FileCapabilityToken(
     osds.forEach(osd -> put(out, osd.uuid()));
     if (files > 1) {
       out.putShort((short) files);
+    } else if (snapshot != 0) {
+      out.putInt(snapshot);
     }
     return out.put(signature(out.array(), secret)).array();
   }
@@ -114,11 +140,11 @@ public record FileCapabilityToken(
   public static Optional<FileCapabilityToken> read(byte[] signed) {
     ByteBuffer in = ByteBuffer.wrap(signed);
     int format = signed.length < FIXED_BYTES ? 0 : in.get();
-    if (format != FORMAT && format != RANGE_FORMAT) {
+    if (format < FORMAT || format > SNAPSHOT_FORMAT) {
       return Optional.empty();
     }
     int osds = Short.toUnsignedInt(in.getShort(FIXED_BYTES - Short.BYTES));
-    if (signed.length != length(osds, format == RANGE_FORMAT)) {
+    if (signed.length != length(osds, format)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -131,7 +157,8 @@ public record FileCapabilityToken(
             in.getInt(),
             Instant.ofEpochMilli(in.getLong()),
             osds(in),
-            format == RANGE_FORMAT ? Short.toUnsignedInt(in.getShort()) : 1));
+            format == RANGE_FORMAT ? Short.toUnsignedInt(in.getShort()) : 1,
+            format == SNAPSHOT_FORMAT ? in.getInt() : 0));
   }
 
   private static List<OsdId> osds(ByteBuffer in) {

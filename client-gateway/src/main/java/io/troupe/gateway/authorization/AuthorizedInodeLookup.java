@@ -23,13 +23,15 @@ import java.util.concurrent.CompletionStage;
  * those that the client could reach by a path.
  *
  * @param requiresParents whether all MRCs backfill the parents of old files
+ * @param snapshot the snapshot whose inodes it finds; 0 for live inodes
  */
 record AuthorizedInodeLookup(
     CertificateSubject client,
     VolumeId volume,
     ProtectionSource source,
     SearchPermissionCache searchPermissions,
-    boolean requiresParents)
+    boolean requiresParents,
+    int snapshot)
     implements NamespaceChangeAuthorizer.InodeLookup {
   /**
    * The depth that PATH_MAX allows. A longer chain is an apparent cycle caused by concurrent
@@ -40,6 +42,26 @@ record AuthorizedInodeLookup(
   /** See {@link VolumeCommand.GetProtection}. */
   interface ProtectionSource {
     CompletionStage<Result<InodePermissions>> of(FileId file, Name name);
+
+    /** Returns the source of the permissions that a snapshot has recorded. */
+    default ProtectionSource at(int snapshot) {
+      return (file, name) -> AsyncResultCombinators.denied("snapshots are not accessible");
+    }
+  }
+
+  AuthorizedInodeLookup(
+      CertificateSubject client,
+      VolumeId volume,
+      ProtectionSource source,
+      SearchPermissionCache searchPermissions,
+      boolean requiresParents) {
+    this(client, volume, source, searchPermissions, requiresParents, 0);
+  }
+
+  /** Returns a lookup that applies the permissions and subtrees of a snapshot. */
+  AuthorizedInodeLookup at(int number) {
+    return new AuthorizedInodeLookup(
+        client, volume, source.at(number), searchPermissions, requiresParents, number);
   }
 
   ClientKeyPermissions grant() {
@@ -87,6 +109,11 @@ record AuthorizedInodeLookup(
   /** Checks search permission on all ancestors, and returns the time of the oldest check used. */
   private CompletionStage<Result<Long>> checkAncestors(
       UserIdentity identity, InodePermissions child, int depth) {
+    if (snapshot != 0 && child.lacksParent()) {
+      return AsyncResultCombinators.denied(
+          "cannot check access: the snapshot does not record the parent directory of inode "
+              + child.attributes().inode());
+    }
     if (requiresParents && child.lacksParent()) {
       return AsyncResultCombinators.failed(
           Errno.EAGAIN,
@@ -111,7 +138,7 @@ record AuthorizedInodeLookup(
     }
     SearchPermissionCache.Key key =
         new SearchPermissionCache.Key(
-            client.id(), identity.name(), new FileId(volume, child.parent()));
+            client.id(), identity.name(), new FileId(volume, child.parent()), snapshot);
     OptionalLong verifiedAt = searchPermissions.verifiedAt(key);
     if (verifiedAt.isPresent()) {
       return AsyncResultCombinators.ok(verifiedAt.getAsLong());

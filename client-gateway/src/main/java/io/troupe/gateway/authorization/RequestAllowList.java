@@ -4,6 +4,8 @@ import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.StoreSnapshotRequest;
+import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 
@@ -43,6 +45,8 @@ final class RequestAllowList {
       case VolumeCommand.Durable c -> requiredFor(c.change());
       case VolumeCommand.Held c -> requiredFor(c.read());
       case VolumeCommand.Relaxed c -> requiredFor(c.read());
+      case VolumeCommand.At c -> requiredFor(c.read());
+      case VolumeCommand.Snapshots c -> requiredFor(c.request());
       case VolumeCommand.Follow _,
           VolumeCommand.FollowAll _,
           VolumeCommand.GetProtection _,
@@ -91,6 +95,21 @@ final class RequestAllowList {
     };
   }
 
+  private static RequiredPrivilege requiredFor(SnapshotRequest request) {
+    return switch (request) {
+      case SnapshotRequest.ListAll _, SnapshotRequest.Poll _, SnapshotRequest.Leave _ ->
+          RequiredPrivilege.ANY_GUEST;
+      case SnapshotRequest.Create _,
+          SnapshotRequest.Remove _,
+          SnapshotRequest.SetSchedule _,
+          SnapshotRequest.ScanInodes _,
+          SnapshotRequest.ScanEntries _,
+          SnapshotRequest.GetInode _ ->
+          RequiredPrivilege.UNLIMITED_GUEST;
+      default -> RequiredPrivilege.NODE;
+    };
+  }
+
   private static RequiredPrivilege requiredFor(FileCommand command) {
     return switch (command) {
       case FileCommand.Truncate _, FileCommand.FinishCut _ -> RequiredPrivilege.ANY_GUEST;
@@ -105,7 +124,12 @@ final class RequestAllowList {
           RequiredPrivilege.ANY_GUEST;
       case ReplicaCommand.FindExtents c ->
           c.checks() ? RequiredPrivilege.UNLIMITED_GUEST : RequiredPrivilege.ANY_GUEST;
-      case ReplicaCommand.CopyRange c -> RequiredPrivilege.UNLIMITED_GUEST;
+      case ReplicaCommand.FindSnapshotExtents c ->
+          c.since() == 0 ? RequiredPrivilege.ANY_GUEST : RequiredPrivilege.UNLIMITED_GUEST;
+      case ReplicaCommand.CopyRange _,
+          ReplicaCommand.Snapshots(StoreSnapshotRequest.ListChanged _),
+          ReplicaCommand.Snapshots(StoreSnapshotRequest.Measure _) ->
+          RequiredPrivilege.UNLIMITED_GUEST;
       default -> RequiredPrivilege.NODE;
     };
   }
@@ -154,6 +178,7 @@ final class RequestAllowList {
       case VolumeCommand.Durable c -> c.change();
       case VolumeCommand.Held c -> c.read();
       case VolumeCommand.Relaxed c -> c.read();
+      case VolumeCommand.At c -> c.read();
       default -> command;
     };
   }

@@ -17,10 +17,14 @@ import io.troupe.actors.permission.UserIdTranslator;
 import io.troupe.actors.permission.UserIdentity;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.security.TlsErrorMessages;
+import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.SessionOpenCount;
+import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 import io.troupe.gateway.session.SessionLeaseRenewer;
@@ -32,6 +36,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -41,6 +46,8 @@ import java.util.function.Predicate;
  */
 record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   private static final Name DOT = Name.of(".");
+
+  private static final int MAX_LABEL_LENGTH = 100;
 
   private ClientKeyPermissions grant() {
     return inodeLookup.grant();
@@ -83,6 +90,14 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
               read(c.read()),
               read -> AsyncResultCombinators.ok(new VolumeCommand.Relaxed(c.maxAge(), read)));
       case VolumeCommand.Read c -> AsyncResultCombinators.then(read(c), AsyncResultCombinators::ok);
+      case VolumeCommand.At c ->
+          inSnapshot(
+              c.snapshot(),
+              past ->
+                  AsyncResultCombinators.map(
+                      past.read(c.read()), read -> new VolumeCommand.At(c.snapshot(), read)));
+      case VolumeCommand.Snapshots(SnapshotRequest.Poll c) ->
+          AsyncResultCombinators.ok(new VolumeCommand.Snapshots(labelled(c)));
       case VolumeCommand.Claim c when grant().isLimited() -> batches().authorize(c);
       case VolumeCommand.Reserve c when grant().isLimited() -> batches().authorize(c);
       case VolumeCommand.Allow c when grant().isLimited() -> batches().authorize(c);
@@ -118,6 +133,32 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
               : NamespaceChangeAuthorizer.readOnly();
       default -> AsyncResultCombinators.ok(command);
     };
+  }
+
+  /** Runs a check against the permissions and subtrees that a snapshot has recorded. */
+  private <T> CompletionStage<Result<T>> inSnapshot(
+      int snapshot, Function<RequestAuthorizer, CompletionStage<Result<T>>> check) {
+    return snapshot > 0
+        ? check.apply(new RequestAuthorizer(inodeLookup.at(snapshot)))
+        : AsyncResultCombinators.failed(Errno.EINVAL, "invalid snapshot number " + snapshot);
+  }
+
+  /**
+   * Names the key to administrators. The client's id passes unchanged, as it does in a {@link
+   * VolumeCommand.RenewTerm}.
+   */
+  private SnapshotRequest.Poll labelled(SnapshotRequest.Poll c) {
+    String own =
+        TlsErrorMessages.printable(
+            c.label().substring(0, Math.min(c.label().length(), MAX_LABEL_LENGTH)));
+    return new SnapshotRequest.Poll(
+        c.client(),
+        own + " (key " + inodeLookup.client().name() + ")",
+        c.number(),
+        c.step(),
+        c.outcome(),
+        c.hasChanged() && grant().writes(),
+        c.replyTo());
   }
 
   /**
@@ -182,6 +223,9 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
 
   /** Always allows a sync, which reveals nothing and must work without an MRC. */
   CompletionStage<Result<ReplicaCommand>> authorize(long inode, ReplicaCommand command) {
+    if (command instanceof ReplicaCommand.FindSnapshotExtents c) {
+      return inSnapshot(c.snapshot(), past -> past.checkAccess(inode, command, found -> true));
+    }
     return command instanceof ReplicaCommand.Sync || command instanceof ReplicaCommand.SyncOf
         ? AsyncResultCombinators.ok(command)
         : checkAccess(inode, command, found -> true);
@@ -321,12 +365,22 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
 
   /** Authorizes an open, and returns the file's data locations if a capability is to be issued. */
   CompletionStage<Result<Optional<ReplicaLocationList>>> authorize(ClientRequestEnvelope.Use use) {
+    return use.snapshot() == 0
+        ? authorizeOpen(use)
+        : inSnapshot(use.snapshot(), past -> past.authorizeOpen(use));
+  }
+
+  private CompletionStage<Result<Optional<ReplicaLocationList>>> authorizeOpen(
+      ClientRequestEnvelope.Use use) {
     boolean writes = (use.rights() & PermissionBits.WRITE) != 0;
     if (use.rights() == 0 || (use.rights() & ~(PermissionBits.READ | PermissionBits.WRITE)) != 0) {
       return AsyncResultCombinators.failed(
           Errno.EINVAL,
           "an open must request read access, write access or both, not access mask "
               + use.rights());
+    }
+    if (writes && use.snapshot() != 0) {
+      return AsyncResultCombinators.failed(Errno.EROFS, "snapshots are read-only");
     }
     if (writes && !grant().writes()) {
       return NamespaceChangeAuthorizer.readOnly();
@@ -361,6 +415,9 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
           n.protocol(),
           n.sets());
     }
+    if (grant.isLimited() && reply instanceof Result.Ok<?>(SnapshotList list)) {
+      return Result.ok(withoutOtherClients(list));
+    }
     Optional<UserIdTranslator> numbers = UserIdTranslator.of(grant);
     if (numbers.isEmpty() || !(reply instanceof Result.Ok<?>(Object value))) {
       return reply;
@@ -371,5 +428,16 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
                 && Acl.isAclXattr(c.name())
             ? numbers.get().aclToClient(acl)
             : numbers.get().toClient(value));
+  }
+
+  /** Removes the texts that may name other clients, or files that the key cannot reach. */
+  private static SnapshotList withoutOtherClients(SnapshotList list) {
+    return new SnapshotList(
+        list.snapshots().stream()
+            .map(s -> new SnapshotInfo(s.number(), s.name(), s.created(), s.origin(), List.of()))
+            .toList(),
+        list.removing(),
+        list.schedule(),
+        Optional.empty());
   }
 }

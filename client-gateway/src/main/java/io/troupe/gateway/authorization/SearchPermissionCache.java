@@ -21,8 +21,9 @@ final class SearchPermissionCache {
    *
    * @param keyId the id of the client's key
    * @param identity see {@link io.troupe.actors.permission.UserIdentity#name}
+   * @param snapshot 0 for the live directory
    */
-  record Key(String keyId, String identity, FileId directory) {}
+  record Key(String keyId, String identity, FileId directory, int snapshot) {}
 
   private final LongSupplier nanoClock;
   private final SequencedMap<Key, Long> entries = new LinkedHashMap<>();

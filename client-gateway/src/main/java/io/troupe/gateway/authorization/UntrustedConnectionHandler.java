@@ -182,12 +182,13 @@ record UntrustedConnectionHandler(
             new AuthorizedInodeLookup(
                 client,
                 c.file().volume(),
-                this::readFromMaster,
+                withSnapshots(this::readFromMaster),
                 searchPermissions,
                 requiresParents()));
     forwardIfAuthorized(
         orReserved(
                 c.file(),
+                !(c.command() instanceof ReplicaCommand.FindSnapshotExtents),
                 () -> authorizer.authorize(c.file().inode(), c.command()),
                 run -> c.command())
             .thenApply(
@@ -239,11 +240,11 @@ record UntrustedConnectionHandler(
     PartitionId partition = use.file().partition();
     RequestAuthorizer authorizer = authorizer(partition, Optional.empty());
     Function<CapabilityScope, Optional<AuditEntry>> entry =
-        capabilityScope ->
-            Optional.of(capabilityScope.entry(authorizer.requester(use.uid()), use.file()));
+        capabilityScope -> Optional.of(capabilityScope.entry(authorizer.requester(use.uid()), use));
     CompletionStage<Result<CapabilityScope>> authorized =
         orReserved(
             use.file(),
+            use.snapshot() == 0,
             () ->
                 authorizer
                     .authorize(use)
@@ -267,7 +268,8 @@ record UntrustedConnectionHandler(
                             client,
                             use.file(),
                             capabilityScope.rights(),
-                            capabilityScope.placements())
+                            capabilityScope.placements(),
+                            use.snapshot())
                         : new byte[0])),
         partition,
         () -> entry.apply(new CapabilityScope(use.rights(), List.of())),
@@ -281,8 +283,11 @@ record UntrustedConnectionHandler(
    *     if no capability is issued
    */
   private record CapabilityScope(int rights, List<ReplicaLocationList> placements) {
-    AuditEntry entry(Requester requester, FileId file) {
-      AuditEntry entry = AuditEntry.ofUse(requester, file.inode(), rights);
+    AuditEntry entry(Requester requester, ClientRequestEnvelope.Use use) {
+      AuditEntry entry = AuditEntry.ofUse(requester, use.file().inode(), rights);
+      if (use.snapshot() != 0) {
+        return entry.noting("snapshot=" + use.snapshot());
+      }
       return placements.size() > 1 ? entry.noting("reserved=" + placements.size()) : entry;
     }
   }
@@ -290,12 +295,16 @@ record UntrustedConnectionHandler(
   /**
    * Checks access to a file whose creation may still be deferred. A restricted key has access to
    * the unused inode numbers that were reserved for it.
+   *
+   * @param isLive false for a file in a snapshot, which a reservation does not cover
    */
   private <T> CompletionStage<Result<T>> orReserved(
       FileId file,
+      boolean isLive,
       Supplier<CompletionStage<Result<T>>> check,
       Function<ReservedInodeRange, T> ofReserved) {
-    if (!grant().isLimited()
+    if (!isLive
+        || !grant().isLimited()
         || dirViewCache.view().protocol() < ProtocolVersions.BULK_TRANSFERS
         || dirViewCache.view().partition(file.partition()).isEmpty()) {
       return check.get();
@@ -387,12 +396,45 @@ record UntrustedConnectionHandler(
         new AuthorizedInodeLookup(
             client,
             requestedPartition.volume(),
-            (file, name) ->
-                file.partition().equals(requestedPartition)
-                    ? readLocally(file, name, maxAge)
-                    : readFromMaster(file, name),
+            withSnapshots(
+                (file, name) ->
+                    file.partition().equals(requestedPartition)
+                        ? readLocally(file, name, maxAge)
+                        : readFromMaster(file, name)),
             searchPermissions,
             requiresParents()));
+  }
+
+  private AuthorizedInodeLookup.ProtectionSource withSnapshots(
+      AuthorizedInodeLookup.ProtectionSource live) {
+    return new AuthorizedInodeLookup.ProtectionSource() {
+      @Override
+      public CompletionStage<Result<InodePermissions>> of(FileId file, Name name) {
+        return live.of(file, name);
+      }
+
+      @Override
+      public AuthorizedInodeLookup.ProtectionSource at(int snapshot) {
+        return (file, name) -> readFromSnapshot(snapshot, file, name);
+      }
+    };
+  }
+
+  private CompletionStage<Result<InodePermissions>> readFromSnapshot(
+      int snapshot, FileId file, Name name) {
+    if (dirViewCache.view().protocol() < ProtocolVersions.SNAPSHOTS) {
+      return AsyncResultCombinators.failed(
+          Errno.EAGAIN, "snapshots require all nodes to be upgraded");
+    }
+    return dirViewCache.view().partition(file.partition()).isEmpty()
+        ? AsyncResultCombinators.failed(Errno.ENOENT, "")
+        : eagainOnFailure(
+            entities.ask(
+                file.partition(),
+                r ->
+                    new VolumeCommand.At(
+                        snapshot, new VolumeCommand.GetProtection(file.inode(), name, r)),
+                MRC_TIMEOUT));
   }
 
   private boolean requiresParents() {

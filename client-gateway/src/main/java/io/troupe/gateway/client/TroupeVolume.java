@@ -22,10 +22,13 @@ import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.fs.VolumeQuotas;
 import io.troupe.gateway.fs.VolumeStatistics;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.watch.DirectoryTreeWatcher;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -106,12 +109,16 @@ public final class TroupeVolume implements AutoCloseable {
     return stat(path)
         .thenCompose(
             top ->
-                top.isDirectory()
-                    ? TroupeWatch.begin(
-                        () -> new DirectoryTreeWatcher(fs.feeds(), top.inode(), cursor))
-                    : CompletableFuture.failedFuture(
+                !SnapshotInodeNumbers.isLive(top.inode())
+                    ? CompletableFuture.failedFuture(
                         new FsException(
-                            Errno.ENOTDIR, path + ": only directories can be watched")));
+                            Errno.EINVAL, path + ": snapshots never change, and cannot be watched"))
+                    : top.isDirectory()
+                        ? TroupeWatch.begin(
+                            () -> new DirectoryTreeWatcher(fs.feeds(), top.inode(), cursor))
+                        : CompletableFuture.failedFuture(
+                            new FsException(
+                                Errno.ENOTDIR, path + ": only directories can be watched")));
   }
 
   /** A directory, and a name in it that need not exist. */
@@ -129,10 +136,20 @@ public final class TroupeVolume implements AutoCloseable {
 
   private CompletionStage<Long> walk(String path, List<String> parts) {
     CompletionStage<Long> at = CompletableFuture.completedFuture(fs.root());
+    Deque<CompletionStage<Long>> parents = new ArrayDeque<>();
     for (String part : parts) {
-      at =
-          at.thenCompose(
-              inode -> unwrap(path, fs.lookup(inode, Name.of(part))).thenApply(Attributes::inode));
+      Function<Long, CompletionStage<Long>> lookup =
+          inode -> unwrap(path, fs.lookup(inode, Name.of(part))).thenApply(Attributes::inode);
+      if (!part.equals("..")) {
+        parents.push(at);
+        at = at.thenCompose(lookup);
+      } else {
+        // A directory in a snapshot has several paths, so its parent is the one on this path.
+        CompletionStage<Long> parent = parents.isEmpty() ? at : parents.pop();
+        at =
+            at.thenCompose(
+                inode -> SnapshotInodeNumbers.isInSnapshot(inode) ? parent : lookup.apply(inode));
+      }
     }
     return at;
   }

@@ -16,14 +16,15 @@ import java.util.function.LongBinaryOperator;
  * Finds the data and the holes of a file from its OSDs' extent lists, which cover a few hundred
  * objects each. A search fetches at most {@link #MAX_PARTS} lists per OSD.
  */
-record SparseFileScanner(ReplicaLocation replica, long sizeBytes, ExtentSource extentSource) {
+public record SparseFileScanner(
+    ReplicaLocation replica, long sizeBytes, ExtentSource extentSource) {
   static final int MAX_PARTS = 64;
 
   /** The result of a search that finds nothing. */
   private static final long NONE = Long.MAX_VALUE;
 
   /** Fetches extent lists from OSDs. */
-  interface ExtentSource {
+  public interface ExtentSource {
     /** See {@link io.troupe.actors.replica.ReplicaCommand.FindExtents}. */
     CompletionStage<Result<ReplicaExtents>> extents(OsdId osd, long fromObject);
   }
@@ -57,7 +58,7 @@ record SparseFileScanner(ReplicaLocation replica, long sizeBytes, ExtentSource e
   }
 
   /** Returns the first offset with data at or after the offset; ENXIO if only a hole follows. */
-  CompletionStage<Result<Long>> nextData(long offset) {
+  public CompletionStage<Result<Long>> nextData(long offset) {
     return queryAllColumns(c -> nextData(c, offset, offset / objectBytes(), MAX_PARTS), Math::min)
         .thenApply(
             found ->
@@ -90,7 +91,7 @@ record SparseFileScanner(ReplicaLocation replica, long sizeBytes, ExtentSource e
    * Returns the first offset without data at or after the offset, at most the file size. In a very
    * long run of data it reports a hole of length zero, at which a search for data continues.
    */
-  CompletionStage<Result<Long>> nextHole(long offset) {
+  public CompletionStage<Result<Long>> nextHole(long offset) {
     return queryAllColumns(
         c -> {
           long object = offset / objectBytes();
@@ -132,7 +133,7 @@ record SparseFileScanner(ReplicaLocation replica, long sizeBytes, ExtentSource e
   }
 
   /** Returns the allocated size, or the file size if that would take too many requests. */
-  CompletionStage<Result<Long>> allocatedBytes(int maxParts) {
+  public CompletionStage<Result<Long>> allocatedBytes(int maxParts) {
     return map(
         queryAllColumns(c -> allocated(c, 0, 0, maxParts), SparseFileScanner::sum),
         sum -> sum == NONE ? sizeBytes : sum);

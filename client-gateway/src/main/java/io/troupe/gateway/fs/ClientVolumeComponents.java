@@ -37,7 +37,9 @@ import io.troupe.gateway.rpc.GatewayActorRpcClient;
 import io.troupe.gateway.rpc.MrcSyncedClock;
 import io.troupe.gateway.session.SessionLeaseRenewer;
 import io.troupe.gateway.snapshot.ClusterVolumeSnapshots;
+import io.troupe.gateway.snapshot.SnapshotCatalog;
 import io.troupe.gateway.snapshot.SnapshotDataReader;
+import io.troupe.gateway.snapshot.SnapshotFileHandles;
 import io.troupe.gateway.snapshot.SnapshotRpcClient;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
 import java.time.Clock;
@@ -85,6 +87,9 @@ final class ClientVolumeComponents {
   final XattrOperations xattrs;
   final FsyncOperations syncs;
   final VolumeSnapshots snapshots;
+  final SnapshotCatalog snapshotCatalog;
+  final SnapshotFileHandles snapshotHandles;
+  final SnapshotInodeReader snapshotInodes;
 
   // The owner of the file system sets these from its own thread.
   volatile Optional<JournalStore> journals = Optional.empty();
@@ -215,6 +220,15 @@ final class ClientVolumeComponents {
     SnapshotRpcClient snapshotRpc = new SnapshotRpcClient(volume, cluster, plain, retry);
     SnapshotDataReader snapshotData = new SnapshotDataReader(snapshotRpc, unfenced);
     this.snapshots = new ClusterVolumeSnapshots(snapshotRpc, snapshotData, setup.id());
+    this.snapshotCatalog = new SnapshotCatalog(snapshotRpc);
+    this.snapshotHandles = new SnapshotFileHandles(snapshotCatalog, snapshotData);
+    this.snapshotInodes =
+        new SnapshotInodeReader(
+            snapshotRpc,
+            snapshotCatalog,
+            snapshotData,
+            snapshotHandles,
+            () -> openAuthorizationClient);
     this.syncs =
         new FsyncOperations(
             volume, mrc, partitionBroadcaster, calls, flush, metadataWriteBack, fence, refusals);
@@ -238,7 +252,8 @@ final class ClientVolumeComponents {
         backlogStore,
         writeBack,
         recovery,
-        journals);
+        journals,
+        snapshotHandles);
   }
 
   // ---- for components that are created before those that they call

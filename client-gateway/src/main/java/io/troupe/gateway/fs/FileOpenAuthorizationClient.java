@@ -2,6 +2,7 @@ package io.troupe.gateway.fs;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
 
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -47,5 +48,30 @@ record FileOpenAuthorizationClient(
                         AuditEntry.ofUse(
                             MetadataRpcClient.requester(OptionalInt.of(uid)), inode, rights),
                         r));
+  }
+
+  /**
+   * Reports an open for reading in a snapshot.
+   *
+   * @param direct a client that does not wait for metadata write-back
+   */
+  CompletionStage<Result<Done>> openInSnapshot(
+      MetadataRpcClient direct, int snapshot, long inode, int uid) {
+    if (!direct.isWatched(volume)) {
+      return ALLOWED;
+    }
+    FileId file = new FileId(volume, inode);
+    if (cluster.grant().isPresent()) {
+      return direct.whileUnanswered(
+          () ->
+              direct
+                  .mailbox()
+                  .pipeIn(capabilities.openInSnapshot(file, OptionalInt.of(uid), snapshot)));
+    }
+    AuditEntry entry =
+        AuditEntry.ofUse(
+                MetadataRpcClient.requester(OptionalInt.of(uid)), inode, PermissionBits.READ)
+            .noting("snapshot=" + snapshot);
+    return direct.ask(file.partition(), r -> new VolumeCommand.Audit(entry, r));
   }
 }

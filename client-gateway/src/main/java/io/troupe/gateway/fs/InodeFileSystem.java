@@ -72,6 +72,14 @@ public interface InodeFileSystem {
     return true;
   }
 
+  /**
+   * Distinguishes the inodes that have had this number, which must come from a lookup or a listing.
+   * Only the numbers of files in snapshots are reused.
+   */
+  default long generation(long inode) {
+    return 0;
+  }
+
   /** Whether this client's key forbids all changes. */
   default boolean isReadOnly() {
     return false;

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /** Builds the text that {@code troupe info} prints for an inode. */
@@ -31,12 +32,30 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
   CompletionStage<Result<String>> describe(long inode) {
     CompletionStage<Result<AttributesAndLayout>> s =
         mrc.read(PartitionId.ofInode(volume, inode), r -> new VolumeCommand.Describe(inode, r));
-    return then(s, this::text);
+    return then(s, d -> text(d, new StringBuilder(), this::osdLine));
   }
 
-  private CompletionStage<Result<String>> text(AttributesAndLayout d) {
-    Attributes a = d.attributes();
+  /** Omits the objects on each OSD, which OSDs count only for live files. */
+  CompletionStage<Result<String>> describeInSnapshot(AttributesAndLayout d, String snapshot) {
     StringBuilder out = new StringBuilder();
+    line(out, "snapshot", snapshot);
+    return text(
+        d,
+        out,
+        (file, osd) -> CompletableFuture.completedFuture("  %s%n".formatted(location(osd))));
+  }
+
+  static String describeSnapshotsDirectory(long directory) {
+    StringBuilder out = new StringBuilder();
+    line(out, "type", "snapshots of directory inode " + directory);
+    return out.toString();
+  }
+
+  private CompletionStage<Result<String>> text(
+      AttributesAndLayout d,
+      StringBuilder out,
+      BiFunction<FileId, OsdId, CompletionStage<String>> osdLine) {
+    Attributes a = d.attributes();
     line(out, "inode", Long.toString(a.inode()));
     line(out, "type", a.type().name().toLowerCase(java.util.Locale.ROOT).replace('_', ' '));
     line(out, "size", a.sizeBytes() + " bytes");
@@ -61,7 +80,7 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
                   replica.striping().objectSizeBytes(),
                   width == 1 ? "not striped" : "striped over " + width + " " + columns));
       for (OsdId osd : replica.osds()) {
-        parts.add(osdLine(new FileId(volume, a.inode()), osd).toCompletableFuture());
+        parts.add(osdLine.apply(new FileId(volume, a.inode()), osd).toCompletableFuture());
       }
     }
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
@@ -79,11 +98,15 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
         result ->
             "  %s  %s%n"
                 .formatted(
-                    osd.isSet() ? members(osd) : "osd " + osd + "  " + nodeStatus(osd.node()),
+                    location(osd),
                     switch (result) {
                       case Result.Ok<ReplicaObjectSummary>(ReplicaObjectSummary r) -> objects(r);
                       case Result.Failed<ReplicaObjectSummary> f -> f.detail();
                     }));
+  }
+
+  private String location(OsdId osd) {
+    return osd.isSet() ? members(osd) : "osd " + osd + "  " + nodeStatus(osd.node());
   }
 
   /** Lists the members of a replica set. */

@@ -29,6 +29,8 @@ import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.session.SessionLeaseRenewer;
+import io.troupe.gateway.snapshot.SnapshotFileHandles;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.succession.UnsyncedLog;
 import java.time.Duration;
@@ -48,6 +50,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -71,7 +74,8 @@ record MountProcessTakeover(
     Optional<BacklogShelf> backlogStore,
     DataWriteBack writeBack,
     WriteJournalRecovery recovery,
-    Optional<JournalStore> journals)
+    Optional<JournalStore> journals,
+    SnapshotFileHandles snapshotHandles)
     implements Succession {
   private static final int BATCH_SIZE = 256;
   private static final int MAX_ATTEMPTS = 10;
@@ -247,6 +251,31 @@ record MountProcessTakeover(
 
   /** {@link #takeOver} without blocking, so that a single-threaded simulator can run it. */
   CompletionStage<Result<List<Long>>> takeOverAsync(
+      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held, Duration cachesExpireIn) {
+    // No server knows of the handles and locks of files in snapshots.
+    Map<Long, List<Lock>> liveLocks = new LinkedHashMap<>();
+    held.forEach(
+        (inode, ofFile) -> {
+          if (SnapshotInodeNumbers.isLive(inode)) {
+            liveLocks.put(inode, ofFile);
+          } else {
+            locks.inherit(inode, ofFile);
+          }
+        });
+    Map<Boolean, List<Inherited>> byIsLive =
+        handles.stream()
+            .collect(Collectors.partitioningBy(h -> SnapshotInodeNumbers.isLive(h.inode())));
+    mrc.mailbox()
+        .run(
+            () ->
+                byIsLive
+                    .getOrDefault(false, List.of())
+                    .forEach(h -> snapshotHandles.inherit(h.handle(), h.inode())));
+    return takeOverLiveFiles(
+        dead, byIsLive.getOrDefault(true, List.of()), liveLocks, cachesExpireIn);
+  }
+
+  private CompletionStage<Result<List<Long>>> takeOverLiveFiles(
       Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held, Duration cachesExpireIn) {
     long cacheExpiryNanos = timer.awakeNanos() + cachesExpireIn.toNanos();
     return mrc.mailbox()

@@ -26,6 +26,7 @@ import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +54,9 @@ record MrcLockClient(
 
   @Override
   public CompletionStage<Result<Boolean>> claim(long inode, long number) {
+    if (!SnapshotInodeNumbers.isLive(inode)) {
+      return ok(false); // nobody can change the file, so its locks stay within this client
+    }
     var claimed = fence.withLease(inode, () -> opener.claimLocks(inode, number));
     return then(
         claimed, isNew -> isNew ? map(refreshAttributes.apply(inode), a -> true) : ok(false));
@@ -80,7 +84,8 @@ record MrcLockClient(
 
   @Override
   public boolean mayShare(long inode) {
-    return cluster.view().protocol() >= ProtocolVersions.LOCKS;
+    return SnapshotInodeNumbers.isLive(inode)
+        && cluster.view().protocol() >= ProtocolVersions.LOCKS;
   }
 
   @Override

@@ -32,7 +32,6 @@ import io.troupe.gateway.actor.VolumeGatewayActor;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.FlushSafetyRules;
-import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.io.HeldCapabilities;
@@ -43,6 +42,8 @@ import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.snapshot.SnapshotFileHandles;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.succession.Succession;
@@ -71,6 +72,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final GatewayMailbox gateway;
   private final ClientVolumeComponents parts;
   private final OpenVolumeLifecycle lifecycle;
+  private final SnapshotRouter router;
 
   /**
    * Creates a file system without write replay.
@@ -159,6 +161,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.volume = volume;
     this.cluster = parts.cluster;
     this.gateway = parts.gateway;
+    this.router = new SnapshotRouter(new LiveInodeReader(parts), parts.snapshotInodes);
   }
 
   /** Allows a cache to {@linkplain Delegations#takeFor enable delegations}. */
@@ -214,7 +217,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
-    return gateway.call(() -> parts.openAuthorizationClient.open(inode, uid, rights));
+    return router.read(inode, reader -> reader.mayOpen(inode, uid, rights));
+  }
+
+  @Override
+  public long generation(long inode) {
+    return parts.snapshotCatalog.boundNumber(inode);
   }
 
   @Override
@@ -315,49 +323,42 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   private <T> CompletionStage<Result<T>> onHandle(
       long handle, Supplier<CompletionStage<Result<T>>> call) {
-    return gateway.call(() -> parts.refusals.onHandle(handle, call));
+    return SnapshotFileHandles.isSnapshotHandle(handle)
+        ? SnapshotRouter.readOnly()
+        : gateway.call(() -> parts.refusals.onHandle(handle, call));
   }
 
   // ---- reads of the namespace
 
   @Override
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
-    return onInode(parent, () -> parts.attributes.lookup(parent, name));
+    return router.lookup(parent, name);
   }
 
   @Override
   public CompletionStage<Result<Attributes>> getAttributes(long inode) {
-    return onInode(inode, () -> parts.attributes.get(inode));
+    return router.read(inode, reader -> reader.getAttributes(inode));
   }
 
   @Override
   public CompletionStage<Result<DirectoryPage>> readDirectory(
       long inode, long afterCookie, int maxEntries) {
-    return gateway.call(
-        () -> {
-          CompletionStage<Result<DirectoryPage>> page =
-              parts.refusals.onInode(
-                  inode, () -> parts.names.readDirectory(inode, afterCookie, maxEntries));
-          return afterCookie > 0
-              ? page
-              : page.whenComplete((first, failure) -> parts.prefetch.listed(inode));
-        });
+    return router.read(inode, reader -> reader.readDirectory(inode, afterCookie, maxEntries));
   }
 
   @Override
   public CompletionStage<Result<byte[]>> readLink(long inode) {
-    return gateway.call(
-        () -> parts.reads.readInode(inode, r -> new VolumeCommand.ReadLink(inode, r)));
+    return router.read(inode, reader -> reader.readLink(inode));
   }
 
   @Override
   public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
-    return gateway.call(() -> parts.xattrs.get(inode, name));
+    return router.read(inode, reader -> reader.getXattr(inode, name));
   }
 
   @Override
   public CompletionStage<Result<List<Name>>> listXattrs(long inode) {
-    return gateway.call(() -> parts.xattrs.list(inode));
+    return router.read(inode, reader -> reader.listXattrs(inode));
   }
 
   // ---- changes of the namespace
@@ -365,59 +366,87 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> setXattr(
       long inode, Name name, byte[] value, XattrMode mode) {
-    return gateway.call(() -> parts.xattrs.set(inode, name, value, mode));
+    return router.change(
+        inode, () -> gateway.call(() -> parts.xattrs.set(inode, name, value, mode)));
   }
 
   @Override
   public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {
-    return gateway.call(() -> parts.xattrs.remove(inode, name));
+    return router.change(inode, () -> gateway.call(() -> parts.xattrs.remove(inode, name)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeNode(
       long parent, Name name, int mode, int rdev, Caller caller) {
-    return gateway.call(() -> parts.changes.makeNode(parent, name, mode, rdev, caller));
+    return router.add(
+        parent,
+        name,
+        () -> gateway.call(() -> parts.changes.makeNode(parent, name, mode, rdev, caller)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeDirectory(
       long parent, Name name, int mode, Caller caller) {
-    return gateway.call(() -> parts.changes.makeDirectory(parent, name, mode, caller));
+    return router.add(
+        parent,
+        name,
+        () -> gateway.call(() -> parts.changes.makeDirectory(parent, name, mode, caller)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeSymlink(
       long parent, Name name, byte[] target, Caller caller) {
-    return gateway.call(() -> parts.changes.makeSymlink(parent, name, target, caller));
+    return router.add(
+        parent,
+        name,
+        () -> gateway.call(() -> parts.changes.makeSymlink(parent, name, target, caller)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
-    return gateway.call(
-        () -> parts.attributes.overlaid(() -> parts.changes.link(inode, newParent, newName)));
+    return router.link(
+        inode,
+        newParent,
+        newName,
+        () ->
+            gateway.call(
+                () ->
+                    parts.attributes.overlaid(
+                        () -> parts.changes.link(inode, newParent, newName))));
   }
 
   @Override
   public CompletionStage<Result<Done>> unlink(long parent, Name name) {
     // The MRC deletes a closed file faster.
-    return gateway.call(
-        () -> parts.changes.unlink(parent, name, () -> parts.opener.flushCloses(parent)));
+    return router.remove(
+        parent,
+        name,
+        () ->
+            gateway.call(
+                () -> parts.changes.unlink(parent, name, () -> parts.opener.flushCloses(parent))));
   }
 
   @Override
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
-    return gateway.call(() -> parts.changes.removeDirectory(parent, name));
+    return router.remove(
+        parent, name, () -> gateway.call(() -> parts.changes.removeDirectory(parent, name)));
   }
 
   @Override
   public CompletionStage<Result<Done>> rename(
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
-    return gateway.call(() -> parts.names.rename(parent, name, newParent, newName, mode));
+    return router.rename(
+        parent,
+        name,
+        newParent,
+        newName,
+        () -> gateway.call(() -> parts.names.rename(parent, name, newParent, newName, mode)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
-    return gateway.call(() -> parts.attributes.set(inode, change, gateway.memo()));
+    return router.change(
+        inode, () -> gateway.call(() -> parts.attributes.set(inode, change, gateway.memo())));
   }
 
   // ---- replica counts
@@ -447,9 +476,13 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * on a call.
    */
   public CompletionStage<Result<ReplicasStatus>> setReplicas(long inode, int copies) {
-    return gateway.call(
+    return router.change(
+        inode,
         () ->
-            parts.mrc.ask(new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r)));
+            gateway.call(
+                () ->
+                    parts.mrc.ask(
+                        new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r))));
   }
 
   /**
@@ -477,25 +510,33 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<OpenedFile>> create(
       long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate) {
-    return gateway.call(
+    return router.add(
+        parent,
+        name,
         () ->
-            name.equals(Name.NONE) && cluster.view().protocol() < ProtocolVersions.UNNAMED_FILES
-                ? failed(
-                    Errno.EOPNOTSUPP, "unnamed files (O_TMPFILE) require all nodes to be upgraded")
-                : opened(
-                    parts.opener.create(
-                        parent, name, mode, caller, exclusive, truncate, gateway.memo())));
+            gateway.call(
+                () ->
+                    name.equals(Name.NONE)
+                            && cluster.view().protocol() < ProtocolVersions.UNNAMED_FILES
+                        ? failed(
+                            Errno.EOPNOTSUPP,
+                            "unnamed files (O_TMPFILE) require all nodes to be upgraded")
+                        : opened(
+                            parts.opener.create(
+                                parent, name, mode, caller, exclusive, truncate, gateway.memo()))));
   }
 
   @Override
   public CompletionStage<Result<OpenedFile>> open(long inode, boolean truncate) {
-    return onInode(
+    if (!truncate) {
+      return router.read(inode, reader -> reader.open(inode));
+    }
+    return router.change(
         inode,
         () ->
-            opened(
-                truncate
-                    ? parts.fence.guardInode(inode, () -> parts.opener.open(inode, true))
-                    : parts.speculativeFileOpener.open(inode)));
+            onInode(
+                inode,
+                () -> opened(parts.fence.guardInode(inode, () -> parts.opener.open(inode, true)))));
   }
 
   private static CompletionStage<Result<OpenedFile>> opened(
@@ -505,7 +546,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
-    return gateway.call(() -> lifecycle.release(handle));
+    return gateway.call(
+        () ->
+            SnapshotFileHandles.isSnapshotHandle(handle)
+                ? parts.snapshotHandles.release(handle)
+                : lifecycle.release(handle));
   }
 
   @Override
@@ -521,11 +566,14 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
     IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
-    return onInode(
+    return router.change(
         inode,
         () ->
-            parts.fence.guardInode(
-                inode, () -> parts.opener.truncate(inode, sizeBytes, idempotency)));
+            onInode(
+                inode,
+                () ->
+                    parts.fence.guardInode(
+                        inode, () -> parts.opener.truncate(inode, sizeBytes, idempotency))));
   }
 
   // ---- file data
@@ -552,6 +600,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> read(
       long handle, long offset, MemorySegment destination) {
+    if (SnapshotFileHandles.isSnapshotHandle(handle)) {
+      return gateway.call(() -> parts.snapshotHandles.read(handle, offset, destination));
+    }
     Supplier<CompletionStage<Result<Integer>>> fromOsds =
         () -> parts.calls.read(handle, offset, destination);
     return onRevalidated(handle, () -> parts.prefetch.read(handle, offset, destination, fromOsds));
@@ -603,6 +654,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Long>> copy(
       long from, long fromOffset, long to, long toOffset, long length) {
+    if (SnapshotFileHandles.isSnapshotHandle(from) || SnapshotFileHandles.isSnapshotHandle(to)) {
+      return failed(Errno.EOPNOTSUPP);
+    }
     // An OSD's copy has no deadline within the lease, so the caller copies a locked file itself.
     return gateway.call(
         () ->
@@ -613,42 +667,44 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
+    if (SnapshotFileHandles.isSnapshotHandle(handle)) {
+      return gateway.call(() -> parts.snapshotHandles.seek(handle, offset, hole));
+    }
     return onRevalidated(handle, () -> parts.calls.seek(handle, offset, hole));
   }
 
   @Override
   public CompletionStage<Result<Long>> allocatedBytes(Attributes file) {
-    return gateway.call(
-        () -> {
-          FileId id = new FileId(volume, file.inode());
-          OpenInode open = parts.files.ofInode(file.inode());
-          return open != null && open.content().hasBufferedWrites()
-              ? failed(
-                  Errno.EAGAIN,
-                  "the allocated size is unknown until the file's buffered writes reach the OSDs")
-              : parts.space.allocatedBytes(id, file);
-        });
+    return router.read(file.inode(), reader -> reader.allocatedBytes(file));
   }
 
   @Override
   public CompletionStage<Result<Done>> flush(long handle) {
-    return gateway.call(
-        () -> parts.calls.flush(handle).thenApply(r -> parts.refusals.closed(handle, r)));
+    return SnapshotRouter.syncIfLive(
+        handle,
+        () ->
+            gateway.call(
+                () -> parts.calls.flush(handle).thenApply(r -> parts.refusals.closed(handle, r))));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return gateway.call(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.FSYNC));
+    return SnapshotRouter.syncIfLive(
+        handle, () -> gateway.call(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.FSYNC)));
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
-    return gateway.call(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.DATASYNC));
+    return SnapshotRouter.syncIfLive(
+        handle,
+        () -> gateway.call(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.DATASYNC)));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsyncDirectory(long inode) {
-    return gateway.call(() -> parts.syncs.syncDirectory(inode));
+    return SnapshotInodeNumbers.isLive(inode)
+        ? gateway.call(() -> parts.syncs.syncDirectory(inode))
+        : done();
   }
 
   @Override
@@ -675,16 +731,20 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<VolumeStatistics>> statistics(long inode) {
     return gateway.call(
-        () -> parts.volumeUsageCollector.statistics(() -> parts.attributes.get(inode)));
+        () ->
+            parts.volumeUsageCollector.statistics(
+                () -> parts.attributes.get(SnapshotInodeNumbers.inVolume(inode))));
   }
 
   @Override
   public CompletionStage<Result<String>> describe(long inode) {
-    return gateway.call(() -> new InodeInfoFormatter(cluster, parts.mrc, volume).describe(inode));
+    return router.read(inode, reader -> reader.describe(inode));
   }
 
   @Override
   public CompletionStage<Result<CheckedContent>> check(long inode) {
-    return gateway.call(() -> parts.fileScrubClient.check(inode));
+    return SnapshotInodeNumbers.isLive(inode)
+        ? gateway.call(() -> parts.fileScrubClient.check(inode))
+        : failed(Errno.EOPNOTSUPP, "files in snapshots cannot be verified one by one");
   }
 }

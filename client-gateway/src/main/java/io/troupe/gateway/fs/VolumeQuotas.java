@@ -20,6 +20,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -81,6 +82,11 @@ public final class VolumeQuotas {
    */
   public void enclose(long directory) {
     var unused = record();
+    if (!SnapshotInodeNumbers.isLive(directory)) {
+      throw new FsException(
+          Errno.EROFS,
+          "cannot set a quota on, or restrict an access key to, a directory in .snapshots");
+    }
     if (!await(fs.getAttributes(directory)).isDirectory()) {
       throw new FsException(
           Errno.ENOTDIR,

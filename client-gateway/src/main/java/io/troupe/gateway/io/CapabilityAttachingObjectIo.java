@@ -47,7 +47,7 @@ public record CapabilityAttachingObjectIo(
       int right =
           request.kind() == ObjectRequest.Kind.READ ? PermissionBits.READ : PermissionBits.WRITE;
       return io.capabilities
-          .get(request.file(), right, request.viewVersion())
+          .get(request.file(), request.snapshot(), right, request.viewVersion())
           .thenCompose(
               found ->
                   switch (found) {

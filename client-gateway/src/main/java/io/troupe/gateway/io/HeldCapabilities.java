@@ -43,7 +43,7 @@ public final class HeldCapabilities {
   /** Includes the OSD id, because a node stores capabilities separately for each replica set. */
   record Recipient(OsdId osd, Optional<NodeId> node) {}
 
-  private record CacheKey(FileId file, int right) {}
+  private record CacheKey(FileId file, int snapshot, int right) {}
 
   private final ClusterRpcClient cluster;
   private final Timer timer;
@@ -58,14 +58,19 @@ public final class HeldCapabilities {
 
   /** Asks the gate to authorize an open, without retries, and caches the returned capability. */
   public CompletionStage<Result<Done>> open(FileId file, OptionalInt uid, int rights) {
-    return map(ask(file, uid, rights), found -> Done.DONE);
+    return map(ask(file, uid, rights, 0), found -> Done.DONE);
+  }
+
+  /** Like {@link #open}, for reading a file in a snapshot. */
+  public CompletionStage<Result<Done>> openInSnapshot(FileId file, OptionalInt uid, int snapshot) {
+    return map(ask(file, uid, PermissionBits.READ, snapshot), found -> Done.DONE);
   }
 
   private CompletionStage<Result<Optional<CachedCapability>>> ask(
-      FileId file, OptionalInt uid, int rights) {
+      FileId file, OptionalInt uid, int rights, int snapshot) {
     long now = timer.nanos();
     return map(
-        cluster.askGate(file, uid, rights),
+        cluster.askGate(file, uid, rights, snapshot),
         signed ->
             FileCapabilityToken.read(signed)
                 .map(
@@ -98,15 +103,16 @@ public final class HeldCapabilities {
             file ->
                 IntStream.of(PermissionBits.READ, PermissionBits.WRITE)
                     .filter(capability.capability()::allows)
-                    .mapToObj(right -> new CacheKey(file, right)));
+                    .mapToObj(
+                        right -> new CacheKey(file, capability.capability().snapshot(), right)));
   }
 
   /**
    * Returns a capability for that location version or a later one; EAGAIN if the MRC does not
    * reply.
    */
-  CompletionStage<Result<CachedCapability>> get(FileId file, int right, int view) {
-    CacheKey key = new CacheKey(file, right);
+  CompletionStage<Result<CachedCapability>> get(FileId file, int snapshot, int right, int view) {
+    CacheKey key = new CacheKey(file, snapshot, right);
     long now = timer.nanos();
     Optional<CachedCapability> cachedEntry =
         find(key)
@@ -127,7 +133,7 @@ public final class HeldCapabilities {
       return inFlight;
     }
     var unused =
-        ask(key.file(), OptionalInt.empty(), key.right())
+        ask(key.file(), OptionalInt.empty(), key.right(), key.snapshot())
             .exceptionally(e -> Result.failed(Errno.EIO, e.toString()))
             .thenAccept(
                 result -> {

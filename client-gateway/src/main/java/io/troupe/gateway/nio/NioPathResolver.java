@@ -6,12 +6,14 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Resolves a path component by component, following symbolic links as a kernel does. Absolute link
@@ -37,6 +39,10 @@ final class NioPathResolver {
   private final TroupePath path;
   private final Deque<Name> remaining = new ArrayDeque<>();
   private final List<Name> realPath = new ArrayList<>();
+
+  /** The directory that contains each component of the real path. */
+  private final List<Long> parents = new ArrayList<>();
+
   private int links;
 
   private NioPathResolver(InodeFileSystem fs, TroupePath path) {
@@ -68,7 +74,7 @@ final class NioPathResolver {
     long directory = fs.root();
     while (!remaining.isEmpty()) {
       Name name = remaining.pop();
-      Result<Attributes> answer = NioErrorMapper.await(fs.lookup(directory, name));
+      Result<Attributes> answer = NioErrorMapper.await(lookup(directory, name));
       if (remaining.isEmpty()
           && answer instanceof Result.Failed<Attributes> f
           && f.errno() == Errno.ENOENT) {
@@ -80,7 +86,7 @@ final class NioPathResolver {
         directory = followLink(a.inode(), directory);
         continue;
       }
-      step(name);
+      step(directory, name);
       if (remaining.isEmpty()) {
         return new ResolvedPath(directory, name, Optional.of(a), List.copyOf(realPath));
       }
@@ -93,11 +99,20 @@ final class NioPathResolver {
     return new ResolvedPath(directory, DOT, Optional.of(here), List.copyOf(realPath));
   }
 
-  private void step(Name name) {
+  /** A directory in a snapshot has several paths, so its parent is the one on this path. */
+  private CompletionStage<Result<Attributes>> lookup(long directory, Name name) {
+    return name.equals(DOT_DOT) && SnapshotInodeNumbers.isInSnapshot(directory)
+        ? fs.getAttributes(parents.getLast())
+        : fs.lookup(directory, name);
+  }
+
+  private void step(long directory, Name name) {
     if (!name.equals(DOT_DOT)) {
       realPath.add(name);
+      parents.add(directory);
     } else if (!realPath.isEmpty()) {
       realPath.removeLast();
+      parents.removeLast();
     }
   }
 
@@ -114,6 +129,7 @@ final class NioPathResolver {
       return directory;
     }
     realPath.clear();
+    parents.clear();
     return fs.root();
   }
 }

@@ -46,9 +46,19 @@ public sealed interface ClientRequestEnvelope extends KryoSerializable {
    *
    * @param uid the client-side user id; empty for any of the key's users
    * @param rights a mask of {@link PermissionBits}
+   * @param snapshot the snapshot that has the file; 0 for the live file
    */
-  record Use(FileId file, OptionalInt uid, int rights, ActorRef<Result<byte[]>> replyTo)
-      implements ToGate {}
+  record Use(
+      FileId file,
+      OptionalInt uid,
+      int rights,
+      ActorRef<Result<byte[]>> replyTo,
+      @AddedInLaterRelease int snapshot)
+      implements ToGate {
+    public Use(FileId file, OptionalInt uid, int rights, ActorRef<Result<byte[]>> replyTo) {
+      this(file, uid, rights, replyTo, 0);
+    }
+  }
 
   /**
    * The session heartbeat, sent every second with the names of the client's live and ended

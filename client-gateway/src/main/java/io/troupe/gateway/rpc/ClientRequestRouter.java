@@ -196,6 +196,7 @@ public final class ClientRequestRouter {
       return switch (command) {
         case ClientRequestEnvelope.ToVolume(_, VolumeCommand.Read _),
             ClientRequestEnvelope.ToVolume(_, VolumeCommand.Held _),
+            ClientRequestEnvelope.ToVolume(_, VolumeCommand.At _),
             ClientRequestEnvelope.ToVolume(_, VolumeCommand.GetIncarnation _),
             ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetNews _),
             ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetKeepers _),

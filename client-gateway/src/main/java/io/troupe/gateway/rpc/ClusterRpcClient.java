@@ -95,6 +95,12 @@ public interface ClusterRpcClient {
    * io.troupe.gateway.relay.ClientRequestEnvelope.Use}.
    */
   default CompletionStage<Result<byte[]>> askGate(FileId file, OptionalInt uid, int rights) {
+    return askGate(file, uid, rights, 0);
+  }
+
+  /** Requests access to a file in a snapshot, or to the live file if the number is 0. */
+  default CompletionStage<Result<byte[]>> askGate(
+      FileId file, OptionalInt uid, int rights, int snapshot) {
     return unreachable(Errno.EOPNOTSUPP, "a trusted client needs no capability");
   }
 

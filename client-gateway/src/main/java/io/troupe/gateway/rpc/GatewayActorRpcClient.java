@@ -101,8 +101,9 @@ public record GatewayActorRpcClient(ClusterRpcClient delegate, GatewayMailbox ma
   }
 
   @Override
-  public CompletionStage<Result<byte[]>> askGate(FileId file, OptionalInt uid, int rights) {
-    return mailbox.pipeIn(delegate.askGate(file, uid, rights));
+  public CompletionStage<Result<byte[]>> askGate(
+      FileId file, OptionalInt uid, int rights, int snapshot) {
+    return mailbox.pipeIn(delegate.askGate(file, uid, rights, snapshot));
   }
 
   @Override

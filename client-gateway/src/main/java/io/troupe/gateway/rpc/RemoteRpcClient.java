@@ -243,13 +243,14 @@ public final class RemoteRpcClient implements ClusterRpcClient {
   }
 
   @Override
-  public CompletionStage<Result<byte[]>> askGate(FileId file, OptionalInt uid, int rights) {
+  public CompletionStage<Result<byte[]>> askGate(
+      FileId file, OptionalInt uid, int rights, int snapshot) {
     Optional<CompletionStage<Result<byte[]>>> refusal = refusal(file.partition());
     return refusal.isPresent()
         ? refusal.get()
         : askForResult(
             file.partition(),
-            r -> new ClientRequestEnvelope.Use(file, uid, rights, r),
+            r -> new ClientRequestEnvelope.Use(file, uid, rights, r, snapshot),
             attemptTimeout,
             Errno.EAGAIN,
             "volume " + file.partition(),

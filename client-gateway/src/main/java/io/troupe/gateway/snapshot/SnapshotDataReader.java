@@ -11,10 +11,13 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.gateway.data.SparseFileScanner;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.StripedIo;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -24,6 +27,13 @@ import java.util.function.Function;
  */
 public final class SnapshotDataReader {
   private static final long MAX_READ_BYTES = 64L << 20;
+
+  /**
+   * As for live files, stat(2) neither waits long for an OSD nor lists all extents of a huge file.
+   */
+  private static final Duration STAT_TIMEOUT = Duration.ofMillis(500);
+
+  private static final int EXTENT_PAGES_PER_STAT = 4;
 
   private final SnapshotRpcClient rpc;
   private final SnapshotLayoutCache layouts;
@@ -94,6 +104,45 @@ public final class SnapshotDataReader {
         withLayout(
             snapshot, file.inode(), xlocs -> io.readSnapshot(id, xlocs, snapshot, offset, range)),
         done -> length);
+  }
+
+  /** Returns an inode's attributes in the snapshot, and the current location of its data. */
+  public CompletionStage<Result<AttributesAndLayout>> describe(int snapshot, long inode) {
+    return layouts.describe(snapshot, inode);
+  }
+
+  /** Finds the next hole or data at or after an offset; ENXIO if there is none. */
+  CompletionStage<Result<Long>> seek(int snapshot, Attributes file, long offset, boolean hole) {
+    return offset < 0 || offset >= file.sizeBytes()
+        ? AsyncResultCombinators.failed(Errno.ENXIO, "offset is outside the file")
+        : AsyncResultCombinators.then(
+            scanner(snapshot, file),
+            scanner -> hole ? scanner.nextHole(offset) : scanner.nextData(offset));
+  }
+
+  /** Returns the allocated size of a regular file; ETIMEDOUT if that takes too long. */
+  public CompletionStage<Result<Long>> allocatedBytes(int snapshot, Attributes file) {
+    CompletableFuture<Result<Long>> allocated =
+        AsyncResultCombinators.then(
+                scanner(snapshot, file), scanner -> scanner.allocatedBytes(EXTENT_PAGES_PER_STAT))
+            .toCompletableFuture();
+    rpc.retry()
+        .timer()
+        .after(
+            STAT_TIMEOUT,
+            () -> allocated.complete(Result.failed(Errno.ETIMEDOUT, "an OSD did not reply")));
+    return allocated;
+  }
+
+  private CompletionStage<Result<SparseFileScanner>> scanner(int snapshot, Attributes file) {
+    return AsyncResultCombinators.map(
+        layouts.get(snapshot, file.inode()),
+        xlocs ->
+            new SparseFileScanner(
+                xlocs.first(),
+                file.sizeBytes(),
+                (osd, from) ->
+                    extents(snapshot, 0, file.inode(), xlocs.first().osds().indexOf(osd), from)));
   }
 
   /** Lists extents of one column of the stripe; see {@link ReplicaCommand.FindSnapshotExtents}. */

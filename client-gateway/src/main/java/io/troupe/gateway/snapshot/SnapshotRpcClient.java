@@ -48,7 +48,7 @@ public record SnapshotRpcClient(
   }
 
   /** Sends a read to the partition of the inode, to be answered from the snapshot. */
-  <T> CompletionStage<Result<T>> readAt(
+  public <T> CompletionStage<Result<T>> readAt(
       int snapshot, long inode, Function<ActorRef<Result<T>>, VolumeCommand.Read> read) {
     return ifSupported(
         () ->

@@ -6,6 +6,7 @@ import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.delegation.Delegations;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -74,6 +75,9 @@ public final class KernelAttributeCacheTracker {
     if (!delegations.areTaken()) {
       return maxTimeout;
     }
+    if (!SnapshotInodeNumbers.isLive(a.inode())) {
+      return KernelCacheCoordinator.snapshotTimeout(a.inode(), maxTimeout);
+    }
     long nanos = Math.min(maxTimeout.toNanos(), delegations.validNanos(a));
     if (isFirstAfterRecall(a.inode()) || nanos == 0 || drops.isDropping(a.inode())) {
       return KernelCacheTimeout.NONE;
@@ -106,7 +110,9 @@ public final class KernelAttributeCacheTracker {
    * Must be called before fetching an ACL, which the kernel caches beyond the attribute timeout.
    */
   public synchronized void markAclCached(long inode) {
-    cached.computeIfAbsent(inode, i -> new CacheEntry(System.nanoTime())).hasAcl = true;
+    if (SnapshotInodeNumbers.isLive(inode)) {
+      cached.computeIfAbsent(inode, i -> new CacheEntry(System.nanoTime())).hasAcl = true;
+    }
   }
 
   /** Whether the kernel may have unexpired attributes of the inode. */

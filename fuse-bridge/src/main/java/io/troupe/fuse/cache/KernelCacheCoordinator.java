@@ -7,6 +7,7 @@ import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,9 @@ public final class KernelCacheCoordinator implements OuterCache {
    * to 10 ms.
    */
   static final long SLACK_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** How long a program that is already inside a snapshot may still see it after its removal. */
+  private static final long SNAPSHOT_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Delegations delegations;
   private final KernelAttributeCacheTracker attributes;
@@ -118,6 +122,17 @@ public final class KernelCacheCoordinator implements OuterCache {
     pages.inodes(isInPartition).forEach(pages::recalled);
     dropped.add(names.recalled(names.subjects(isInPartition), false));
     return CompletableFuture.allOf(dropped.toArray(CompletableFuture<?>[]::new));
+  }
+
+  /**
+   * Returns a coherent mount's cache timeout for the attributes and entries of an inode that is not
+   * live. No delegation covers such an inode. A snapshot never changes, but {@code .snapshots}
+   * does.
+   */
+  static KernelCacheTimeout snapshotTimeout(long inode, KernelCacheTimeout maxTimeout) {
+    return SnapshotInodeNumbers.isInSnapshot(inode)
+        ? KernelCacheTimeout.ofNanos(Math.min(maxTimeout.toNanos(), SNAPSHOT_NANOS))
+        : KernelCacheTimeout.NONE;
   }
 
   /** Returns the given future, and completes it at the deadline if it is still pending. */

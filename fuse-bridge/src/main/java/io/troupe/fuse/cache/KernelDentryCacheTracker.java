@@ -6,6 +6,7 @@ import io.troupe.fuse.protocol.FuseInvalidateEntryNotification;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.gateway.delegation.Delegations;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -76,6 +77,13 @@ public final class KernelDentryCacheTracker {
     if (!delegations.areTaken()) {
       return maxTimeout;
     }
+    if (!SnapshotInodeNumbers.isLive(directory)) {
+      return KernelCacheCoordinator.snapshotTimeout(directory, maxTimeout);
+    }
+    if (!SnapshotInodeNumbers.isLive(inode)) {
+      return KernelCacheTimeout.NONE;
+    }
+
     // Kernels without EXPIRE_ONLY are older than the fault that the probe looks for.
     if (!probe.hasPassed() && expiresNames.getAsBoolean()) {
       if (inode == 0) {

@@ -4,6 +4,7 @@ import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.delegation.Delegations;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -68,7 +69,10 @@ public final class KernelPageCacheTracker {
    */
   public boolean opened(Attributes a, boolean isUnchanged) {
     opened(a.inode(), isUnchanged);
-    return isUnchanged && (!delegations.areTaken() || delegations.validNanos(a) > 0);
+    return isUnchanged
+        && (!delegations.areTaken()
+            || SnapshotInodeNumbers.isInSnapshot(a.inode())
+            || delegations.validNanos(a) > 0);
   }
 
   /** Counts a handle that the kernel has, or gets. Waits for a {@link #fill} of the file. */

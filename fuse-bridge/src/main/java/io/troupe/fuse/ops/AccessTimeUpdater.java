@@ -5,6 +5,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -71,7 +72,7 @@ final class AccessTimeUpdater {
    */
   boolean onRead(Attributes a) {
     FileTime now = FileTime.of(clock.instant());
-    if (!enabled || !isDue(withPendingAtime(a), now)) {
+    if (!enabled || !SnapshotInodeNumbers.isLive(a.inode()) || !isDue(withPendingAtime(a), now)) {
       return false;
     }
     boolean first;

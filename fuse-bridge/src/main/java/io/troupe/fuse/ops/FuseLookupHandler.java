@@ -7,6 +7,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.FuseEntryReply;
 import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.transport.FuseRequest;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -52,7 +53,8 @@ final class FuseLookupHandler implements FuseOpcodeHandler {
           session.kernel().isCoherent()
               ? session.kernel().names().grant(r.nodeId(), name, 0)
               : session.cachePolicy().absentEntries();
-      if (valid.isNone()) {
+      // A new snapshot must be visible at once.
+      if (valid.isNone() || SnapshotInodeNumbers.isSnapshotsDirectory(r.nodeId())) {
         r.fail(Errno.ENOENT);
         return;
       }

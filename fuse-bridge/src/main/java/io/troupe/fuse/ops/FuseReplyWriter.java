@@ -61,6 +61,7 @@ final class FuseReplyWriter {
             ? validity(session, r, found, true)
             : KernelCacheTimeout.NONE);
     FuseEntryReply.renumber(r.memory(), at, session.notifier().roots());
+    FuseEntryReply.setGeneration(r.memory(), at, session.fs().generation(a.inode()));
   }
 
   /**

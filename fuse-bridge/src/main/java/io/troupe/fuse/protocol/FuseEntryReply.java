@@ -11,7 +11,7 @@ import java.lang.foreign.MemorySegment;
  *   | nodeid | generation | entry valid | attr valid | entry valid ns | attr valid ns | attr |
  * </pre>
  *
- * The generation is always 0, because inode numbers are never reused.
+ * The generation is 0 for live inodes, whose numbers are never reused.
  */
 public final class FuseEntryReply {
   public static final int BYTES = 40 + FuseAttr.BYTES;
@@ -39,6 +39,14 @@ public final class FuseEntryReply {
   /** Replaces the inode number in an encoded entry with the kernel's node id. */
   public static void renumber(MemorySegment s, long at, RootInodeMapping rootInodeMapping) {
     StructFieldAccess.u64(s, at, rootInodeMapping.nodeOf(nodeId(s, at)));
+  }
+
+  /**
+   * Sets the generation of an encoded entry. The kernel discards an inode whose generation has
+   * changed.
+   */
+  public static void setGeneration(MemorySegment s, long at, long generation) {
+    StructFieldAccess.u64(s, at + 8, generation);
   }
 
   /** Encodes a negative entry, which the kernel caches for the given time. */

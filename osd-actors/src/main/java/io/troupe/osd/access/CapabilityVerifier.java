@@ -43,7 +43,7 @@ public final class CapabilityVerifier {
     CompletionStage<Result<byte[]>> of(NodeId signer, long number);
   }
 
-  private record CacheKey(String bearer, FileId file, int set, int right) {}
+  private record CacheKey(String bearer, FileId file, int snapshot, int set, int right) {}
 
   private record CachedCapability(int view, Instant until) {}
 
@@ -118,6 +118,7 @@ public final class CapabilityVerifier {
             new CacheKey(
                 untrustedClient.id(),
                 request.file(),
+                request.snapshot(),
                 request.set(),
                 reads ? PermissionBits.READ : PermissionBits.WRITE));
     if (found.isEmpty() || clock.instant().isAfter(found.get().until())) {
@@ -195,7 +196,7 @@ public final class CapabilityVerifier {
     Instant now = clock.instant();
     for (FileId file : c.covered()) {
       for (int right : new int[] {PermissionBits.READ, PermissionBits.WRITE}) {
-        CacheKey cacheKey = new CacheKey(untrustedClient.id(), file, set, right);
+        CacheKey cacheKey = new CacheKey(untrustedClient.id(), file, c.snapshot(), set, right);
         if (c.allows(right)
             && find(cacheKey)
                 .filter(s -> s.until().isAfter(c.expiresAt()) && s.view() >= c.view())

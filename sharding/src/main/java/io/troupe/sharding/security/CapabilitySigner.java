@@ -89,6 +89,16 @@ public final class CapabilitySigner {
       FileId file,
       int rights,
       List<ReplicaLocationList> locations) {
+    return sign(certificateSubject, file, rights, locations, 0);
+  }
+
+  /** Signs a capability for one snapshot, or for live data if the number is 0. */
+  public byte[] sign(
+      CertificateSubject certificateSubject,
+      FileId file,
+      int rights,
+      List<ReplicaLocationList> locations,
+      int snapshot) {
     CapabilitySigningKeys.Secret secret = keys.current();
     List<OsdId> osds =
         locations.stream()
@@ -105,7 +115,8 @@ public final class CapabilitySigner {
             locations.getFirst().version(),
             Instant.now().plus(FileCapabilityToken.VALIDITY),
             osds,
-            locations.size())
+            locations.size(),
+            snapshot)
         .signed(secret.bytes());
   }
 

@@ -1,0 +1,136 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Name;
+import io.troupe.gateway.actor.GatewayMailbox;
+import io.troupe.gateway.snapshot.SnapshotFileHandles;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
+import io.troupe.gateway.snapshot.SnapshotRpcClient;
+import io.troupe.gateway.succession.IdempotencyRecord;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Adds {@code .snapshots} to each directory of a {@link VolumeFileSystem}. It passes each read to
+ * the {@link InodeReader} of the inode, and refuses all changes of snapshots. Thread-safe.
+ */
+final class SnapshotRouter {
+  private final GatewayMailbox gateway;
+  private final SnapshotRpcClient rpc;
+  private final InodeReader live;
+  private final InodeReader directories;
+  private final InodeReader past;
+
+  SnapshotRouter(InodeReader live, SnapshotInodeReader past) {
+    this.rpc = past.rpc();
+    this.gateway = rpc.mrc().mailbox();
+    this.live = live;
+    this.directories = new SnapshotsDirectoryReader(live, past, past.catalog());
+    this.past = past;
+  }
+
+  static <T> CompletionStage<Result<T>> readOnly() {
+    return AsyncResultCombinators.failed(Errno.EROFS, "snapshots are read-only");
+  }
+
+  /** Runs a read in the gateway actor. */
+  <T> CompletionStage<Result<T>> read(
+      long inode, Function<InodeReader, CompletionStage<Result<T>>> read) {
+    InodeReader reader =
+        SnapshotInodeNumbers.isLive(inode)
+            ? live
+            : SnapshotInodeNumbers.isInSnapshot(inode) ? past : directories;
+    return gateway.call(() -> read.apply(reader));
+  }
+
+  /**
+   * A stored entry named {@code .snapshots}, which an earlier release has created, hides the
+   * snapshots.
+   */
+  CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
+    return read(
+        parent,
+        reader ->
+            isReserved(parent, name)
+                ? AsyncResultCombinators.recover(
+                    reader.lookup(parent, name),
+                    Errno.ENOENT,
+                    missing ->
+                        directories.getAttributes(
+                            SnapshotInodeNumbers.snapshotsDirectoryOf(parent)))
+                : reader.lookup(parent, name));
+  }
+
+  private boolean isReserved(long parent, Name name) {
+    return name.equals(SnapshotInodeNumbers.DIRECTORY_NAME)
+        && SnapshotInodeNumbers.isLive(parent)
+        && rpc.isSupported();
+  }
+
+  /** Starts a change of an inode if the inode is live. */
+  <T> CompletionStage<Result<T>> change(long inode, Supplier<CompletionStage<Result<T>>> change) {
+    return SnapshotInodeNumbers.isLive(inode) ? change.get() : readOnly();
+  }
+
+  /** Starts a change that creates or replaces an entry. */
+  <T> CompletionStage<Result<T>> add(
+      long parent, Name name, Supplier<CompletionStage<Result<T>>> change) {
+    return changeEntry(parent, name, Errno.EEXIST, change);
+  }
+
+  /** Starts a change that removes or moves an entry. */
+  <T> CompletionStage<Result<T>> remove(
+      long parent, Name name, Supplier<CompletionStage<Result<T>>> change) {
+    return changeEntry(parent, name, Errno.EROFS, change);
+  }
+
+  /** Starts a hard link. After EXDEV, programs copy a snapshot's file instead. */
+  <T> CompletionStage<Result<T>> link(
+      long inode, long parent, Name name, Supplier<CompletionStage<Result<T>>> link) {
+    return add(
+        parent,
+        name,
+        () ->
+            SnapshotInodeNumbers.isLive(inode)
+                ? link.get()
+                : AsyncResultCombinators.failed(
+                    Errno.EXDEV, "a file in a snapshot cannot be linked; copy it instead"));
+  }
+
+  <T> CompletionStage<Result<T>> rename(
+      long parent,
+      Name name,
+      long newParent,
+      Name newName,
+      Supplier<CompletionStage<Result<T>>> rename) {
+    return remove(parent, name, () -> add(newParent, newName, rename));
+  }
+
+  /** Starts a flush or sync, unless the file is in a snapshot. */
+  static CompletionStage<Result<Done>> syncIfLive(
+      long handle, Supplier<CompletionStage<Result<Done>>> sync) {
+    return SnapshotFileHandles.isSnapshotHandle(handle)
+        ? AsyncResultCombinators.done()
+        : sync.get();
+  }
+
+  private <T> CompletionStage<Result<T>> changeEntry(
+      long parent, Name name, Errno ifReserved, Supplier<CompletionStage<Result<T>>> change) {
+    if (!isReserved(parent, name)) {
+      return change(parent, change);
+    }
+    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
+    return AsyncResultCombinators.then(
+        lookup(parent, name),
+        found ->
+            SnapshotInodeNumbers.isLive(found.inode())
+                ? idempotency.during(change)
+                : AsyncResultCombinators.failed(
+                    ifReserved, "the name .snapshots is reserved for the directory's snapshots"));
+  }
+}
