@@ -12,6 +12,7 @@ import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.io.IOException;
 import java.nio.file.AccessMode;
 import java.nio.file.NoSuchFileException;
@@ -78,6 +79,9 @@ final class NioPathOperations {
     boolean executes = modes.contains(AccessMode.EXECUTE);
     if (executes && !a.isDirectory() && (a.mode() & 0111) == 0) {
       throw NioErrorMapper.of(Errno.EACCES, "", path);
+    }
+    if (modes.contains(AccessMode.WRITE) && !SnapshotInodeNumbers.isLive(a.inode())) {
+      throw NioErrorMapper.of(Errno.EROFS, "", path);
     }
     if (!fs.isRestricted()) {
       return; // asking would only add an open to the audit log

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class CapabilityVerifierTest {
@@ -202,5 +203,40 @@ final class CapabilityVerifierTest {
         .isFalse();
     assertThat(admits(full, request(ObjectRequest.Kind.WRITE, ReadRedirect.segment(1, 1), 0)))
         .isFalse();
+  }
+
+  @Test
+  void aLiveCapabilityReadsNoSnapshot() {
+    ObjectRequest read = request(ObjectRequest.Kind.READ, FILE, 1).inSnapshot(4);
+
+    assertThat(presents(signedAt(now))).isTrue();
+
+    assertThat(admits(LIMITED, read)).isFalse();
+    assertThat(capabilityVerifier.permits(Optional.of(LIMITED), read)).isFalse();
+  }
+
+  @Test
+  void aSnapshotCapabilityReadsOnlyItsSnapshot() {
+    FileCapabilityToken token =
+        new FileCapabilityToken(
+            MRC,
+            1,
+            LIMITED.uuid(),
+            FILE,
+            PermissionBits.READ,
+            1,
+            now.plus(FileCapabilityToken.VALIDITY),
+            List.of(OSD),
+            1,
+            4);
+    ObjectRequest live = request(ObjectRequest.Kind.READ, FILE, 1);
+
+    assertThat(presents(token.signed(SECRET))).isTrue();
+
+    assertThat(FileCapabilityToken.read(token.signed(SECRET))).contains(token);
+    assertThat(
+            Stream.of(live.inSnapshot(4), live.inSnapshot(5), live)
+                .map(read -> admits(LIMITED, read)))
+        .containsExactly(true, false, false);
   }
 }

@@ -1,0 +1,80 @@
+package io.troupe.gateway.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.volume.SnapshotInodeChange;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class ClusterVolumeSnapshotsTest {
+  private static final long IN_SECOND_PARTITION = (1L << PartitionId.INODE_BITS) + 1;
+  private static final List<OsdId> OSDS = FakeSnapshotCluster.OSDS;
+
+  private final FakeSnapshotCluster cluster = new FakeSnapshotCluster();
+  private final SnapshotReader reader = cluster.snapshots.reader(FakeSnapshotCluster.info(2));
+
+  @Test
+  void repeatsEachCreateWithItsOwnToken() {
+    cluster.await(cluster.snapshots.create("a", SnapshotInfo.Origin.MANUAL)).orThrow();
+    cluster.await(cluster.snapshots.create("b", SnapshotInfo.Origin.MANUAL)).orThrow();
+
+    assertThat(cluster.createTokens.subList(0, 3)).containsOnly(cluster.createTokens.getFirst());
+    assertThat(cluster.createTokens.subList(3, 6)).doesNotContain(cluster.createTokens.getFirst());
+  }
+
+  @Test
+  void asksForAnUpgradeOfAnOlderCluster() {
+    cluster.protocol = ProtocolVersions.SNAPSHOTS - 1;
+
+    assertThatThrownBy(() -> cluster.await(cluster.snapshots.list()).orThrow())
+        .hasMessageContaining("upgrade all nodes");
+  }
+
+  @Test
+  void changesIncludeWritesThatOnlyTheStoresKnow() {
+    cluster.changedAtMrc = List.of(3L, 5L, 8L, IN_SECOND_PARTITION);
+    cluster.changedAtOsd.putAll(
+        Map.of(OSDS.get(0), List.of(9L, 2L, 5L), OSDS.get(1), List.of(6L, 9L)));
+    cluster.refusals.put(OSDS.get(2), Errno.ETIMEDOUT);
+
+    assertThat(reader.inodes(1, 4))
+        .toIterable()
+        .extracting(SnapshotInodeChange::inode)
+        .containsExactly(5L, 6L, 8L, 9L, IN_SECOND_PARTITION);
+    assertThat(reader.inodes(0, 0))
+        .toIterable()
+        .extracting(SnapshotInodeChange::inode)
+        .isEqualTo(cluster.changedAtMrc);
+  }
+
+  @Test
+  void fetchesOmittedXattrs() {
+    assertThat(reader.inode(9).orElseThrow().xattrs())
+        .extracting(x -> Name.of(x.value()).toString())
+        .containsExactly("user.a", "user.b");
+  }
+
+  @Test
+  void listsEachObjectOfAllColumnsOnceAndWithinTheSize() {
+    cluster.changedAtOsd.putAll(
+        Map.of(OSDS.get(0), List.of(0L, 4L, 6L), OSDS.get(1), List.of(3L, 5L)));
+
+    assertThat(reader.objects(cluster.inode(9), 0)).toIterable().containsExactly(0L, 3L, 4L);
+  }
+
+  @Test
+  void addsUpExclusiveBytesOverPagesAndStores() {
+    cluster.changedAtOsd.putAll(Map.of(OSDS.get(0), List.of(1L, 20L), OSDS.get(2), List.of(300L)));
+
+    assertThat(cluster.await(cluster.snapshots.exclusiveBytes()).orThrow())
+        .isEqualTo(Map.of(1, 321L, 2, 0L));
+  }
+}
