@@ -11,6 +11,7 @@ import io.troupe.bench.metadatareplication.MetadataReplicationBench;
 import io.troupe.bench.mount.FileCountScalingBench;
 import io.troupe.bench.mount.MountBench;
 import io.troupe.bench.objects.ObjectStoreBench;
+import io.troupe.bench.snapshots.SnapshotBench;
 import io.troupe.bench.stream.ObjectStreamBench;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -35,6 +36,7 @@ import picocli.CommandLine.Command;
       MountBench.class,
       FileCountScalingBench.class,
       DataReplicationBench.class,
+      SnapshotBench.class,
       FaultInjectionBench.class
     })
 public final class BenchMain implements Runnable {

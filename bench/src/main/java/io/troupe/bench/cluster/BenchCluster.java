@@ -5,6 +5,7 @@ import io.troupe.actors.time.Deadline;
 import io.troupe.bench.report.DataMismatchException;
 import io.troupe.node.keys.CertificateAuthority;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,7 +84,7 @@ public final class BenchCluster implements AutoCloseable {
    * Starts the nodes.
    *
    * @param isSecured whether the cluster uses keys and TLS
-   * @param root an empty directory for data, logs and mounts
+   * @param root the directory for data, logs and mounts; empty, or left by an earlier cluster
    * @throws IllegalStateException if this machine lacks a prerequisite, or a process does not start
    */
   public static BenchCluster start(Layout layout, boolean isSecured, Path root)
@@ -132,8 +133,10 @@ public final class BenchCluster implements AutoCloseable {
   private static void bootstrapAuthority(BenchNodeProcess first)
       throws IOException, InterruptedException {
     Path data = Files.createDirectories(first.data());
-    new TlsKeyFile(data.resolve("authority.pem"))
-        .write(CertificateAuthority.generate(Instant.now()).tlsCredentials());
+    if (!Files.exists(data.resolve("authority.pem"))) {
+      new TlsKeyFile(data.resolve("authority.pem"))
+          .write(CertificateAuthority.generate(Instant.now()).tlsCredentials());
+    }
     first.launch();
     first.await(Pattern.compile("event=office-open"));
   }
@@ -180,9 +183,68 @@ public final class BenchCluster implements AutoCloseable {
       String name, VirtualNetwork.Host host, boolean isShortLived, List<String> subcommand) {
     List<String> arguments = JvmCommandLine.build(subcommand.getFirst(), isShortLived);
     arguments.addAll(subcommand);
-    arguments.addAll(List.of("--node", String.join(",", seeds), security()));
-    arguments.add("-Dtroupe.gateway.client-host=" + host.address());
+    arguments.addAll(clientOptions(host));
     return new BenchNodeProcess(shell, name, host, 0, root, arguments);
+  }
+
+  private List<String> clientOptions(VirtualNetwork.Host host) {
+    return List.of(
+        "--node",
+        String.join(",", seeds),
+        security(),
+        "-Dtroupe.gateway.client-host=" + host.address());
+  }
+
+  /**
+   * Returns the command line of a subcommand. Unlike {@link #run}, running it does not delay other
+   * commands.
+   */
+  public List<String> commandLine(String... subcommand) {
+    List<String> words = JvmCommandLine.build(subcommand[0], layout == Layout.FOR_FAULTS);
+    words.addAll(List.of(subcommand));
+    return asClient(words);
+  }
+
+  /** Returns the command line of a program that accepts the connection options of subcommands. */
+  public List<String> commandLine(Class<?> mainClass) {
+    return asClient(JvmCommandLine.build(mainClass));
+  }
+
+  private List<String> asClient(List<String> words) {
+    return onFirstHost(
+        Stream.concat(words.stream(), clientOptions(metadata.getFirst().host()).stream()).toList());
+  }
+
+  /**
+   * Wraps a command to run on the host of the first node. It ends with the cluster at the latest.
+   */
+  public List<String> onFirstHost(List<String> command) {
+    return metadata.getFirst().host().wrapCommand(command);
+  }
+
+  /** A mount that is not among {@link #mounts}, and that no fault affects. */
+  public record TemporaryMount(Path path, BenchNodeProcess process) implements AutoCloseable {
+    @Override
+    public void close() throws InterruptedIOException {
+      try {
+        process.terminate();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("unmounting " + path);
+      }
+    }
+  }
+
+  /** Mounts a volume with {@code troupe mount} until the result is closed. */
+  public TemporaryMount mountTemporarily(String volume) throws IOException, InterruptedException {
+    Path mount = Files.createDirectories(root.resolve("mount-" + volume));
+    List<String> subcommand =
+        List.of("mount", volume, mount.toString(), "-Dtroupe.fuse.spare-process=false");
+    BenchNodeProcess process =
+        client(
+            "mount-" + volume, metadata.getFirst().host(), layout == Layout.FOR_FAULTS, subcommand);
+    start(List.of(process));
+    return new TemporaryMount(mount, process);
   }
 
   /** Mounts a volume through a new gateway node, and returns the mount point. */

@@ -70,6 +70,16 @@ final class JvmCommandLine {
     return words;
   }
 
+  /** The command line of another program on the benchmark's class path. */
+  static List<String> build(Class<?> mainClass) {
+    List<String> words =
+        new ArrayList<>(
+            List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
+    words.addAll(JVM);
+    words.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass.getName()));
+    return words;
+  }
+
   /** Returns the node's jar with dependencies; empty when running from class directories. */
   private static Optional<Path> fatJar(String classPath) {
     return Arrays.stream(classPath.split(File.pathSeparator, -1))

@@ -106,6 +106,9 @@ public final class FaultInjectionBench implements Callable<Integer> {
   @Option(names = "--closed", description = "secure the cluster with keys and TLS")
   private boolean closed;
 
+  @Option(names = "--no-snapshots", description = "take no snapshots and make no backups")
+  private boolean skipsSnapshots;
+
   @Override
   public Integer call() throws Exception {
     long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
@@ -138,7 +141,10 @@ public final class FaultInjectionBench implements Callable<Integer> {
       }
       cluster.mountByNode(VOLUME);
       cluster.mountByClient(VOLUME);
-      passed = run(cluster, faultRoundResults, end);
+      try (SnapshotBackupChecker checker = new SnapshotBackupChecker(cluster, VOLUME, place)) {
+        passed =
+            run(cluster, Optional.of(checker).filter(_ -> !skipsSnapshots), faultRoundResults, end);
+      }
     } catch (DataMismatchException | IOException | IllegalStateException e) {
       System.out.println("WRONG: " + e.getMessage());
     }
@@ -173,7 +179,11 @@ public final class FaultInjectionBench implements Callable<Integer> {
   }
 
   /** Runs all rounds; returns false if a call has failed. */
-  private boolean run(BenchCluster cluster, FaultRoundResults faultRoundResults, long end)
+  private boolean run(
+      BenchCluster cluster,
+      Optional<SnapshotBackupChecker> snapshots,
+      FaultRoundResults faultRoundResults,
+      long end)
       throws Exception {
     Random random = new Random(seed);
     List<SelfVerifyingMountWorkload> workloads = new ArrayList<>();
@@ -210,9 +220,13 @@ public final class FaultInjectionBench implements Callable<Integer> {
     FaultRandomizer faultRandomizer = new FaultRandomizer(random, away);
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
       TimeUnit.SECONDS.sleep(between);
+
       ClusterFaultKind fault = faultRandomizer.pick(kinds);
       if (fault.endsMounts()) { // afterwards, a loss of unsynced data could not be attributed
-        verify(cluster, workloads);
+        verify(cluster, workloads, Optional.empty());
+      }
+      if (snapshots.isPresent()) {
+        snapshots.get().beforeFault(round);
       }
       workloads.forEach(SelfVerifyingMountWorkload::takeLongestPauseSeconds);
       workloads.forEach(a -> a.expectMountFailure(fault.endsMounts()));
@@ -226,12 +240,18 @@ public final class FaultInjectionBench implements Callable<Integer> {
             workloads.stream().filter(a -> a.measuresPauses() || fault.endsMounts()).toList());
       }
       reportRound(round, begun, fault, workloads, faultRoundResults);
+      if (snapshots.isPresent()) {
+        snapshots.get().afterFault(round);
+      }
       if (round % Math.max(1, compareEvery) == 0 && round < rounds) {
-        verify(cluster, workloads);
+        verify(cluster, workloads, snapshots);
       }
     }
     workloads.forEach(SelfVerifyingMountWorkload::stop);
-    verify(cluster, workloads);
+    verify(cluster, workloads, snapshots);
+    if (snapshots.isPresent()) {
+      System.out.println("snapshots: " + snapshots.get().finish());
+    }
     filling.ifPresent(work -> System.out.println("quota: " + work.summary()));
     System.out.println("copies: " + cluster.scrubUntilConsistent(VOLUME));
     workloads.forEach(
@@ -285,7 +305,10 @@ public final class FaultInjectionBench implements Callable<Integer> {
    * Verifies each workload through each mount. All workloads pause, since on a small machine they
    * would take most of the CPU.
    */
-  private static void verify(BenchCluster cluster, List<SelfVerifyingMountWorkload> workloads)
+  private static void verify(
+      BenchCluster cluster,
+      List<SelfVerifyingMountWorkload> workloads,
+      Optional<SnapshotBackupChecker> snapshots)
       throws Exception {
     List<SelfVerifyingMountWorkload> paused = new ArrayList<>();
     try {
@@ -297,6 +320,9 @@ public final class FaultInjectionBench implements Callable<Integer> {
         for (Path mount : a.mountsToVerify(cluster.mounts())) {
           a.verify(mount);
         }
+      }
+      if (snapshots.isPresent()) {
+        snapshots.get().verify();
       }
     } finally {
       paused.forEach(SelfVerifyingMountWorkload::resume);

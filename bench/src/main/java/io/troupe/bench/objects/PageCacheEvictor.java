@@ -17,7 +17,7 @@ import java.nio.file.Path;
  *
  * @see <a href="https://man7.org/linux/man-pages/man2/posix_fadvise.2.html">posix_fadvise(2)</a>
  */
-final class PageCacheEvictor {
+public final class PageCacheEvictor {
   private static final int O_RDONLY = 0;
   private static final int POSIX_FADV_DONTNEED = 4;
 
@@ -41,7 +41,7 @@ final class PageCacheEvictor {
     return LINKER.downcallHandle(LINKER.defaultLookup().find(name).orElseThrow(), d, options);
   }
 
-  static void drop(Path file) throws IOException {
+  public static void drop(Path file) throws IOException {
     int outcome;
     try (Arena arena = Arena.ofConfined()) {
       int fd = (int) OPEN.invokeExact(arena.allocateFrom(file.toString()), O_RDONLY);
