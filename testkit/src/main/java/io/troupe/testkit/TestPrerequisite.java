@@ -8,8 +8,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -30,6 +32,7 @@ public enum TestPrerequisite {
   GIT("git", () -> isInstalled("git")),
   IPROUTE("iproute2", () -> isInstalled("ip")),
   NFTABLES("nftables", () -> isInstalled("nft")),
+  POSTGRESQL("postgresql", () -> postgreSqlPrograms().isPresent()),
   PYTHON("python3", () -> isInstalled("python3")),
   SLAPD(
       "slapd", () -> Files.exists(Path.of("/etc/ldap/schema/nis.schema")) && isInstalled("slapd")),
@@ -67,6 +70,18 @@ public enum TestPrerequisite {
       steps.add("apt-get install " + packages);
     }
     return String.join("; ", steps);
+  }
+
+  /**
+   * Returns the directory of PostgreSQL's server programs, which Debian keeps out of the search
+   * path.
+   */
+  public static Optional<Path> postgreSqlPrograms() {
+    return Stream.ofNullable(new File("/usr/lib/postgresql").listFiles())
+        .flatMap(Arrays::stream)
+        .map(version -> version.toPath().resolve("bin"))
+        .filter(bin -> Files.isExecutable(bin.resolve("initdb")))
+        .max(Comparator.naturalOrder());
   }
 
   private static boolean isInstalled(String program) {

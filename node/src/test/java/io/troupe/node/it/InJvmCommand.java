@@ -41,6 +41,7 @@ final class InJvmCommand extends Process {
           "quota",
           "replicas",
           "rmvol",
+          "snapshot",
           "status");
 
   /** The command on whose behalf a thread runs. */
