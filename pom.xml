@@ -31,6 +31,7 @@
     <module>client-gateway</module>
     <module>simulation</module>
     <module>fuse-bridge</module>
+    <module>backup</module>
     <module>node</module>
     <module>system-tests</module>
     <module>bench</module>
@@ -61,6 +62,7 @@
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <mvstore.version>2.4.240</mvstore.version>
     <aircompressor.version>3.7</aircompressor.version>
+    <awssdk.version>2.59.7</awssdk.version>
 
     <junit.version>5.14.1</junit.version>
     <assertj.version>3.27.6</assertj.version>
@@ -118,6 +120,30 @@
         <groupId>io.airlift</groupId>
         <artifactId>aircompressor-v3</artifactId>
         <version>${aircompressor.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${awssdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>url-connection-client</artifactId>
+        <version>${awssdk.version}</version>
       </dependency>
       <dependency>
         <groupId>org.agrona</groupId>
@@ -335,6 +361,11 @@
       <dependency>
         <groupId>io.troupe</groupId>
         <artifactId>troupe-fuse-bridge</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.troupe</groupId>
+        <artifactId>troupe-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -54,6 +54,14 @@
       <artifactId>aircompressor-v3</artifactId>
     </dependency>
     <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-core</artifactId>
     </dependency>
@@ -150,6 +158,8 @@
                 <root>${project.basedir}/../simulation/src/test/java</root>
                 <root>${project.basedir}/../fuse-bridge/src/main/java</root>
                 <root>${project.basedir}/../fuse-bridge/src/test/java</root>
+                <root>${project.basedir}/../backup/src/main/java</root>
+                <root>${project.basedir}/../backup/src/test/java</root>
                 <root>${project.basedir}/../node/src/main/java</root>
                 <root>${project.basedir}/../node/src/test/java</root>
                 <root>${project.basedir}/../bench/src/main/java</root>

@@ -29,7 +29,7 @@ import java.util.Arrays;
 @AnalyzeClasses(packages = "io.troupe", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
   private static final String[] MODULES = {
-    "actors", "lsm", "lease", "sharding", "osd", "mrc", "gateway", "fuse", "node"
+    "actors", "lsm", "lease", "sharding", "osd", "mrc", "gateway", "fuse", "backup", "node"
   };
 
   /**
@@ -71,6 +71,7 @@ final class ArchitectureTest {
   @ArchTest static final ArchRule GATEWAY = uses("gateway", "actors", "sharding");
 
   @ArchTest static final ArchRule FUSE = uses("fuse", "actors", "gateway");
+  @ArchTest static final ArchRule BACKUP = uses("backup", "actors", "gateway");
 
   @ArchTest
   static final ArchRule PACKAGES_HAVE_NO_CYCLES =

@@ -34,6 +34,13 @@ public enum TestPrerequisite {
   NFTABLES("nftables", () -> isInstalled("nft")),
   POSTGRESQL("postgresql", () -> postgreSqlPrograms().isPresent()),
   PYTHON("python3", () -> isInstalled("python3")),
+  PYTHON_BACKUP_LIBRARIES(
+      "python3-cryptography python3-zstandard",
+      () ->
+          Stream.of("cryptography", "zstandard")
+              .allMatch(
+                  module -> Files.isDirectory(Path.of("/usr/lib/python3/dist-packages", module)))),
+  SEAWEEDFS("", () -> isInstalled("weed")),
   SLAPD(
       "slapd", () -> Files.exists(Path.of("/etc/ldap/schema/nis.schema")) && isInstalled("slapd")),
   SQLITE("sqlite3", () -> isInstalled("sqlite3"));
@@ -63,6 +70,9 @@ public enum TestPrerequisite {
     }
     if (missing.contains(FUSE_DEVICE)) {
       steps.add("provide a writable /dev/fuse");
+    }
+    if (missing.contains(SEAWEEDFS)) {
+      steps.add("put weed, from conda-forge's seaweedfs, on the PATH");
     }
     String packages =
         missing.stream().map(p -> p.debianPackage).filter(p -> !p.isEmpty()).collect(joining(" "));

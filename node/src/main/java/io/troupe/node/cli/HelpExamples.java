@@ -17,6 +17,7 @@ final class HelpExamples {
       troupe chvol home --audit on
       troupe rmvol scratch
       troupe mount home /mnt/home --node head --key laptop.pem --background
+      troupe mount --backup /backup/home /mnt/backups
       troupe umount /mnt/home
       troupe remount /mnt/home
       troupe watch /mnt/home/inbox
@@ -54,6 +55,12 @@ final class HelpExamples {
       troupe quota set home:/physics --bytes 100GiB
       troupe quota set home --user alice --files 1000000
       troupe audit home --json
+      troupe backup create home /backup/home --password-file backup.key
+      troupe backup create home s3://backups/home --share 2/4
+      troupe backup list /backup/home
+      troupe backup verify /backup/home
+      troupe backup prune /backup/home --keep 24h,7d,4w
+      troupe backup restore /backup/home home2 --at 2030-01-31T18:00
       troupe status --node head
       troupe doctor --data /data/troupe
       troupe config --changed --config troupe.conf

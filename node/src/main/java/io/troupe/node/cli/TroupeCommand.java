@@ -1,5 +1,6 @@
 package io.troupe.node.cli;
 
+import io.troupe.node.cli.backup.BackupCommand;
 import io.troupe.node.cli.cluster.DecommissionCommand;
 import io.troupe.node.cli.cluster.DirMembershipCommand;
 import io.troupe.node.cli.cluster.OsdAdminCommand;
@@ -71,6 +72,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       UnmountCommand.class,
       RemountCommand.class,
       WatchDirectoryCommand.class,
+      BackupCommand.class,
       FileInfoCommand.class,
       ScrubCommand.class,
       PartitionAdminCommand.class,

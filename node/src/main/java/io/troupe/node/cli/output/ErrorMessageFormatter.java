@@ -2,6 +2,7 @@ package io.troupe.node.cli.output;
 
 import com.typesafe.config.ConfigException;
 import io.troupe.actors.errors.FsException;
+import io.troupe.backup.BackupException;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.StoreException;
 import io.troupe.node.config.ConfigurationException;
@@ -31,6 +32,7 @@ public final class ErrorMessageFormatter {
     return Optional.ofNullable(
             switch (failure) {
               case CommandFailedException f -> f.getMessage();
+              case BackupException f -> f.getMessage();
               case ConfigurationException f -> f.getMessage();
               case FsException f -> ofFsException(f);
               case CorruptionException f -> ofCorruption(f);

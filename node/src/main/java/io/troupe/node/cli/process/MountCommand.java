@@ -1,8 +1,12 @@
 package io.troupe.node.cli.process;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.backup.destination.Destination;
+import io.troupe.backup.mount.BackupFileSystem;
+import io.troupe.backup.repository.Repository;
 import io.troupe.fuse.FuseMount;
 import io.troupe.fuse.FuseSettings;
 import io.troupe.fuse.TakeoverTimeoutErrorResponder;
@@ -13,6 +17,9 @@ import io.troupe.fuse.takeover.MountSelfAccessGuard;
 import io.troupe.fuse.takeover.StandbyMountProcess;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.rpc.SuspendExcludingClock;
+import io.troupe.node.cli.backup.DestinationOptions;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -21,8 +28,10 @@ import io.troupe.node.cli.output.ErrorMessageFormatter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -58,7 +67,10 @@ public final class MountCommand implements Callable<Integer> {
   @Mixin private final ReadConsistencyOption consistency = new ReadConsistencyOption();
   @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
 
-  @Parameters(index = "0", paramLabel = "VOLUME", description = "name of the volume")
+  @Parameters(
+      index = "0",
+      paramLabel = "VOLUME",
+      description = "name of the volume, or with --backup a directory or s3://BUCKET/PREFIX")
   private String volume = "";
 
   @Parameters(index = "1", paramLabel = "DIR", description = "mount point")
@@ -69,12 +81,23 @@ public final class MountCommand implements Callable<Integer> {
       description = "return when the mount is usable; a background process serves it")
   private boolean background;
 
+  @Option(
+      names = "--backup",
+      description =
+          "mount the backups in the destination VOLUME read-only, one directory for each; this needs no cluster")
+  private boolean backup;
+
+  @Mixin private final DestinationOptions destinationOptions = new DestinationOptions();
+
   private Optional<MountRestartAttempt> attempt = MountRestartAttempt.ofThisProcess();
   private final CountDownLatch closed = new CountDownLatch(1);
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     try {
+      if (destinationOptions.areGiven() && !backup) {
+        throw new CommandFailedException("--password-file and --s3-endpoint need --backup");
+      }
       if (OldReleaseRemounter.isTrial()) {
         trial(loadSettings());
         return 0;
@@ -100,9 +123,43 @@ public final class MountCommand implements Callable<Integer> {
         BackgroundMount.isChild() ? Optional.of(BackgroundMount.ofChild()) : Optional.empty();
     Config config = loadSettings();
     FuseMount.check(directory);
+    if (backup) {
+      return mountBackups(config, daemon);
+    }
     try (CliConnection troupe = CliConnection.connect(cluster, config)) {
       VolumeFileSystem fs = open(troupe, config);
       return serve(mount(fs, config, directory.toRealPath(), daemon), true, daemon);
+    }
+  }
+
+  /** The mount has no state to lose, so no process takes over after a crash. */
+  private int mountBackups(Config config, Optional<BackgroundMount> daemon)
+      throws IOException, InterruptedException {
+    // Programs and device nodes in a backup must not grant privileges on this machine.
+    Config fuse =
+        ConfigFactory.parseMap(Map.of("read-only", true, "nosuid", true, "nodev", true))
+            .withFallback(config.getConfig("troupe.fuse"));
+    try (Destination destination = destinationOptions.destination(volume);
+        SuspendExcludingClock clock = SuspendExcludingClock.start()) {
+      BackupFileSystem fs =
+          new BackupFileSystem(
+              Repository.open(destination, destinationOptions.password()),
+              InstantSource.system(),
+              Timer.ofCommonPool(clock));
+      VolumeMountArgument.warnIfNotEmpty(directory);
+      return serve(
+          FuseMount.mount(
+              fs,
+              directory,
+              FuseSettings.parse(fuse, "(backups)"),
+              Optional.empty(),
+              () -> {
+                if (daemon.isPresent()) {
+                  daemon.get().detach();
+                }
+              }),
+          true,
+          daemon);
     }
   }
 
@@ -277,8 +334,8 @@ public final class MountCommand implements Callable<Integer> {
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(end, closed)));
       String mounted =
           String.format(
-              "Volume %s is mounted on %s%nStop with%s: kill %d%n",
-              volume,
+              "%s mounted on %s%nStop with%s: kill %d%n",
+              backup ? "The backups in " + volume + " are" : "Volume " + volume + " is",
               mount.directory(),
               !isFirst || daemon.isPresent() ? "" : " Ctrl-C, or",
               ProcessHandle.current().pid());

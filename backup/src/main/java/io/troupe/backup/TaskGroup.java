@@ -1,0 +1,61 @@
+package io.troupe.backup;
+
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs tasks on virtual threads, within a budget. After a task has failed, all further calls throw
+ * that failure. Thread-safe.
+ */
+public final class TaskGroup implements AutoCloseable {
+  private final int capacity;
+  private final Semaphore free;
+  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+
+  /** Creates a group whose running tasks have at most this total weight. */
+  public TaskGroup(int capacity) {
+    this.capacity = capacity;
+    this.free = new Semaphore(capacity, true);
+  }
+
+  /** Starts a task, after waiting until its weight fits into the budget. */
+  public void start(int weight, Runnable task) {
+    int permits = Math.clamp(weight, 1, capacity);
+    rethrowFailure();
+    free.acquireUninterruptibly(permits);
+    Thread.startVirtualThread(
+        () -> {
+          try {
+            task.run();
+          } catch (RuntimeException | Error e) {
+            failure.compareAndSet(null, e);
+          } finally {
+            free.release(permits);
+          }
+        });
+  }
+
+  /** Waits for all started tasks, and throws the first failure. */
+  public void awaitAll() {
+    close();
+    rethrowFailure();
+  }
+
+  private void rethrowFailure() {
+    Throwable first = failure.get();
+    if (first instanceof RuntimeException e) {
+      throw e;
+    }
+    if (first instanceof Error e) {
+      throw e;
+    }
+  }
+
+  /** Waits for all started tasks, and ignores their failures. */
+  @Override
+  public void close() {
+    free.acquireUninterruptibly(capacity);
+    free.release(capacity);
+  }
+}

@@ -1,0 +1,10 @@
+/**
+ * The places that hold backups: a directory or an S3 bucket.
+ *
+ * <p>A file is written once, atomically and durably, and never changes. Start at {@link
+ * io.troupe.backup.destination.Destination}.
+ */
+@NullMarked
+package io.troupe.backup.destination;
+
+import org.jspecify.annotations.NullMarked;

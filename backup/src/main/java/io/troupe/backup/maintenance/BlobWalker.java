@@ -1,0 +1,74 @@
+package io.troupe.backup.maintenance;
+
+import io.troupe.backup.catalog.Catalog;
+import io.troupe.backup.catalog.CatalogItem;
+import io.troupe.backup.catalog.Leaf;
+import io.troupe.backup.catalog.LeafCache;
+import io.troupe.backup.catalog.Manifest;
+import io.troupe.backup.repository.BlobRef;
+import io.troupe.backup.repository.DamagedFileException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the blobs that consecutive backups use, without keeping a set of all blobs. Backups share a
+ * blob only under the same key, so a blob is new unless the preceding backup has it there. Every
+ * blob is visited, and almost all only once.
+ */
+final class BlobWalker {
+  private final LeafCache cache;
+  private final Consumer<DamagedFileException> onDamagedLeaf;
+  private Set<BlobRef> previousLeaves = Set.of();
+  private Catalog previous;
+
+  /**
+   * Creates a walker.
+   *
+   * @param onDamagedLeaf throws, or returns to skip the leaf's chunks
+   */
+  BlobWalker(LeafCache cache, Consumer<DamagedFileException> onDamagedLeaf) {
+    this.cache = cache;
+    this.onDamagedLeaf = onDamagedLeaf;
+    this.previous = Catalog.empty(cache);
+  }
+
+  /** Visits the leaves and chunks of the next backup that the preceding one does not have. */
+  void visitNew(Manifest manifest, Consumer<BlobRef> visitor) {
+    for (Leaf leaf : manifest.leaves()) {
+      if (previousLeaves.contains(leaf.blob())) {
+        continue;
+      }
+      visitor.accept(leaf.blob());
+      for (CatalogItem item : itemsOf(leaf)) {
+        if (item.isChunk() && !isInPrevious(item)) {
+          visitor.accept(item.asChunk());
+        }
+      }
+    }
+    previousLeaves = manifest.leaves().stream().map(Leaf::blob).collect(Collectors.toSet());
+    previous = new Catalog(manifest.shares(), cache);
+  }
+
+  private List<CatalogItem> itemsOf(Leaf leaf) {
+    try {
+      return cache.items(leaf);
+    } catch (DamagedFileException e) {
+      onDamagedLeaf.accept(e);
+      return List.of();
+    }
+  }
+
+  private boolean isInPrevious(CatalogItem chunk) {
+    try {
+      return previous
+          .get(chunk.key())
+          .filter(old -> Arrays.equals(old.value(), chunk.value()))
+          .isPresent();
+    } catch (DamagedFileException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package io.troupe.backup.restore;
+
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.Name;
+import io.troupe.backup.Futures;
+import io.troupe.backup.Progress;
+import io.troupe.backup.catalog.CatalogInode;
+import io.troupe.backup.catalog.CatalogKey;
+import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.fs.OpenedFile;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file other than a directory, while it is restored. Its chunks arrive in any order, on any
+ * thread. The first chunk creates the file, and the last one completes it.
+ */
+final class RestoredFile {
+  private static final int BLOCK_BYTES = 4096;
+  private static final byte[] ZERO_BLOCK = new byte[BLOCK_BYTES];
+  private final InodeFileSystem fs;
+  private final long parent;
+  private final Name name;
+  private final CatalogInode saved;
+  private final Progress progress;
+  private final CompletableFuture<Long> inode = new CompletableFuture<>();
+
+  /** The chunks that are not written yet, plus one until all chunks are known. */
+  private final AtomicLong pending = new AtomicLong(1);
+
+  private final AtomicLong writtenEnd = new AtomicLong();
+  private final AtomicLong chunkBytes = new AtomicLong();
+  private @Nullable OpenedFile opened;
+
+  RestoredFile(InodeFileSystem fs, long parent, Name name, CatalogInode saved, Progress progress) {
+    this.fs = fs;
+    this.parent = parent;
+    this.name = name;
+    this.saved = saved;
+    this.progress = progress;
+  }
+
+  /** Completes with the new inode number when the file is complete. */
+  CompletableFuture<Long> inode() {
+    return inode;
+  }
+
+  void expectChunk() {
+    pending.incrementAndGet();
+  }
+
+  /**
+   * Declares that no further chunks are expected, and returns whether the caller must call {@link
+   * #complete}.
+   */
+  boolean endOfChunks() {
+    return pending.decrementAndGet() == 0;
+  }
+
+  /** Writes a chunk, and leaves its blocks of zeros as holes. */
+  void write(long chunk, byte[] content) {
+    long handle = open().handle();
+    long offset = chunk * CatalogKey.CHUNK_BYTES;
+    List<CompletionStage<Result<Integer>>> writes = new ArrayList<>();
+    for (int from = skip(content, 0, true); from < content.length; ) {
+      int to = skip(content, from, false);
+      writes.add(
+          fs.write(
+              handle,
+              offset + from,
+              MemorySegment.ofArray(content).asSlice(from, to - from),
+              false));
+      writtenEnd.accumulateAndGet(offset + to, Math::max);
+      from = skip(content, to, true);
+    }
+    writes.forEach(Futures::await);
+    chunkBytes.addAndGet(content.length);
+    progress.addBytes(content.length);
+    if (pending.decrementAndGet() == 0) {
+      complete();
+    }
+  }
+
+  /** Returns the end of the run of zero blocks, or of other blocks, that starts at an offset. */
+  private static int skip(byte[] content, int from, boolean zeros) {
+    int at = from;
+    while (at < content.length) {
+      int length = Math.min(BLOCK_BYTES, content.length - at);
+      if (Arrays.equals(content, at, at + length, ZERO_BLOCK, 0, length) != zeros) {
+        break;
+      }
+      at += length;
+    }
+    return at;
+  }
+
+  private synchronized OpenedFile open() {
+    if (opened == null) {
+      opened =
+          Futures.await(fs.create(parent, name, 0600, InodeMetadata.owner(saved), true, false));
+    }
+    return opened;
+  }
+
+  void complete() {
+    Attributes attributes = saved.attributes();
+    long created;
+    if (attributes.isRegular()) {
+      OpenedFile file = open();
+      created = file.attributes().inode();
+      if (writtenEnd.get() < attributes.sizeBytes()) {
+        Futures.await(fs.truncate(created, attributes.sizeBytes()));
+      }
+      InodeMetadata.apply(fs, created, saved);
+      Futures.await(fs.release(file.handle()));
+      progress.addBytes(attributes.sizeBytes() - chunkBytes.get());
+    } else {
+      created =
+          Futures.await(
+                  attributes.type() == FileType.SYMLINK
+                      ? fs.makeSymlink(parent, name, saved.target(), InodeMetadata.owner(saved))
+                      : fs.makeNode(
+                          parent,
+                          name,
+                          attributes.mode(),
+                          attributes.rdev(),
+                          InodeMetadata.owner(saved)))
+              .inode();
+      InodeMetadata.apply(fs, created, saved);
+    }
+    progress.addFile();
+    inode.complete(created);
+  }
+}

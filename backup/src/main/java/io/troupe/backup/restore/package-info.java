@@ -1,0 +1,10 @@
+/**
+ * Writes a backup into an empty volume through the client library, with many files in flight.
+ *
+ * <p>A directory gets its ACLs, mode and times only after its entries, so that nothing inherits
+ * from it or changes it. Start at {@link io.troupe.backup.restore.TreeRestorer}.
+ */
+@NullMarked
+package io.troupe.backup.restore;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,68 @@
+package io.troupe.backup;
+
+import static io.troupe.backup.MemoryVolume.ROOT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.backup.repository.Repository;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class RepositoryTest {
+  private final MemoryDestination destination = new MemoryDestination();
+
+  @Test
+  void encryptsEverythingAndNeedsTheRightPassword() {
+    MemoryVolume volume = new MemoryVolume();
+    volume.addFile(ROOT, "secret", "secret".getBytes(UTF_8));
+    new BackupFixture(volume, Repository.openOrCreate(destination, Optional.of("right"), "v"))
+        .backUp();
+
+    assertThat(destination.files.values())
+        .noneMatch(
+            bytes ->
+                new String(bytes, StandardCharsets.ISO_8859_1).matches("(?s).*(secret|home).*"));
+    assertThatThrownBy(() -> Repository.openOrCreate(destination, Optional.of("wrong"), "v"))
+        .hasMessage("wrong password for DEST; check the file given with --password-file");
+    assertThatThrownBy(() -> Repository.open(destination, Optional.empty()))
+        .hasMessageStartingWith("DEST is encrypted");
+    BackupFixture reopened =
+        new BackupFixture(volume, Repository.open(destination, Optional.of("right")));
+    assertThat(reopened.tree("1")).isEqualTo(volume.tree());
+    destination.flipBit(destination.largestPack());
+    assertThat(reopened.verify().problems()).hasSize(1);
+  }
+
+  @Test
+  void refusesAPasswordWithoutEncryptionAndAnotherVolume() {
+    Repository.openOrCreate(destination, Optional.empty(), "v");
+
+    assertThatThrownBy(() -> Repository.openOrCreate(destination, Optional.of("secret"), "v"))
+        .hasMessageStartingWith("DEST is not encrypted");
+    assertThatThrownBy(() -> Repository.openOrCreate(destination, Optional.empty(), "w"))
+        .hasMessageStartingWith("DEST holds the backups of another volume");
+  }
+
+  @Test
+  void refusesANewerFormat() {
+    destination.create("config", "troupe-backup-format=2\nanything".getBytes(UTF_8));
+
+    assertThatThrownBy(() -> Repository.openOrCreate(destination, Optional.empty(), "v"))
+        .hasMessage(
+            "DEST has backup format 2, but this version of Troupe reads only format 1; upgrade Troupe");
+  }
+
+  @Test
+  void neverReplacesADamagedOrMissingConfig() {
+    new BackupFixture(BackupFixture.sampleVolume(), destination).backUp();
+
+    destination.flipBit("config");
+    assertThatThrownBy(() -> Repository.openOrCreate(destination, Optional.empty(), "volume-1"))
+        .hasMessageStartingWith("the file config in DEST is damaged");
+    destination.delete("config");
+    assertThatThrownBy(() -> Repository.openOrCreate(destination, Optional.empty(), "volume-1"))
+        .hasMessageContaining("no file named config");
+  }
+}

@@ -1,0 +1,179 @@
+package io.troupe.node.cli.backup;
+
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.quota.Quota;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.backup.Progress;
+import io.troupe.backup.catalog.Share;
+import io.troupe.backup.catalog.VolumeDescription;
+import io.troupe.backup.create.BackupCreator;
+import io.troupe.backup.create.BackupOptions;
+import io.troupe.backup.destination.Destination;
+import io.troupe.backup.repository.Repository;
+import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.node.cli.connection.CliConnection;
+import io.troupe.node.cli.connection.ClusterAddressOptions;
+import io.troupe.node.cli.output.ByteSize;
+import io.troupe.node.cli.output.CommandFailedException;
+import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.node.cli.output.Pluralizer;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.TypeConversionException;
+
+/** {@code troupe backup create VOLUME DEST}. */
+@Command(
+    name = "create",
+    description =
+        "Back up a snapshot of a volume. Only changes since the previous backup are read and stored. If the command is interrupted, running it again continues the same backup.",
+    mixinStandardHelpOptions = true)
+final class BackupCreateCommand implements Callable<Integer> {
+  @ParentCommand private @Nullable BackupCommand parent;
+  @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
+
+  @Parameters(index = "0", paramLabel = "VOLUME", description = "name of the volume")
+  private String volume = "";
+
+  @Parameters(index = "1", paramLabel = "DEST", description = DestinationOptions.DESCRIPTION)
+  private String location = "";
+
+  @Mixin private final DestinationOptions options = new DestinationOptions();
+
+  @Option(names = "--json", description = "print JSON")
+  private boolean json;
+
+  @Option(
+      names = "--share",
+      paramLabel = "K/N",
+      converter = ShareConverter.class,
+      description =
+          "do part K of N of the work; the backup is complete when all N parts have run, on any machines")
+  private Share share = Share.WHOLE;
+
+  @Option(
+      names = "--full",
+      description = "read and store everything again, without building on earlier backups")
+  private boolean full;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Optional<String> password = options.password();
+    BackupCreator.Outcome outcome;
+    Progress progress;
+    try (Destination destination = options.destination(location);
+        CliConnection troupe = CliConnection.connect(cluster, BackupCommand.settings(parent));
+        VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume));
+        ProgressBar bar = ProgressBar.start("backing up", "file", json)) {
+      // A key that may not make backups fails here, before the destination is bound to the volume.
+      if (fs.isRestricted()) {
+        throw new CommandFailedException("a backup needs an unrestricted key; give one with --key");
+      }
+      VolumeDescription description = describe(troupe, fs);
+      progress = bar.progress();
+      outcome =
+          new BackupCreator(
+                  Repository.openOrCreate(destination, password, fs.volume().toString()),
+                  fs.snapshots(),
+                  InstantSource.system())
+              .run(description, new BackupOptions(share, full), progress);
+    }
+    if (!outcome.snapshot().leftOut().isEmpty()) {
+      System.err.println(
+          "troupe: the backup may lack the latest changes of "
+              + String.join(", ", outcome.snapshot().leftOut())
+              + ", which did not respond in time");
+    }
+    System.out.println(json ? JsonOutput.of(toJson(outcome, progress)) : text(outcome, progress));
+    return 0;
+  }
+
+  private VolumeDescription describe(CliConnection troupe, VolumeFileSystem fs)
+      throws InterruptedException {
+    VolumeRecord found =
+        troupe
+            .awaitWithRetry(troupe.client()::status)
+            .volume(fs.volume())
+            .orElseThrow(() -> new CommandFailedException("volume " + volume + " was removed"));
+    List<Quota> quotas =
+        found.policy().features().contains(VolumeFeature.QUOTAS)
+            ? fs.quotas().list().stream().filter(quota -> !quota.limit().isNone()).toList()
+            : List.of();
+    return new VolumeDescription(
+        volume,
+        found.policy(),
+        found.partitions().size(),
+        found.partitions().getFirst().members().size(),
+        quotas);
+  }
+
+  private String text(BackupCreator.Outcome outcome, Progress progress) {
+    String work =
+        "read %s of %s, stored %s%s"
+            .formatted(
+                ByteSize.format(progress.bytes()),
+                Pluralizer.count(
+                    progress.files(), outcome.isIncremental() ? "changed file" : "file"),
+                ByteSize.format(outcome.addedBytes()),
+                outcome.isResumed() ? " (continued from an earlier run)" : "");
+    return outcome
+        .manifest()
+        .map(
+            m ->
+                "backup %s of volume %s is complete: %s, %s; %s"
+                    .formatted(
+                        m.name(),
+                        volume,
+                        Pluralizer.count(m.inodes(), "file"),
+                        ByteSize.format(m.fileBytes()),
+                        work))
+        .orElseGet(
+            () ->
+                "share %s of volume %s is done: %s; the backup still needs %s"
+                    .formatted(
+                        share,
+                        volume,
+                        work,
+                        outcome.missingShares().stream()
+                            .map(Share::toString)
+                            .collect(Collectors.joining(", "))));
+  }
+
+  private Map<String, Object> toJson(BackupCreator.Outcome outcome, Progress progress) {
+    Map<String, Object> all = new LinkedHashMap<>();
+    all.put("complete", outcome.manifest().isPresent());
+    outcome.manifest().ifPresent(m -> all.put("backup", BackupListCommand.toJson(m)));
+    all.put("share", share.toString());
+    all.put("missingShares", outcome.missingShares().stream().map(Share::toString).toList());
+    all.put("snapshot", outcome.snapshot().name());
+    all.put("incremental", outcome.isIncremental());
+    all.put("resumed", outcome.isResumed());
+    all.put("scannedFiles", progress.files());
+    all.put("readBytes", progress.bytes());
+    all.put("storedBytes", outcome.addedBytes());
+    return all;
+  }
+
+  static final class ShareConverter implements ITypeConverter<Share> {
+    @Override
+    public Share convert(String text) {
+      try {
+        return Share.parse(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(e.getMessage());
+      }
+    }
+  }
+}

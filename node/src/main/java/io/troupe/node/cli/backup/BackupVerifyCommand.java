@@ -1,0 +1,82 @@
+package io.troupe.node.cli.backup;
+
+import io.troupe.backup.destination.Destination;
+import io.troupe.backup.maintenance.BackupVerifier;
+import io.troupe.backup.repository.Repository;
+import io.troupe.node.cli.output.ByteSize;
+import io.troupe.node.cli.output.CommandFailedException;
+import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.node.cli.output.Pluralizer;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code troupe backup verify DEST}. */
+@Command(
+    name = "verify",
+    description =
+        "Read and check all data of all backups. The exit status is 1 if anything is damaged or missing.",
+    mixinStandardHelpOptions = true)
+final class BackupVerifyCommand implements Callable<Integer> {
+  @Parameters(index = "0", paramLabel = "DEST", description = DestinationOptions.DESCRIPTION)
+  private String location = "";
+
+  @Mixin private final DestinationOptions options = new DestinationOptions();
+
+  @Option(names = "--json", description = "print JSON")
+  private boolean json;
+
+  @Override
+  public Integer call() throws IOException {
+    BackupVerifier.Report report;
+    try (Destination destination = options.destination(location);
+        ProgressBar bar = ProgressBar.start("verifying", "file", json)) {
+      report =
+          new BackupVerifier(Repository.open(destination, options.password()), bar.progress())
+              .run(InstantSource.system());
+    }
+    if (json) {
+      System.out.println(
+          JsonOutput.of(
+              Map.of(
+                  "backups",
+                  report.backups(),
+                  "checkedBytes",
+                  report.checkedBytes(),
+                  "problems",
+                  report.problems().stream()
+                      .map(p -> Map.of("file", p.file(), "state", state(p), "backups", p.backups()))
+                      .toList())));
+    } else if (report.problems().isEmpty()) {
+      System.out.printf(
+          "%s intact, %s checked%n",
+          Pluralizer.count(report.backups(), "backup"), ByteSize.format(report.checkedBytes()));
+    } else {
+      report
+          .problems()
+          .forEach(
+              p ->
+                  System.out.printf(
+                      "%s is %s; it affects %s%n",
+                      p.file(), state(p), String.join(", ", p.backups())));
+    }
+    if (!report.problems().isEmpty()) {
+      throw new CommandFailedException(
+          "%d of %s in %s cannot be restored completely; copy the listed files back from a copy of the destination, or make a new backup with troupe backup create --full"
+              .formatted(
+                  report.problems().stream().flatMap(p -> p.backups().stream()).distinct().count(),
+                  Pluralizer.count(report.backups(), "backup"),
+                  location));
+    }
+    return 0;
+  }
+
+  private static String state(BackupVerifier.Problem problem) {
+    return problem.isMissing() ? "missing" : "damaged";
+  }
+}

@@ -1,0 +1,132 @@
+package io.troupe.node.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.testkit.LongTest;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Backs up a volume, and gets it back through a mount of the backups and through a restore into
+ * another cluster.
+ */
+@RequiresMount
+@RequiresTestPrerequisite({TestPrerequisite.ACL, TestPrerequisite.ATTR})
+@LongTest
+final class BackupTest {
+  private static final String FILL =
+"""
+set -e
+mkdir -p project/deep/er shared old/gone many
+for i in $(seq 300); do echo $i > many/$i; done
+head -c 5000000 /dev/urandom > large
+head -c 3000000 /dev/urandom > shrinks
+echo text > project/text && ln project/text project/deep/hard && ln -s ../text project/deep/link
+echo x > old/gone/file && : > empty && echo odd > "$(printf 'caf\\351')"
+truncate -s 1G sparse && echo middle | dd of=sparse bs=1 seek=700000000 conv=notrunc status=none
+mkfifo fifo && mknod device c 1 3
+echo before > shared/without-acl && setfacl -m d:u:1234:rwx,u:1234:rx shared && echo after > shared/with-acl
+setfattr -n user.colour -v red project/text && setfattr -n user.top -v 1 .
+chown 1234:5678 large project && chown -h 7:8 project/deep/link && chmod 4751 large && chmod 2550 project
+touch -d '2001-02-03 04:05:06.789' large project/deep
+""";
+  private static final String CHANGE =
+"""
+set -e
+echo changed | dd of=large bs=1 seek=2500000 conv=notrunc status=none
+truncate -s 1500000 shrinks && echo more >> many/7 && rm -r old many/8 && mv many/9 shared/moved
+setfattr -n user.colour -v blue project/text && echo new > project/deep/er/new
+""";
+  private static final String DESCRIBE =
+"""
+export LC_ALL=C
+find . \\( -type d -printf '%p %m %U %G %T@\\n' \\) -o -printf '%p %y %m %U %G %n %s %T@ %l\\n' | sort | cat -v
+find . -type f ! -name sparse -print0 | sort -z | xargs -0 md5sum | cat -v
+find . -print0 | sort -z | xargs -0 getfattr -h -d -m - -e hex | cat -v
+stat -c '%t:%T' device && dd if=sparse bs=1 skip=699999998 count=12 status=none | od -c
+""";
+  @TempDir Path dir;
+
+  private ShellRunner.Outcome attempt(String arguments) {
+    return ShellRunner.attempt(
+        dir,
+        TroupeProcess.command(List.of(arguments.split(" ", -1))).stream()
+            .map(word -> "'" + word + "'")
+            .collect(Collectors.joining(" ")));
+  }
+
+  private String troupe(String arguments) {
+    ShellRunner.Outcome outcome = attempt(arguments);
+    assertThat(outcome.status()).as(outcome.output()).isZero();
+    return outcome.output();
+  }
+
+  @Test
+  void everythingComesBackInAnotherCluster() throws IOException {
+    String destination =
+        dir.resolve("dest")
+            + " --password-file "
+            + Files.writeString(dir.resolve("password"), "secret\n");
+    String first;
+    String second;
+    try (MultiMountFixture source =
+        new MultiMountFixture(Files.createDirectory(dir.resolve("source")))) {
+      String node = " --node " + source.address();
+      troupe("mkvol data --partitions 2" + node);
+      Path mount = source.mount("data");
+      ShellRunner.run(mount, FILL);
+      troupe("quota set data:/project --bytes 1GiB" + node);
+      first = ShellRunner.run(mount, DESCRIBE);
+      assertThat(troupe("backup create data " + destination + node))
+          .contains("Z-1 of volume data is complete");
+      ShellRunner.run(mount, CHANGE);
+      second = ShellRunner.run(mount, DESCRIBE);
+      assertThat(troupe("backup create data " + destination + " --share 2/2" + node))
+          .contains("the backup still needs 1/2");
+      assertThat(troupe("backup create data " + destination + " --share 1/2" + node))
+          .contains("Z-2 of volume data is complete", "changed file");
+    }
+
+    Path backups = Files.createDirectory(dir.resolve("backups"));
+    try (var _ =
+        TroupeProcess.start(
+            "Stop with",
+            List.of(("mount --backup " + destination + " " + backups).split(" ", -1)))) {
+      try {
+        assertThat(ShellRunner.run(backups, "cd *Z-1 && " + DESCRIBE)).isEqualTo(first);
+        assertThat(ShellRunner.run(backups, "cd latest && " + DESCRIBE)).isEqualTo(second);
+        assertThat(ShellRunner.attempt(backups, "touch latest/x").output()).contains("Read-only");
+      } finally {
+        TroupeProcess.detach(backups);
+      }
+    }
+    assertThat(troupe("backup prune " + destination + " --keep 1"))
+        .contains("Z-1", "1 backup kept");
+    assertThat(troupe("backup verify " + destination)).contains("1 backup intact");
+
+    try (MultiMountFixture target =
+        new MultiMountFixture(Files.createDirectory(dir.resolve("target")))) {
+      String node = " --node " + target.address();
+      assertThat(troupe("backup restore " + destination + " copy" + node))
+          .contains("Z-2 to volume copy");
+      Path mount = target.mount("copy");
+      assertThat(ShellRunner.run(mount, DESCRIBE)).isEqualTo(second);
+      assertThat(ShellRunner.run(mount, "test project/text -ef project/deep/hard && du -k sparse"))
+          .startsWith("4\t");
+      assertThat(troupe("quota copy" + node)).contains("1.0 GiB", "copy:/project");
+      assertThat(attempt("backup create copy " + destination + node).output())
+          .contains("holds the backups of another volume");
+      ShellRunner.run(dir, "rm $(ls -S dest/packs/*/* | head -1)");
+      assertThat(attempt("backup restore " + destination + " broken" + node).output())
+          .hasLineCount(1)
+          .contains("is missing", "troupe rmvol broken");
+    }
+  }
+}
