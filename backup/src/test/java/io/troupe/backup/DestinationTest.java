@@ -16,7 +16,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,9 +61,11 @@ final class DestinationTest {
   }
 
   @Test
-  void directory() {
+  void directory() throws IOException {
     checkContract(new DirectoryDestination(dir.resolve("new/dest")));
     assertThat(dir.resolve("new/dest/tmp")).isEmptyDirectory();
+    assertThat(Files.getPosixFilePermissions(dir.resolve("new/dest")))
+        .isEqualTo(PosixFilePermissions.fromString("rwx------"));
   }
 
   @Test

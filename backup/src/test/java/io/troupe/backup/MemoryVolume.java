@@ -109,7 +109,7 @@ final class MemoryVolume implements VolumeSnapshots {
 
   long add(long parent, String name, int mode, byte[] content) {
     lastInode++;
-    long inode = lastInode | (lastInode % 3) << 40;
+    long inode = lastInode | ((lastInode % 3) << 40);
     FileTime now = new FileTime(++ticks, 5);
     nodes.put(
         inode,

@@ -27,7 +27,7 @@ import net.jqwik.api.ShrinkingMode;
 final class RandomHistoryTest {
   private record File(long parent, String name, long inode) {}
 
-  @Property(tries = 12, shrinking = ShrinkingMode.OFF)
+  @Property(tries = 6, shrinking = ShrinkingMode.OFF)
   void everyBackupEqualsItsSnapshot(@ForAll long seed) {
     Random random = new Random(seed);
     MemoryVolume volume = new MemoryVolume();

@@ -25,7 +25,7 @@ import java.util.concurrent.Executors;
  * is full. Not thread-safe.
  */
 final class ChangePipeline implements AutoCloseable {
-  private static final long MAX_WINDOW_BYTES = 48 << 20;
+  private static final long MAX_WINDOW_BYTES = 24 << 20;
   private static final int MAX_WINDOW_CHANGES = 4096;
   private static final byte[] ZEROS = new byte[CatalogKey.CHUNK_BYTES];
 

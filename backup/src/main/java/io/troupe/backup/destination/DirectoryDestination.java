@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -98,12 +99,19 @@ public final class DirectoryDestination implements Destination {
     }
   }
 
-  private static void createDirectory(Path directory) throws IOException {
+  /** An unencrypted backup has the files of all users, so only its owner may enter it. */
+  private void createDirectory(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       return;
     }
     createDirectory(parentOf(directory));
-    Files.createDirectories(directory);
+    if (directory.equals(root)) {
+      Files.createDirectories(
+          directory,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    } else {
+      Files.createDirectories(directory);
+    }
     sync(parentOf(directory));
   }
 

@@ -30,6 +30,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 public final class S3Destination implements Destination {
   public static final String SCHEME = "s3://";
   private static final int FORBIDDEN = 403;
+  private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int RANGE_NOT_SATISFIABLE = 416;
   private static final int NOT_IMPLEMENTED = 501;
@@ -105,7 +106,9 @@ public final class S3Destination implements Destination {
               "application/octet-stream"));
       return true;
     } catch (SdkException | UncheckedIOException e) {
-      if (statusOf(e) == PRECONDITION_FAILED) {
+      // Amazon S3 reports a conflict to the loser of two simultaneous conditional writes.
+      if (statusOf(e) == PRECONDITION_FAILED
+          || (statusOf(e) == CONFLICT && read(name, 0, 1).isPresent())) {
         return false;
       }
       if (statusOf(e) == NOT_IMPLEMENTED && isConditional) {

@@ -32,6 +32,9 @@ public final class BackupPruner {
   /** Bounds the table of moved blobs, at about 150 MB. */
   private static final int MAX_MOVED_BLOBS = 500_000;
 
+  /** Bounds the extra space that a round needs before it frees any. */
+  private static final long MAX_MOVED_BYTES = 4L << 30;
+
   /**
    * The result of a prune.
    *
@@ -174,6 +177,7 @@ public final class BackupPruner {
   private Set<PackId> sweep(Map<PackId, Usage> usage, Set<PackId> unfinished, RepositoryLock lock) {
     Set<PackId> sparse = new HashSet<>();
     long movedBlobs = 0;
+    long movedBytes = 0;
     for (Destination.StoredFile file : destination.list(PackId.FOLDER)) {
       Optional<PackId> pack = PackId.ofFile(file.name()).filter(id -> !unfinished.contains(id));
       if (pack.isEmpty()) {
@@ -184,9 +188,12 @@ public final class BackupPruner {
         lock.checkHeld();
         destination.delete(file.name());
         progress.addFile();
-      } else if (2 * used.bytes < file.sizeBytes() && movedBlobs < MAX_MOVED_BLOBS) {
+      } else if (2 * used.bytes < file.sizeBytes()
+          && movedBlobs < MAX_MOVED_BLOBS
+          && movedBytes < MAX_MOVED_BYTES) {
         sparse.add(pack.get());
         movedBlobs += used.blobs;
+        movedBytes += used.bytes;
       }
     }
     return sparse;

@@ -101,7 +101,7 @@ final class MountedBackups {
               prefixes.add(added);
               return prefixes.size();
             });
-    return prefix << 32 | (savedInode & 0xffff_ffffL);
+    return (prefix << 32) | (savedInode & 0xffff_ffffL);
   }
 
   synchronized Location locate(long number) {
@@ -110,6 +110,6 @@ final class MountedBackups {
       throw new FsException(Errno.ESTALE, "");
     }
     Location prefix = prefixes.get((int) index);
-    return new Location(prefix.sequence(), prefix.inode() << 32 | (number & 0xffff_ffffL));
+    return new Location(prefix.sequence(), (prefix.inode() << 32) | (number & 0xffff_ffffL));
   }
 }

@@ -5,6 +5,8 @@ import io.airlift.compress.v3.zstd.ZstdCompressor;
 import io.airlift.compress.v3.zstd.ZstdDecompressor;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Converts between a blob's content and its stored form. Thread-safe.
@@ -21,6 +23,7 @@ public final class BlobCodec {
   private static final int MIN_COMPRESSED_BYTES = 64;
 
   private final Optional<AesGcm> cipher;
+  private final Queue<byte[]> idleBuffers = new ConcurrentLinkedQueue<>();
 
   BlobCodec(Optional<AesGcm> cipher) {
     this.cipher = cipher;
@@ -28,7 +31,11 @@ public final class BlobCodec {
 
   public byte[] encode(byte[] content) {
     ZstdCompressor zstd = ZstdCompressor.create();
-    byte[] framed = new byte[1 + zstd.maxCompressedLength(content.length)];
+    int capacity = 1 + zstd.maxCompressedLength(content.length);
+    byte[] framed =
+        Optional.ofNullable(idleBuffers.poll())
+            .filter(idle -> idle.length >= capacity)
+            .orElseGet(() -> new byte[capacity]);
     int length =
         content.length < MIN_COMPRESSED_BYTES
             ? content.length
@@ -40,9 +47,12 @@ public final class BlobCodec {
       length = content.length;
       System.arraycopy(content, 0, framed, 1, length);
     }
-    return cipher.isPresent()
-        ? cipher.get().encrypt(framed, 1 + length)
-        : Arrays.copyOf(framed, 1 + length);
+    byte[] stored =
+        cipher.isPresent()
+            ? cipher.get().encrypt(framed, 1 + length)
+            : Arrays.copyOf(framed, 1 + length);
+    idleBuffers.add(framed);
+    return stored;
   }
 
   /**
