@@ -1,5 +1,6 @@
 package io.troupe.bench.faults;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.bench.cluster.BenchCluster;
 import io.troupe.bench.cluster.TimedProcess;
@@ -10,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -40,13 +42,15 @@ final class SnapshotBackupChecker implements AutoCloseable {
   /** The snapshots that must exist, as they were first read. */
   private final Map<String, TreeFingerprint> snapshots = new LinkedHashMap<>();
 
-  /** The backups that have not been restored yet, by the name of their snapshot. */
+  /** The backups that have not been restored yet, with the trees of their snapshots. */
   private final Map<String, TreeFingerprint> backups = new LinkedHashMap<>();
 
   /** Snapshots that were verified, and are removed during the next fault. */
   private final Set<String> expired = new LinkedHashSet<>();
 
-  private Future<Boolean> running = CompletableFuture.completedFuture(true);
+  /** The output of the command that runs during a fault; empty if it failed. */
+  private Future<Optional<String>> running = CompletableFuture.completedFuture(Optional.empty());
+
   private boolean isBackingUp;
   private int reads;
   private int taken;
@@ -70,29 +74,29 @@ final class SnapshotBackupChecker implements AutoCloseable {
     running =
         background.submit(
             () -> {
-              boolean succeeded =
+              Optional<String> output =
                   isBackingUp
-                      ? attempt("backup", "create", volume, destination)
+                      ? attempt(backup())
                       : attempt("snapshot", "create", volume, "round-" + round);
               if (!expired.isEmpty()) {
                 attempt(removal(expired));
               }
-              return succeeded;
+              return output;
             });
   }
 
   /** Reads what those commands have created. */
   void afterFault(int round) throws IOException, InterruptedException {
-    boolean succeeded = awaitBackground();
+    Optional<String> output = awaitBackground();
     if (isBackingUp) {
-      if (succeeded) {
-        rememberBackup();
+      if (output.isPresent()) {
+        rememberBackup(output.get());
       }
-    } else if (succeeded || Files.exists(directoryOf("round-" + round))) {
+    } else if (output.isPresent() || Files.exists(directoryOf("round-" + round))) {
       remember("round-" + round);
     }
     if (!expired.isEmpty()) {
-      expired.retainAll(names("manual"));
+      expired.retainAll(listed());
     }
   }
 
@@ -109,8 +113,7 @@ final class SnapshotBackupChecker implements AutoCloseable {
         .filter(name -> !name.equals(FIRST))
         .forEach(expired::add);
     snapshots.keySet().removeAll(expired);
-    troupe("backup", "create", volume, destination);
-    rememberBackup();
+    rememberBackup(troupe(backup()));
     for (Map.Entry<String, TreeFingerprint> backup : backups.entrySet()) {
       String copy = "restored" + restored++;
       troupe("backup", "restore", destination, copy, "--at", backup.getKey());
@@ -147,22 +150,27 @@ final class SnapshotBackupChecker implements AutoCloseable {
   }
 
   /** The volume keeps the snapshot of the newest backup until the next backup. */
-  private void rememberBackup() throws IOException, InterruptedException {
-    String name = names("backup").getLast();
-    backups.put(name, read(name));
+  private void rememberBackup(String output) throws IOException {
+    Config report = json(output);
+    backups.put(report.getString("backup.name"), read(report.getString("snapshot")));
   }
 
-  private List<String> names(String origin) throws IOException, InterruptedException {
-    String json =
-        troupe("snapshot", "list", volume, "--no-sizes", "--json")
-            .lines()
-            .filter(line -> line.startsWith("{"))
-            .findFirst()
-            .orElseThrow();
-    return ConfigFactory.parseString(json).getConfigList("snapshots").stream()
-        .filter(s -> s.getString("origin").equals(origin))
+  private String[] backup() {
+    return new String[] {"backup", "create", volume, destination, "--json"};
+  }
+
+  private List<String> listed() throws IOException, InterruptedException {
+    return json(troupe("snapshot", "list", volume, "--no-sizes", "--json"))
+        .getConfigList("snapshots")
+        .stream()
         .map(s -> s.getString("name"))
         .toList();
+  }
+
+  /** Skips the warnings in a command's output. */
+  private static Config json(String output) {
+    return ConfigFactory.parseString(
+        output.lines().filter(line -> line.startsWith("{")).findFirst().orElseThrow());
   }
 
   /** The mounts take turns. */
@@ -183,10 +191,9 @@ final class SnapshotBackupChecker implements AutoCloseable {
     return TimedProcess.run(place, cluster.commandLine(subcommand)).output();
   }
 
-  private boolean attempt(String... subcommand) throws InterruptedException {
+  private Optional<String> attempt(String... subcommand) throws InterruptedException {
     try {
-      troupe(subcommand);
-      return true;
+      return Optional.of(troupe(subcommand));
     } catch (IOException e) {
       failedCommands++;
       System.out.println(
@@ -196,11 +203,11 @@ final class SnapshotBackupChecker implements AutoCloseable {
               + subcommand[1]
               + " failed during the fault: "
               + String.valueOf(e.getMessage()).replaceFirst("(?s) \\(status .*", ""));
-      return false;
+      return Optional.empty();
     }
   }
 
-  private boolean awaitBackground() throws IOException, InterruptedException {
+  private Optional<String> awaitBackground() throws IOException, InterruptedException {
     try {
       return running.get();
     } catch (ExecutionException e) {
