@@ -1,14 +1,17 @@
 package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -237,5 +240,23 @@ public record DirectoryView(
 
   public List<ServiceStatus> online(Role role) {
     return services.stream().filter(s -> s.online() && s.record().has(role)).toList();
+  }
+
+  /** Returns the object stores: all OSDs that are not decommissioned, and all replica sets. */
+  public Set<OsdId> stores() {
+    Set<OsdId> stores = new LinkedHashSet<>();
+    services.stream()
+        .map(ServiceStatus::record)
+        .filter(r -> r.has(Role.OSD) && !r.isGivenUp())
+        .forEach(r -> stores.add(OsdId.of(r.node())));
+    sets.forEach(set -> stores.add(set.osd()));
+    return stores;
+  }
+
+  /** Whether an OSD is online, or a replica set has a quorum. */
+  public boolean canServe(OsdId store) {
+    return store.isSet()
+        ? set(store.set()).filter(s -> spare(s) >= 0).isPresent()
+        : isOnline(store.node());
   }
 }

@@ -156,7 +156,18 @@ final class FrameAssembler implements FragmentHandler {
   private static boolean isWork(ObjectStreamFrameHeader frame) {
     return switch (frame.kind()) {
       case PING, PONG -> false;
-      case HELLO, WELCOME, READ, WRITE, REWRITE, SHOW, BATCH, REPLY, BATCH_REPLY, BYE -> true;
+      case HELLO,
+          WELCOME,
+          READ,
+          SNAPSHOT_READ,
+          WRITE,
+          REWRITE,
+          SHOW,
+          BATCH,
+          REPLY,
+          BATCH_REPLY,
+          BYE ->
+          true;
     };
   }
 

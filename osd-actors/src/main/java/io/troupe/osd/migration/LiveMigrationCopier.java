@@ -4,7 +4,9 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.VersionId;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -13,7 +15,7 @@ import java.util.OptionalLong;
 /**
  * One attempt to make the target's copy of a file equal to the source's while clients change it. A
  * {@link MigrationCopyCursor} copies the existing objects once, and a {@link MigrationChangeQueue}
- * forwards the changes.
+ * forwards the changes. A {@link MigrationVersionQueue} copies what is preserved for snapshots.
  *
  * <p>Two rules order the requests. An object has at most one transfer in flight. A truncate is a
  * barrier: it is sent after all earlier transfers have ended, and later ones wait for its reply.
@@ -64,6 +66,7 @@ final class LiveMigrationCopier {
   private final MigrationState.Outgoing target;
   private final MigrationCopyCursor cursor;
   private final MigrationChangeQueue queue = new MigrationChangeQueue();
+  private final MigrationVersionQueue versions;
 
   /** Transfers in flight, by object. The value is empty for a transfer of the cursor. */
   private final Map<Long, Optional<MigrationChangeQueue.Change>> inFlight = new HashMap<>();
@@ -78,6 +81,7 @@ final class LiveMigrationCopier {
   private boolean started;
   private boolean cursorBacksOff;
   private boolean changesBackOff;
+  private boolean versionsBackOff;
   private boolean hasSynced;
   private boolean syncCoversAll;
   private boolean paused;
@@ -103,6 +107,7 @@ final class LiveMigrationCopier {
     this.ticket = ticket;
     this.target = target;
     this.cursor = new MigrationCopyCursor(effects);
+    this.versions = new MigrationVersionQueue(effects);
   }
 
   long ticket() {
@@ -147,6 +152,10 @@ final class LiveMigrationCopier {
     changed();
   }
 
+  void preserved(Map<VersionId, BitSet> blocks) {
+    versions.add(blocks);
+  }
+
   private void changed() {
     syncCoversAll &= !rules.isEnabled(MigrationSafetyRules.Rule.SYNC_AFTER_LAST_CHANGE);
     if (queue.hasOverflowed()) {
@@ -170,6 +179,9 @@ final class LiveMigrationCopier {
           && effects.mayRead()) {
         advanceCursor(); // first, or an object that changes constantly would block the cursor
         sendChanges();
+        if (!versionsBackOff) {
+          versions.send(ticket, target);
+        }
       }
       if (truncate.isPresent()) {
         if (inFlight.isEmpty() && mayAsk()) {
@@ -219,15 +231,32 @@ final class LiveMigrationCopier {
     if (!mayAsk() || !queue.hasConverged()) {
       return;
     }
+    boolean hasAllVersions = hasAllVersions();
+    if (!versions.isShort()) {
+      return;
+    }
     if (hasSynced && !paused && pauseMillis == 0) {
       pause();
     }
-    if (queue.lag() == 0 && !rules.isEnabled(MigrationSafetyRules.Rule.SYNC_COPIES)) {
+    if (queue.lag() == 0
+        && hasAllVersions
+        && !rules.isEnabled(MigrationSafetyRules.Rule.SYNC_COPIES)) {
       owner.complete();
-    } else if (!hasSynced || (paused && queue.lag() == 0)) {
+    } else if (!hasSynced || (paused && queue.lag() == 0 && hasAllVersions)) {
       syncCoversAll = queue.lag() == 0;
       ask(new OutgoingMigrationRequest.Sync(target.to()));
     }
+  }
+
+  /**
+   * Has the source commit its changes, since the blocks that they replace are preserved only then.
+   */
+  private boolean hasAllVersions() {
+    boolean isCommitted =
+        effects.newestSnapshot() == 0
+            || !rules.isEnabled(MigrationSafetyRules.Rule.COMMIT_BEFORE_SWITCH)
+            || effects.commitChanges();
+    return isCommitted && versions.isEmpty();
   }
 
   private boolean mayAsk() {
@@ -254,6 +283,7 @@ final class LiveMigrationCopier {
 
   void tick(Duration elapsed) {
     cursorBacksOff = false;
+    versionsBackOff = false;
     changesBackOff = false;
     stalledMillis = queue.lag() == 0 ? 0 : stalledMillis + elapsed.toMillis();
     if (pacing > 0) {
@@ -270,7 +300,22 @@ final class LiveMigrationCopier {
     pacing--;
   }
 
+  private void copiedVersions(long bytes, Result<Long> result) {
+    versions.sent(result instanceof Result.Ok<Long>);
+    if (result instanceof Result.Failed<Long> f) {
+      versionsBackOff = true;
+      failed(f);
+    } else {
+      copiedBytes += bytes;
+      owner.progressed();
+    }
+  }
+
   void copied(long object, long bytes, Result<Long> result) {
+    if (object == MigrationStateMachine.MigrationEffects.VERSIONS_OBJECT) {
+      copiedVersions(bytes, result);
+      return;
+    }
     Optional<MigrationChangeQueue.Change> change = inFlight.getOrDefault(object, Optional.empty());
     inFlight.remove(object);
     cursorTransfers -= change.isEmpty() ? 1 : 0;
@@ -308,7 +353,7 @@ final class LiveMigrationCopier {
           owner.restart("the target OSD restarted");
       case Result.Ok<Long> _ -> {
         hasSynced = true;
-        if (syncCoversAll) {
+        if (syncCoversAll && hasAllVersions()) {
           pause();
           owner.complete();
         }

@@ -37,7 +37,14 @@ public record MigrationSafetyRules(Set<Rule> enabled) {
     /** Deleting the file also deletes it at the target. */
     DELETE_BOTH,
     /** The new owner can answer syncs for writes that a former owner acknowledged. */
-    NAME_WHO_HAD_IT
+    NAME_WHO_HAD_IT,
+    /** The blocks that are preserved for snapshots during a migration are sent to the target. */
+    MIRROR_VERSIONS,
+    /**
+     * With snapshots, the source commits all changes before the switch, because only a commit
+     * preserves blocks.
+     */
+    COMMIT_BEFORE_SWITCH
   }
 
   public static final MigrationSafetyRules ALL =

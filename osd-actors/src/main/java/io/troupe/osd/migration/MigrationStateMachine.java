@@ -9,11 +9,15 @@ import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.time.Backoff;
 import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.VersionId;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 public final class MigrationStateMachine {
   /** The effects that the core requests. No method calls back into the core before it returns. */
   public interface MigrationEffects extends MigrationCopyCursor.ObjectLister {
+    /** The object number under which a transfer of preserved versions is reported. */
+    long VERSIONS_OBJECT = -1;
+
     /** Commits the migration state; {@link #onStateCommitted} or {@link #notCommitted} follows. */
     void commitState(MigrationState next);
 
@@ -50,6 +57,26 @@ public final class MigrationStateMachine {
      * @param changed the blocks to send, holes included; empty for all allocated blocks
      */
     void copy(long ticket, MigrationState.Outgoing target, long object, Optional<BitSet> changed);
+
+    /** Returns the blocks of some preserved versions after the given one; nothing at the end. */
+    SequencedMap<VersionId, BitSet> listVersions(Optional<VersionId> after)
+        throws ObjectStoreException;
+
+    /**
+     * Sends some of these blocks of preserved versions, and returns which; {@link #copied} follows.
+     */
+    Map<VersionId, BitSet> copyVersions(
+        long ticket, MigrationState.Outgoing target, Map<VersionId, BitSet> wanted)
+        throws ObjectStoreException;
+
+    /** Returns the number of the volume's newest snapshot, or 0. */
+    int newestSnapshot();
+
+    /**
+     * Returns whether all changes are committed and purged. Otherwise it starts that, and {@link
+     * #advance} follows.
+     */
+    boolean commitChanges();
 
     /** Charges copied bytes to the OSD's rate limit; {@link #paced} follows when it allows more. */
     void pace(long ticket, long bytes);
@@ -234,6 +261,13 @@ public final class MigrationStateMachine {
     }
   }
 
+  /** A commit has added blocks to preserved versions. */
+  public void preserved(Map<VersionId, BitSet> blocks) {
+    if (mirror != null && rules.isEnabled(MigrationSafetyRules.Rule.MIRROR_VERSIONS)) {
+      mirror.preserved(blocks);
+    }
+  }
+
   public boolean isCopying() {
     return phase == Phase.COPYING;
   }
@@ -290,7 +324,9 @@ public final class MigrationStateMachine {
         && effects.migrationState() instanceof MigrationState.Outgoing g) {
       mirror = new LiveMigrationCopier(effects, new MirrorOwner(), rules, ++tickets, g);
       enter(Phase.RECEIVING);
-      ask(new OutgoingMigrationRequest.PrepareTarget(g.to(), g.number(), effects.truncateEpoch()));
+      ask(
+          new OutgoingMigrationRequest.PrepareTarget(
+              g.to(), g.number(), effects.truncateEpoch(), effects.newestSnapshot()));
     } else if (phase == Phase.ENDING) {
       aborting = Optional.empty();
       phase = Phase.IDLE;

@@ -17,7 +17,7 @@ public sealed interface OutgoingMigrationRequest {
   OsdId to();
 
   /** The target prepares to receive data. */
-  record PrepareTarget(OsdId to, int number, int truncateEpoch)
+  record PrepareTarget(OsdId to, int number, int truncateEpoch, int newestSnapshot)
       implements OutgoingMigrationRequest {}
 
   /**

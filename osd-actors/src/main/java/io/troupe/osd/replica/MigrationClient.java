@@ -308,7 +308,11 @@ public final class MigrationClient {
                   file,
                   r ->
                       new ReplicaCommand.Receive(
-                          q.number(), q.truncateEpoch(), r, Optional.of(localOsd)),
+                          q.number(),
+                          q.truncateEpoch(),
+                          r,
+                          Optional.of(localOsd),
+                          q.newestSnapshot()),
                   MigrationClient::done);
       case OutgoingMigrationRequest.Truncate q ->
           ask(
@@ -412,13 +416,19 @@ public final class MigrationClient {
               to,
               file,
               t,
-              r -> new ReplicaCommand.Truncate(t.epoch(), t.sizeBytes(), t.location(), r));
+              r ->
+                  new ReplicaCommand.Truncate(
+                      t.epoch(), t.sizeBytes(), t.location(), r, t.lastSnapshot()));
       case ReplicaRequest.Describe d -> forward(to, file, d, ReplicaCommand.Describe::new);
       case ReplicaRequest.FindExtents f ->
           forward(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r));
       case ReplicaRequest.Sync s ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
-      case ReplicaRequest.SyncOfFormerOsd _, ReplicaRequest.GetSyncedEnd _ ->
+      case ReplicaRequest.SyncOfFormerOsd _,
+          ReplicaRequest.TrimVersions _,
+          ReplicaRequest.ReceiveVersions _,
+          ReplicaRequest.FindSnapshotExtents _,
+          ReplicaRequest.GetSyncedEnd _ ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.Delete d ->
           throw new IllegalArgumentException(

@@ -7,6 +7,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.MigrationBlockReader;
+import io.troupe.osd.store.MigrationPayload;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectStoreException;
 import java.lang.foreign.MemorySegment;
@@ -33,21 +34,31 @@ interface MigrationTransport {
       int truncateEpoch,
       int view,
       boolean urgent,
-      Result<MigrationBlockReader> blocks) {
+      Result<MigrationPayload> blocks) {
     int sizeBytes() {
-      return blocks instanceof Result.Ok<MigrationBlockReader>(var export) ? export.sizeBytes() : 0;
+      return blocks instanceof Result.Ok<MigrationPayload>(var export) ? export.sizeBytes() : 0;
     }
 
     List<MigrationBlockReader.Range> read(MemorySegment memory) throws ObjectStoreException {
       return switch (blocks) {
-        case Result.Ok<MigrationBlockReader>(var export) -> export.read(memory);
-        case Result.Failed<MigrationBlockReader> f ->
+        case Result.Ok<MigrationPayload>(var export) -> export.read(memory);
+        case Result.Failed<MigrationPayload> f ->
             throw new ObjectStoreException(f.errno(), f.detail());
       };
     }
 
     /** The request that reproduces a range at the target. */
     ObjectRequest request(FileId file, MigrationBlockReader.Range range) {
+      if (range.kind() == MigrationBlockReader.Kind.VERSIONS) {
+        return new ObjectRequest(
+            ObjectRequest.Kind.WRITE,
+            file,
+            0,
+            0,
+            (int) range.bytes().byteSize(),
+            truncateEpoch,
+            view | ReplicaMigrationHandler.VERSIONS);
+      }
       boolean isData = range.kind() == MigrationBlockReader.Kind.DATA;
       return new ObjectRequest(
           isData ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.PUNCH,

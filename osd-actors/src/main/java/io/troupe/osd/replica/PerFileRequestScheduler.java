@@ -124,7 +124,7 @@ final class PerFileRequestScheduler {
             rules,
             replicaRequestQueue,
             this::appendReservations,
-            this::commitBlocksReads);
+            this::commits);
     this.replicaWriteHandler =
         new ReplicaWriteHandler(objects, replicaMigrationHandler, ranksRules);
     this.replicaCommitScheduler =
@@ -137,8 +137,8 @@ final class PerFileRequestScheduler {
             replicaWriteHandler);
   }
 
-  private boolean commitBlocksReads() {
-    return replicaCommitScheduler.blocksAllRequests();
+  private ReplicaCommitScheduler commits() {
+    return replicaCommitScheduler;
   }
 
   private AppendOffsetAllocator.Places appendReservations() {
@@ -161,6 +161,11 @@ final class PerFileRequestScheduler {
       request.refuse(Errno.EBUSY, "the replica is stopped");
     } else if (replicaRequestQueue.waiting() >= settings.maxWaiting()) {
       request.refuse(Errno.EBUSY, "too many requests wait for this file");
+    } else if (request instanceof ReplicaRequest.ObjectIo(ObjectRequestWithPayload task)
+        && ReplicaMigrationHandler.carriesVersions(task.request().viewVersion())) {
+      if (task.responder().begin()) {
+        submit(replicaMigrationHandler.receiveVersions(task));
+      }
     } else {
       replicaRequestQueue.add(request);
       proceed();
@@ -241,10 +246,15 @@ final class PerFileRequestScheduler {
       return false;
     }
     return switch (next) {
+      case ReplicaRequest.ObjectIo t when t.task().request().snapshot() != 0 ->
+          mayRead(t.task().request().snapshot());
+      case ReplicaRequest.FindSnapshotExtents f -> mayRead(f.snapshot());
+      case ReplicaRequest.TrimVersions t -> mayCommitExclusively();
+      case ReplicaRequest.ReceiveVersions r -> mayCommitExclusively();
       case ReplicaRequest.ObjectIo t when isRead(t.task()) || isMigrated() -> true;
       case ReplicaRequest.ObjectIo t when replicaMigrationHandler.core().holdsWrites() -> false;
       case ReplicaRequest.ObjectIo t ->
-          replicaRequestQueue.reads() == 0 && replicaCommitScheduler.mayWrite();
+          replicaRequestQueue.reads() == 0 && replicaCommitScheduler.mayWrite() && !awaitsPurge();
       case ReplicaRequest.Truncate t when isMigrated() -> true;
       case ReplicaRequest.Truncate t when replicaMigrationHandler.core().holdsTruncates() -> false;
       case ReplicaRequest.Truncate t -> mayCommitExclusively() && !objects.mustPurgeFirst();
@@ -259,6 +269,20 @@ final class PerFileRequestScheduler {
       case ReplicaRequest.Describe d -> true;
       case ReplicaRequest.FindExtents f -> true;
     };
+  }
+
+  /**
+   * A snapshot is read from several index records, which a commit would change one after the other.
+   */
+  private boolean mayRead(int snapshot) {
+    return !replicaCommitScheduler.isCommitting()
+        && !objects.versions().hasTruncateBefore(snapshot);
+  }
+
+  /** Whether a write would count as older than the newest snapshot. */
+  private boolean awaitsPurge() {
+    return !replicaMigrationHandler.isReceiving()
+        && objects.versions().hasTruncateBefore(objects.versions().newestSnapshot());
   }
 
   /** Whether the data has migrated to another OSD. */
@@ -302,8 +326,26 @@ final class PerFileRequestScheduler {
               t,
               () -> {
                 replicaWriteHandler.beforeTruncate(t);
-                return objects.truncate(t.epoch(), t.sizeBytes(), t.location());
+                return objects.truncate(
+                    t.epoch(),
+                    t.sizeBytes(),
+                    t.location().striping().objectSizeBytes(),
+                    t.lastSnapshot());
               });
+      case ReplicaRequest.TrimVersions t ->
+          replicaCommitScheduler.beginExclusive(t, () -> objects.trimVersions(t.versions()));
+      case ReplicaRequest.ReceiveVersions r
+          when replicaMigrationHandler.isStaleMigrationWrite(r.task().request().viewVersion()) ->
+          r.refuse(Errno.ESTALE, "the write is from a superseded migration attempt");
+      case ReplicaRequest.ReceiveVersions r ->
+          replicaCommitScheduler.beginExclusive(
+              r, () -> objects.receiveVersions(r.task().payload()));
+      case ReplicaRequest.FindSnapshotExtents f when objects.isDeleted() || isMigrated() ->
+          f.refuse(Errno.ESTALE, "the file's data is no longer on this OSD");
+      case ReplicaRequest.FindSnapshotExtents f when replicaMigrationHandler.isIncoming() ->
+          refuseIncoming(f);
+      case ReplicaRequest.FindSnapshotExtents f ->
+          answer(f, () -> objects.versions().extents(f.snapshot(), f.since(), f.fromObject()));
       case ReplicaRequest.Delete d -> {
         if (replicaMigrationHandler.prepareDelete(d)) {
           replicaCommitScheduler.beginExclusive(d, objects::delete);
@@ -334,7 +376,8 @@ final class PerFileRequestScheduler {
           step(usageScan.get());
         }
       }
-      case ReplicaRequest.FindExtents f -> f.answer().accept(extents(f.fromObject()));
+      case ReplicaRequest.FindExtents f ->
+          answer(f, () -> objects.content().extentsFrom(f.fromObject()));
     }
   }
 
@@ -371,6 +414,7 @@ final class PerFileRequestScheduler {
   /** Prepares this OSD as the target of a migration. */
   private void receive(ReplicaRequest.PrepareTarget r) {
     try {
+      objects.versions().requireKnown(r.newestSnapshot());
       switch (replicaMigrationHandler.checkPrepare(r)) {
         case AGAIN -> r.answer().accept(Result.ok(Done.DONE));
         case LATE -> r.refuse(Errno.ESTALE, "a later migration of the file supersedes this one");
@@ -411,8 +455,7 @@ final class PerFileRequestScheduler {
     ObjectRequest r = task.request();
     try {
       objects.requireKnownEpoch(r.truncateEpoch());
-      ObjectReadPlan range =
-          objects.content().locate(r.object(), r.offsetInObject(), r.lengthBytes());
+      ObjectReadPlan range = objects.locate(r);
       if (r.referral().isPresent()
           && effects.tryRedirect(range, r.referral().get(), task.responder())) {
         return;
@@ -444,11 +487,15 @@ final class PerFileRequestScheduler {
     describing.clear();
   }
 
-  private Result<ReplicaExtents> extents(long fromObject) {
+  private interface ExtentQuery {
+    ReplicaExtents run() throws ObjectStoreException;
+  }
+
+  private static void answer(ReplicaRequest.WithResult<ReplicaExtents> request, ExtentQuery query) {
     try {
-      return Result.ok(objects.content().extentsFrom(fromObject));
+      request.answer().accept(Result.ok(query.run()));
     } catch (ObjectStoreException e) {
-      return Result.failed(e.errno(), e.detail());
+      request.refuse(e.errno(), e.detail());
     }
   }
 

@@ -150,6 +150,16 @@ final class ReplicaCommitScheduler {
     return isOutOfSpace && objects.fillsCommit(settings.maxDirtyObjects());
   }
 
+  boolean isCommitting() {
+    return inFlight != null;
+  }
+
+  /** Has the dirty data committed now instead of after the sync interval. */
+  void syncSoon() {
+    syncDue |= objects.isDirty() && !isOutOfSpace;
+    beginNext();
+  }
+
   boolean mayBegin() {
     return inFlight == null && !paused;
   }
@@ -346,6 +356,7 @@ final class ReplicaCommitScheduler {
     if (failure == null) {
       objects.committed();
       busyTries = 0;
+      replicaMigrationHandler.core().preserved(objects.lastPreserved());
       if (objects.truncateEpoch() != epoch
           && done instanceof Commit.Exclusive(ReplicaRequest.Truncate truncate)) {
         replicaMigrationHandler.truncated(truncate);

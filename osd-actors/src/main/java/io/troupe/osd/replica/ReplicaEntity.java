@@ -231,7 +231,18 @@ public final class ReplicaEntity {
       case ReplicaCommand.Truncate t ->
           core.submit(
               new ReplicaRequest.Truncate(
-                  t.truncateEpoch(), t.sizeBytes(), t.location(), t.replyTo()::tell));
+                  t.truncateEpoch(),
+                  t.sizeBytes(),
+                  t.location(),
+                  t.lastSnapshot(),
+                  t.replyTo()::tell));
+      case ReplicaCommand.Snapshots s ->
+          disk.execute(() -> objects.versions().ofStore().execute(s.request()));
+      case ReplicaCommand.TrimVersions t -> core.submit(ReplicaRequest.TrimVersions.of(t));
+      case ReplicaCommand.FindSnapshotExtents f ->
+          core.submit(
+              new ReplicaRequest.FindSnapshotExtents(
+                  f.snapshot(), f.since(), f.fromObject(), f.replyTo()::tell));
       case ReplicaCommand.Delete d -> core.submit(new ReplicaRequest.Delete(d.replyTo()::tell));
       case ReplicaCommand.DeleteFiles d -> disk.execute(() -> deleteOthers(d));
       case ReplicaCommand.Describe d -> core.submit(new ReplicaRequest.Describe(d.replyTo()::tell));
@@ -251,7 +262,7 @@ public final class ReplicaEntity {
       case ReplicaCommand.Receive r ->
           core.submit(
               new ReplicaRequest.PrepareTarget(
-                  r.number(), r.truncateEpoch(), r.from(), r.replyTo()::tell));
+                  r.number(), r.truncateEpoch(), r.from(), r.newestSnapshot(), r.replyTo()::tell));
       case ReplicaCommand.Keep k ->
           core.submit(
               new ReplicaRequest.TakeOwnership(
@@ -342,6 +353,9 @@ public final class ReplicaEntity {
       case ReplicaCommand.CopyRange c -> c.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.GetSyncedEnd g -> g.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.CheckCopy c -> c.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.Snapshots s -> s.request().refuse(errno, detail);
+      case ReplicaCommand.TrimVersions t -> t.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.FindSnapshotExtents f -> f.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Free f -> {}
       case ReplicaCommand.Local other -> {}
     }

@@ -1,5 +1,6 @@
 package io.troupe.osd.replica;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.BootId;
@@ -14,15 +15,19 @@ import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.FileDataReader;
-import io.troupe.osd.store.MigrationBlockReader;
+import io.troupe.osd.store.MigrationPayload;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.VersionId;
+import io.troupe.osd.store.VersionTransfer;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.SequencedMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +47,9 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
    */
   static final int LOST = FIRST_MIGRATION_VIEW >> 1;
 
+  /** A flag in the view of a copy: the payload is a {@link VersionTransfer}. */
+  static final int VERSIONS = LOST >> 1;
+
   /** A commit that the migration needs. */
   sealed interface MigrationCommit {
     /** Updates the migration state. Reads and writes may run concurrently. */
@@ -59,7 +67,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
 
   private final ReplicaRequestQueue replicaRequestQueue;
   private final Supplier<AppendOffsetAllocator.Places> places;
-  private final BooleanSupplier commitBlocksReads;
+  private final Supplier<ReplicaCommitScheduler> commits;
 
   /** The number of transfers that are reading from the disk. */
   private int reads;
@@ -77,13 +85,13 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
       MigrationSafetyRules rules,
       ReplicaRequestQueue replicaRequestQueue,
       Supplier<AppendOffsetAllocator.Places> places,
-      BooleanSupplier commitBlocksReads) {
+      Supplier<ReplicaCommitScheduler> commits) {
     this.objects = objects;
     this.migrationTransport = migrationTransport;
     this.rules = rules;
     this.replicaRequestQueue = replicaRequestQueue;
     this.places = places;
-    this.commitBlocksReads = commitBlocksReads;
+    this.commits = commits;
     this.core = new MigrationStateMachine(this, rules);
   }
 
@@ -151,7 +159,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
   @Override
   public boolean mayRead() {
     boolean isBlocked =
-        commitBlocksReads.getAsBoolean()
+        commits.get().blocksAllRequests()
             && rules.isEnabled(MigrationSafetyRules.Rule.NO_READS_BESIDE_TRUNCATES);
     return !isBlocked && (reads == 0 || replicaRequestQueue.waiting() == 0);
   }
@@ -159,18 +167,75 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
   @Override
   public void copy(
       long ticket, MigrationState.Outgoing target, long object, Optional<BitSet> changed) {
-    reads++;
-    replicaRequestQueue.readBegins();
-    Result<MigrationBlockReader> blocks;
+    Result<MigrationPayload> blocks;
     try {
       blocks = Result.ok(objects.content().export(object, changed));
     } catch (ObjectStoreException e) {
       blocks = Result.failed(e.errno(), e.detail());
     }
-    int view = viewOf(target.number());
+    send(ticket, target, object, changed.isPresent(), blocks);
+  }
+
+  private void send(
+      long ticket,
+      MigrationState.Outgoing target,
+      long object,
+      boolean isUrgent,
+      Result<MigrationPayload> payload) {
+    reads++;
+    replicaRequestQueue.readBegins();
     migrationTransport.copy(
         new MigrationTransport.ObjectTransfer(
-            ticket, target.to(), object, truncateEpoch(), view, changed.isPresent(), blocks));
+            ticket,
+            target.to(),
+            object,
+            truncateEpoch(),
+            viewOf(target.number()),
+            isUrgent,
+            payload));
+  }
+
+  @Override
+  public SequencedMap<VersionId, BitSet> listVersions(Optional<VersionId> after)
+      throws ObjectStoreException {
+    return objects.versions().list(after);
+  }
+
+  @Override
+  public Map<VersionId, BitSet> copyVersions(
+      long ticket, MigrationState.Outgoing target, Map<VersionId, BitSet> wanted)
+      throws ObjectStoreException {
+    VersionTransfer transfer = objects.versions().export(wanted);
+    send(ticket, target, VERSIONS_OBJECT, false, Result.ok(transfer));
+    return transfer.taken();
+  }
+
+  @Override
+  public int newestSnapshot() {
+    return objects.versions().newestSnapshot();
+  }
+
+  @Override
+  public boolean commitChanges() {
+    commits.get().syncSoon();
+    return !objects.isDirty() && !objects.needsPurge() && !commits.get().isCommitting();
+  }
+
+  /** Turns a write that {@link #carriesVersions} into a request. */
+  ReplicaRequest.ReceiveVersions receiveVersions(ObjectRequestWithPayload task) {
+    return new ReplicaRequest.ReceiveVersions(
+        task,
+        result -> {
+          if (result instanceof Result.Failed<Done>(Errno errno, String detail)) {
+            task.responder().failed(errno, detail);
+          } else {
+            task.responder().ok(MemorySegment.NULL, objects.incarnation(), 0);
+          }
+        });
+  }
+
+  static boolean carriesVersions(int view) {
+    return isMigrationWrite(view) && (view & VERSIONS) != 0;
   }
 
   void copyRead() {
@@ -184,7 +249,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
   }
 
   private static int viewOf(int number) {
-    return FIRST_MIGRATION_VIEW | (number & (LOST - 1));
+    return FIRST_MIGRATION_VIEW | (number & (VERSIONS - 1));
   }
 
   static boolean marksLost(int view) {
@@ -201,7 +266,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
     return isMigrationWrite(view)
         && rules.isEnabled(MigrationSafetyRules.Rule.NUMBER_ATTEMPTS)
         && !(objects.migrationState() instanceof MigrationState.Incoming c
-            && viewOf(c.number()) == (view & ~LOST));
+            && viewOf(c.number()) == (view & ~(LOST | VERSIONS)));
   }
 
   @Override
@@ -328,10 +393,13 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
     return request.former().stream().findFirst().map(MigrationSourceOsd::osd);
   }
 
+  boolean isReceiving() {
+    return objects.migrationState() instanceof MigrationState.Incoming;
+  }
+
   /** Whether the local data is an unfinished copy that clients must not access. */
   boolean isIncoming() {
-    return objects.migrationState() instanceof MigrationState.Incoming
-        && rules.isEnabled(MigrationSafetyRules.Rule.SEND_CLIENTS_AWAY);
+    return isReceiving() && rules.isEnabled(MigrationSafetyRules.Rule.SEND_CLIENTS_AWAY);
   }
 
   /** Returns the former owners of the data that this OSD takes over. */

@@ -8,10 +8,12 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.MigrationSourceOsd;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.stream.AppendOffsetAllocator;
+import io.troupe.osd.store.VersionId;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -49,8 +51,35 @@ sealed interface ReplicaRequest {
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Truncate}. */
   record Truncate(
-      int epoch, long sizeBytes, ReplicaLocation location, Consumer<Result<Done>> answer)
+      int epoch,
+      long sizeBytes,
+      ReplicaLocation location,
+      int lastSnapshot,
+      Consumer<Result<Done>> answer)
+      implements WithResult<Done> {
+    Truncate(int epoch, long sizeBytes, ReplicaLocation location, Consumer<Result<Done>> answer) {
+      this(epoch, sizeBytes, location, 0, answer);
+    }
+  }
+
+  /** See {@link io.troupe.actors.replica.ReplicaCommand.TrimVersions}. */
+  record TrimVersions(List<VersionId> versions, Consumer<Result<Done>> answer)
+      implements WithResult<Done> {
+    static TrimVersions of(ReplicaCommand.TrimVersions command) {
+      return new TrimVersions(
+          command.objects().stream().map(o -> new VersionId(o, command.snapshot())).toList(),
+          command.replyTo()::tell);
+    }
+  }
+
+  /** The write with which a migration's source sends preserved versions. */
+  record ReceiveVersions(ObjectRequestWithPayload task, Consumer<Result<Done>> answer)
       implements WithResult<Done> {}
+
+  /** See {@link io.troupe.actors.replica.ReplicaCommand.FindSnapshotExtents}. */
+  record FindSnapshotExtents(
+      int snapshot, int since, long fromObject, Consumer<Result<ReplicaExtents>> answer)
+      implements WithResult<ReplicaExtents> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Delete}. */
   record Delete(Consumer<Result<Done>> answer) implements WithResult<Done> {}
@@ -61,8 +90,17 @@ sealed interface ReplicaRequest {
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Receive}. */
   record PrepareTarget(
-      int number, int truncateEpoch, Optional<OsdId> from, Consumer<Result<Done>> answer)
-      implements WithResult<Done> {}
+      int number,
+      int truncateEpoch,
+      Optional<OsdId> from,
+      int newestSnapshot,
+      Consumer<Result<Done>> answer)
+      implements WithResult<Done> {
+    PrepareTarget(
+        int number, int truncateEpoch, Optional<OsdId> from, Consumer<Result<Done>> answer) {
+      this(number, truncateEpoch, from, 0, answer);
+    }
+  }
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Keep}. */
   record TakeOwnership(

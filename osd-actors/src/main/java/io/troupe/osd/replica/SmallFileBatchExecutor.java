@@ -105,7 +105,7 @@ final class SmallFileBatchExecutor {
       }
       FileDataHandle objects = owned.get();
       if (!member.isWrite()) {
-        outcomes.set(index, Optional.of(read(objects, request.lengthBytes())));
+        outcomes.set(index, Optional.of(read(objects, request)));
       } else if (mayWrite(objects)) {
         staged.add(write(index, objects, member.memory()));
         owned = Optional.empty();
@@ -131,12 +131,12 @@ final class SmallFileBatchExecutor {
     return !objects.isDeleted()
         && !objects.needsPurge()
         && objects.migrationState() instanceof MigrationState.Local
-        && objects.truncateEpoch() == request.truncateEpoch();
+        && (request.snapshot() != 0 || objects.truncateEpoch() == request.truncateEpoch());
   }
 
-  private static SmallIoBatchCodec.MemberResult read(FileDataHandle objects, int length)
+  private static SmallIoBatchCodec.MemberResult read(FileDataHandle objects, ObjectRequest request)
       throws ObjectStoreException {
-    ObjectReadPlan range = objects.content().locate(0, 0, length);
+    ObjectReadPlan range = objects.locate(request);
     MemorySegment bytes =
         range.read(ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes()));
     return new SmallIoBatchCodec.MemberResult(

@@ -285,14 +285,14 @@ final class ReplicaHealer {
   }
 
   private Burst advance(Pass current, long maxBytes) throws IOException {
-    List<ReferencedBlockIndex.Entry> objects =
+    List<List<ReferencedBlockIndex.Entry>> objects =
         current.keys.isPresent()
             ? load(current.keys.get().stream().skip(current.done))
-            : index.scan(current.next, objectsPerBurst);
+            : index.scan(current.next, objectsPerBurst).stream().map(List::of).toList();
     Examined examined = examine(objects, examinedTo, current.below, maxBytes);
     for (ReplicaBlockRepairer.Outcome outcome : examined.outcomes()) {
       remember(outcome);
-      current.done++;
+
       current.next = outcome.object().successor();
       if (current.keys.isEmpty()) {
         recent.add(outcome.object());
@@ -301,7 +301,8 @@ final class ReplicaHealer {
             .forEachRun((from, to) -> scannedBytes += (to - from) * ReplicatedSegmentFile.BLOCK);
       }
     }
-    if (objects.size() < objectsPerBurst && examined.outcomes().size() == objects.size()) {
+    current.done += examined.objects();
+    if (objects.size() < objectsPerBurst && examined.objects() == objects.size()) {
       examinedTo = current.below;
       hasScanned |= !current.isResumed;
       pass = null;
@@ -309,28 +310,29 @@ final class ReplicaHealer {
     return new Burst(examined.bytes(), true);
   }
 
-  private List<ReferencedBlockIndex.Entry> load(Stream<byte[]> keys) {
-    return keys.limit(objectsPerBurst)
-        .map(key -> index.get(key).orElseGet(() -> ReferencedBlockIndex.Entry.deleted(key)))
-        .toList();
+  private List<List<ReferencedBlockIndex.Entry>> load(Stream<byte[]> keys) {
+    return keys.limit(objectsPerBurst).map(index::withVersions).toList();
   }
 
   /** The outcomes of as many objects as fit into a burst. */
-  private record Examined(List<ReplicaBlockRepairer.Outcome> outcomes, long bytes) {}
+  private record Examined(int objects, List<ReplicaBlockRepairer.Outcome> outcomes, long bytes) {}
 
   private Examined examine(
-      List<ReferencedBlockIndex.Entry> objects, long from, long below, long maxBytes)
+      List<List<ReferencedBlockIndex.Entry>> objects, long from, long below, long maxBytes)
       throws IOException {
     long incarnation = local.incarnation();
     try (ReplicaBlockRepairer repair = new ReplicaBlockRepairer(stored, completeTo)) {
-      for (int i = 0; i < objects.size() && repair.bytes() < maxBytes; i++) {
-        repair.add(objects.get(i), from, below, local::isDurable);
+      int done = 0;
+      for (; done < objects.size() && repair.bytes() < maxBytes; done++) {
+        for (ReferencedBlockIndex.Entry record : objects.get(done)) {
+          repair.add(record, from, below, local::isDurable);
+        }
       }
       List<ReplicaBlockRepairer.Outcome> outcomes = repair.finish(true);
       if (incarnation != local.incarnation()) {
         throw new IOException("a disk sync failed while this replica's blocks were being verified");
       }
-      return new Examined(outcomes, repair.bytes());
+      return new Examined(done, outcomes, repair.bytes());
     }
   }
 

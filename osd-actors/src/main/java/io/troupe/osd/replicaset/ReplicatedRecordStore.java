@@ -14,6 +14,7 @@ import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.ReplicationGroupSettings;
 import io.troupe.osd.store.NotReplicaSetMasterException;
 import io.troupe.osd.store.ObjectIndexRecordStore;
+import io.troupe.osd.store.VersionIndex;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.time.Duration;
@@ -45,7 +46,8 @@ final class ReplicatedRecordStore
           "osd.cut",
           "osd.deleted",
           "osd.store",
-          ReplicatedStoreSidecarFiles.INDEX);
+          ReplicatedStoreSidecarFiles.INDEX,
+          VersionIndex.SNAPSHOTS);
 
   private final int set;
   private final Store store;

@@ -232,6 +232,10 @@ final class SegmentReplicaEntity {
       case ReplicaCommand.SyncOf s -> refuse(s);
       case ReplicaCommand.GetSyncedEnd g -> refuse(g);
       case ReplicaCommand.CopyRange c -> refuse(c);
+      case ReplicaCommand.Snapshots _,
+          ReplicaCommand.TrimVersions _,
+          ReplicaCommand.FindSnapshotExtents _ ->
+          refuse(command);
     }
     return Behaviors.same();
   }

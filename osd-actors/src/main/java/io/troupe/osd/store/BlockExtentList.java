@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -57,6 +58,23 @@ final class BlockExtentList {
         .sorted(Comparator.comparingLong(i -> locations[i]))
         .forEach(i -> joined.add(locations[i], lengths[i]));
     return joined;
+  }
+
+  /** Returns these blocks without the ones at the given locations. */
+  BlockExtentList without(Set<Long> excluded) {
+    if (excluded.isEmpty()) {
+      return this;
+    }
+    BlockExtentList rest = new BlockExtentList();
+    forEach(
+        (first, blocks) -> {
+          for (long location = first; location < first + blocks; location++) {
+            if (!excluded.contains(location)) {
+              rest.add(location, 1);
+            }
+          }
+        });
+    return rest;
   }
 
   boolean isEmpty() {

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * byte, the truncate epoch (i32) in which the object was created. It is used for truncated files,
  * so that {@link PendingTruncates} can identify the truncated objects. Format 4 is format 3 for a
  * staged object, in which each inline block has its own record (see {@link InlineDataPolicy}). In
- * all formats {@link ZeroBlockBitmap} may follow the runs.
+ * all formats {@link ZeroBlockBitmap} may follow the runs. Format 5 is a {@link PreservedVersion},
+ * which contains a map.
  */
 final class BlockMap {
   static final int BLOCK_BYTES = 4096;
@@ -41,7 +42,7 @@ final class BlockMap {
   /** No segment has this number. It marks permanently lost blocks. */
   private static final int LOST_SEGMENT = 0;
 
-  private static final int MAX_BLOCKS = (1 << 20) / BLOCK_BYTES;
+  static final int MAX_BLOCKS = (1 << 20) / BLOCK_BYTES;
   private static final BlockExtentList NOTHING = new BlockExtentList();
   private static final long HOLE = -1;
   private static final long INLINE = Long.MIN_VALUE;
@@ -66,6 +67,9 @@ final class BlockMap {
    * The blocks allocated since the map was last sealed, which the durable index does not reference.
    */
   private boolean[] fresh = new boolean[0];
+
+  /** The committed inline blocks that have moved to a segment unchanged. Absent for most maps. */
+  private @Nullable BitSet relocated;
 
   /** Bytes of the inline blocks; arrays are never changed. */
   private Map<Integer, byte[]> inline = Map.of();
@@ -331,6 +335,7 @@ final class BlockMap {
     copy.checksums = checksums.clone();
     copy.zeroBlockBitmap = zeroBlockBitmap;
     copy.fresh = fresh.clone();
+    copy.relocated = relocated == null ? null : (BitSet) relocated.clone();
     copy.inline = inline.isEmpty() ? inline : new TreeMap<>(inline);
     copy.mayHaveInlineRecord = mayHaveInlineRecord;
     copy.staged = staged;
@@ -372,10 +377,55 @@ final class BlockMap {
     }
     growTo(block + 1);
     dropInline(block);
+    if (relocated != null) {
+      relocated.clear(block);
+    }
     locations[block] = location;
     checksums[block] = checksum;
     zeroBlockBitmap = zeroBlockBitmap.with(block, ZeroBlockBitmap.Kind.UNKNOWN);
     fresh[block] = true;
+  }
+
+  /** Records that a committed inline block was just {@linkplain #setStored stored} unchanged. */
+  void markRelocated(int block) {
+    if (relocated == null) {
+      relocated = new BitSet();
+    }
+    relocated.set(block);
+  }
+
+  /** Whether a block reads as it does in the map that the index has for the same object. */
+  boolean isUnchangedFrom(BlockMap committed, int block) {
+    if (isHole(block) || committed.isHole(block)) {
+      return isHole(block) && committed.isHole(block);
+    }
+    if (!committed.isInline(block)) {
+      return location(block) == committed.location(block);
+    }
+    byte[] before = committed.inline.get(block);
+    if (before == null || isInline(block)) {
+      return isInline(block) && Arrays.equals(before, inline.get(block));
+    }
+    // The checksum rules out an inline write whose commit was refused before the block moved.
+    return relocated != null
+        && relocated.get(block)
+        && checksums[block] == ChecksummedBlockIo.checksum(Arrays.copyOf(before, BLOCK_BYTES));
+  }
+
+  /** Makes a block refer to the same data as in another map. */
+  void copyBlock(BlockMap from, int block) {
+    if (from.isHole(block)) {
+      makeHole(block);
+      return;
+    }
+    byte[] bytes = from.inline.get(block);
+    if (bytes != null) {
+      setInline(block, bytes, from.checksums[block]);
+    } else {
+      set(block, from.locations[block], from.checksums[block]);
+      zeroBlockBitmap = zeroBlockBitmap.with(block, from.zeroBlockBitmap.kindOf(block));
+    }
+    fresh[block] = false;
   }
 
   void makeHole(int block) {
@@ -562,6 +612,7 @@ final class BlockMap {
 
   /** Visits the runs of a record, and returns the object's creation epoch or 0. */
   private static int visit(ByteBuffer in, RecordVisitor visitor) {
+    PreservedVersion.skipHeader(in);
     byte format = in.get();
     if (format < FORMAT || format > FORMAT_STAGED) {
       throw new IllegalStateException("object record has unsupported format " + format);

@@ -6,8 +6,11 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
+import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.lsm.Durability;
 import java.lang.foreign.MemorySegment;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -51,6 +54,9 @@ public final class FileDataHandle {
     record Purge(PurgeProgress purgeProgress) implements Commit {}
 
     record UpdateMigrationState(OsdFileLifecycleRecord after) implements Commit {}
+
+    /** Changes only preserved versions. */
+    record Versions(BlockExtentList freed) implements Commit {}
   }
 
   /**
@@ -58,9 +64,11 @@ public final class FileDataHandle {
    *
    * @param freed the blocks of the purged objects
    * @param below objects from this one on have been examined
+   * @param lastVersion preserved versions up to this one have been deleted
    * @param isLast no truncated object remains
    */
-  private record PurgeProgress(BlockExtentList freed, long below, boolean isLast) {}
+  private record PurgeProgress(
+      BlockExtentList freed, long below, Optional<VersionId> lastVersion, boolean isLast) {}
 
   private final ObjectStore store;
   private final FileId file;
@@ -69,13 +77,20 @@ public final class FileDataHandle {
   private final InlineDataPolicy inlineDataPolicy;
   private final ObjectBlockWriter writer;
   private final FileDataReader fileDataReader;
+  private final FileVersions versions;
   private final long incarnation;
   private OsdFileLifecycleRecord record;
 
   /** The object below which {@link #purge} continues. */
   private long purgeCursor = Long.MAX_VALUE;
 
+  private Optional<VersionId> purgedVersion = Optional.empty();
   private @Nullable Commit inFlight;
+
+  /** The share of the commit in flight that concerns snapshots. */
+  private @Nullable VersionCommit versionCommit;
+
+  private Map<VersionId, BitSet> lastPreserved = Map.of();
   private boolean isClosed;
   private final ObjectIndex.LastCommit lastCommit;
   private boolean hasCommitRecord;
@@ -108,6 +123,7 @@ public final class FileDataHandle {
     this.inlineDataPolicy = new InlineDataPolicy(store.inlineBudget());
     this.writer = new ObjectBlockWriter(store, checksummedBlockIo, maps, inlineDataPolicy);
     this.fileDataReader = new FileDataReader(this, store, file, maps);
+    this.versions = new FileVersions(this, store, file);
     this.record = record;
     this.incarnation = store.incarnations().of(file);
   }
@@ -233,7 +249,9 @@ public final class FileDataHandle {
 
   /** Whether the changes fill a commit, by their number or by their inline bytes. */
   public boolean fillsCommit(int maxObjects) {
-    return dirtyObjects() >= maxObjects || maps.inlineBytes() > store.index().maxBatchBytes() / 2;
+    // With a snapshot, each object may also change a preserved version.
+    return dirtyObjects() * (versions.newestSnapshot() == 0 ? 1L : 2L) >= maxObjects
+        || maps.inlineBytes() > store.index().maxBatchBytes() / 2;
   }
 
   /** Whether the last commit of the changes was refused. */
@@ -246,14 +264,31 @@ public final class FileDataHandle {
     return fileDataReader;
   }
 
+  /** Returns the reader of the file's snapshots. */
+  public FileVersions versions() {
+    return versions;
+  }
+
+  /** Looks up the range of a read, in the live data or in a snapshot. */
+  public ObjectReadPlan locate(ObjectRequest read) throws ObjectStoreException {
+    return read.snapshot() == 0
+        ? fileDataReader.locate(read.object(), read.offsetInObject(), read.lengthBytes())
+        : versions.locate(
+            read.snapshot(), read.object(), read.offsetInObject(), read.lengthBytes());
+  }
+
+  /** Returns the blocks that the last successful commit has added to each preserved version. */
+  public Map<VersionId, BitSet> lastPreserved() {
+    return lastPreserved;
+  }
+
   /** Runs a {@link FileScrubber}. Any thread may call it. */
   public ReplicaExtents check(long first) throws ObjectStoreException {
     return new FileScrubber(store, file).from(first);
   }
 
   /**
-   * Deletes other files of the same volume; see {@link BulkFileDeleter#deleteAll}. Any thread may
-   * call it.
+   * Deletes other files of the same volume; see {@link BulkFileCommitter}. Any thread may call it.
    */
   public CompletionStage<List<Long>> deleteOthers(List<Long> inodes) {
     return store
@@ -390,21 +425,51 @@ public final class FileDataHandle {
           ? store.groupCommitter().syncLog()
           : CompletableFuture.completedFuture(null);
     }
-    // Replaced blocks may be freed only if no index that can survive a power loss references them.
-    Durability possible = maps.hasReplaced() ? Durability.SYNC : durability;
-    inFlight = new Commit.Sync();
-    PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.empty());
-    Set<Integer> segments = takeUnsaved(change, record);
-    if (durability != Durability.SYNC
-        && change.puts().size() > InlineDataPolicy.Limits.WITH_STAGING.perSync()) {
-      inlineDataPolicy
-          .appended(); // scattered writes that the client does not sync gain nothing from the log
+    try (VersionCommit preserving = beginVersionCommit(record)) {
+      PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.empty());
+      // Replaced blocks may be freed only if no index that can survive a power loss references
+      // them.
+      Durability possible = maps.hasReplaced() ? Durability.SYNC : durability;
+      Set<Integer> segments = takeUnsaved(preserving, change, record);
+      inFlight = new Commit.Sync();
+      if (durability != Durability.SYNC
+          && change.puts().size() > InlineDataPolicy.Limits.WITH_STAGING.perSync()) {
+        inlineDataPolicy
+            .appended(); // scattered writes that the client does not sync gain nothing from the log
+      }
+      return submit(preserving, segments, change, false, possible);
+    } catch (ObjectStoreException e) {
+      inFlight = new Commit.NoOp();
+      return CompletableFuture.failedFuture(e.asRefusalIfTemporary());
     }
-    return store.groupCommitter().submit(segments, change, false, possible);
+  }
+
+  private VersionCommit beginVersionCommit(OsdFileLifecycleRecord state) {
+    VersionCommit commit = new VersionCommit(store, file, this::pin);
+    commit.limitTo(state.lastSnapshot());
+    return commit;
+  }
+
+  private CompletionStage<Void> submit(
+      VersionCommit preserving,
+      Set<Integer> segments,
+      PerFileObjectIndexUpdate change,
+      boolean reclaims,
+      Durability durability) {
+    versionCommit = preserving;
+    return preserving.watch(
+        store
+            .groupCommitter()
+            .submit(preserving.withSegments(segments), change, reclaims, durability));
   }
 
   /** Adds all writes since the last commit, and returns the segments to force. */
-  private Set<Integer> takeUnsaved(PerFileObjectIndexUpdate change, OsdFileLifecycleRecord after) {
+  private Set<Integer> takeUnsaved(
+      VersionCommit preserving, PerFileObjectIndexUpdate change, OsdFileLifecycleRecord after)
+      throws ObjectStoreException {
+    for (Map.Entry<Long, BlockMap> dirty : maps.dirty().entrySet()) {
+      preserving.preserve(record, dirty.getKey(), dirty.getValue(), change);
+    }
     takenBelow = store.allocations().end();
     maps.beginCommit()
         .forEach(
@@ -424,7 +489,8 @@ public final class FileDataHandle {
 
   /** Whether the next truncate must wait until the pending ones are purged. */
   public boolean mustPurgeFirst() {
-    return record.pendingTruncates().isFull();
+    return record.pendingTruncates().isFull()
+        || versions.hasTruncateBefore(versions.newestSnapshot());
   }
 
   /**
@@ -437,7 +503,18 @@ public final class FileDataHandle {
    */
   public CompletionStage<Void> truncate(int epoch, long sizeBytes, ReplicaLocation location)
       throws ObjectStoreException {
+    return truncate(epoch, sizeBytes, location.striping().objectSizeBytes(), 0);
+  }
+
+  /**
+   * As {@link #truncate(int, long, ReplicaLocation)}.
+   *
+   * @param lastSnapshot see {@link io.troupe.actors.replica.ReplicaCommand.Truncate}
+   */
+  public CompletionStage<Void> truncate(int epoch, long sizeBytes, int objectSize, int lastSnapshot)
+      throws ObjectStoreException {
     requireNoCommit();
+    versions.requireKnown(lastSnapshot);
     if (epoch <= record.truncateEpoch()) {
       return nothingToCommit(); // that truncate is durable, or its epoch would not be known
     }
@@ -446,16 +523,20 @@ public final class FileDataHandle {
       return CompletableFuture.failedFuture(writer.damage().get());
     }
     pin();
-    try {
-      return truncateAt(epoch, sizeBytes, location);
+    try (VersionCommit preserving = beginVersionCommit(record)) {
+      int last =
+          Math.min(
+              lastSnapshot == 0 ? preserving.set().newest() : lastSnapshot, record.lastSnapshot());
+      preserving.limitTo(last);
+      return truncateAt(preserving, epoch, sizeBytes, objectSize, last);
     } finally {
       unpinIfClean();
     }
   }
 
-  private CompletionStage<Void> truncateAt(int epoch, long sizeBytes, ReplicaLocation location)
+  private CompletionStage<Void> truncateAt(
+      VersionCommit preserving, int epoch, long sizeBytes, int objectSize, int lastSnapshot)
       throws ObjectStoreException {
-    int objectSize = location.striping().objectSizeBytes();
     long lastObject = sizeBytes == 0 ? -1 : (sizeBytes - 1) / objectSize;
     int keptInLast = sizeBytes == 0 ? 0 : (int) (sizeBytes - lastObject * objectSize);
     OsdFileLifecycleRecord before =
@@ -463,7 +544,9 @@ public final class FileDataHandle {
             ? record.missingTruncates()
             : record;
     OsdFileLifecycleRecord after =
-        store.losses().truncated(before.truncated(epoch, lastObject + 1), lastObject + 1);
+        store
+            .losses()
+            .truncated(before.truncated(epoch, lastObject + 1, lastSnapshot), lastObject + 1);
     BlockExtentList freed = maps.replacedBlocks();
     Map<Long, BlockMap> changed = new HashMap<>(maps.dirty());
     if (lastObject >= 0 && keptInLast < objectSize) {
@@ -475,7 +558,7 @@ public final class FileDataHandle {
         changed.put(lastObject, writer.truncate(lastObject, whole, keptInLast, freed));
       }
     }
-    return commitRemoval(after, lastObject, changed, freed);
+    return commitRemoval(preserving, after, lastObject, changed, freed);
   }
 
   /**
@@ -487,8 +570,15 @@ public final class FileDataHandle {
     if (isDeleted()) {
       return nothingToCommit();
     }
-    return commitRemoval(
-        record.deleted(store.now()), -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
+    return removeAll(record.deleted(store.now()));
+  }
+
+  private CompletionStage<Void> removeAll(OsdFileLifecycleRecord after)
+      throws ObjectStoreException {
+    try (VersionCommit preserving = beginVersionCommit(after)) {
+      return commitRemoval(
+          preserving, after, -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
+    }
   }
 
   /**
@@ -499,14 +589,23 @@ public final class FileDataHandle {
    * @param freed the blocks that these objects no longer use
    */
   private CompletionStage<Void> commitRemoval(
+      VersionCommit preserving,
       OsdFileLifecycleRecord after,
       long lastObject,
       Map<Long, BlockMap> changed,
       BlockExtentList freed)
       throws ObjectStoreException {
     PerFileObjectIndexUpdate puts = PerFileObjectIndexUpdate.of(file, Optional.empty());
+    for (Map.Entry<Long, BlockMap> next : changed.entrySet()) {
+      preserving.preserve(
+          record,
+          next.getKey(),
+          next.getKey() > lastObject ? BlockMap.create(0) : next.getValue(),
+          puts);
+    }
     PurgeProgress purgeProgress =
-        collectTruncated(after, Long.MAX_VALUE, changed.keySet(), puts, freed);
+        collectTruncated(
+            preserving, after, Long.MAX_VALUE, Optional.empty(), changed.keySet(), puts, freed);
     OsdFileLifecycleRecord last = purgeProgress.isLast() ? after.purged() : after;
     PerFileObjectIndexUpdate change = puts.with(record, last);
     Set<Integer> segments = new HashSet<>();
@@ -526,15 +625,16 @@ public final class FileDataHandle {
     inFlight = new Commit.Truncate(purgeProgress, last);
     // The tombstone of a file without data need not be durable at once.
     boolean isIdle = last.isDeleted() && change.deletes().isEmpty() && freed.isEmpty();
-    return store
-        .groupCommitter()
-        .submit(segments, change, true, isIdle ? Durability.INTERVAL : Durability.SYNC);
+    return submit(
+        preserving, segments, change, true, isIdle ? Durability.INTERVAL : Durability.SYNC);
   }
 
   /** Adds the deletion of one batch of truncated objects to a change. */
   private PurgeProgress collectTruncated(
+      VersionCommit preserving,
       OsdFileLifecycleRecord truncated,
       long below,
+      Optional<VersionId> lastVersion,
       Set<Long> unsaved,
       PerFileObjectIndexUpdate change,
       BlockExtentList freed)
@@ -546,12 +646,22 @@ public final class FileDataHandle {
     for (ObjectIndex.IndexedObject s : found) {
       if (!unsaved.contains(s.object())
           && truncated.pendingTruncates().isTruncated(s.object(), s.map().creationEpoch())) {
+        preserving.preserve(record, s.object(), BlockMap.create(0), change);
         change.delete(s.object(), s.map());
         s.map().addStoredTo(freed);
+        if (preserving.isFull()) {
+          return new PurgeProgress(freed, s.object(), lastVersion, false);
+        }
       }
     }
-    boolean isLast = found.size() < store.objectsPerStep();
-    return new PurgeProgress(freed, isLast ? below : found.getLast().object(), isLast);
+    if (found.size() == store.objectsPerStep()) {
+      return new PurgeProgress(freed, found.getLast().object(), lastVersion, false);
+    }
+    Optional<VersionId> unfinished =
+        truncated.pendingTruncates().removesFile()
+            ? versions.purge(lastVersion, change, freed)
+            : Optional.empty();
+    return new PurgeProgress(freed, below, unfinished, unfinished.isEmpty());
   }
 
   /** Whether truncated or deleted objects are still in the index. */
@@ -565,21 +675,66 @@ public final class FileDataHandle {
    */
   public CompletionStage<Void> purge() throws ObjectStoreException {
     requireNoCommit();
+    try (VersionCommit preserving = beginVersionCommit(record)) {
+      return purge(preserving);
+    } finally {
+      unpinIfClean();
+    }
+  }
+
+  private CompletionStage<Void> purge(VersionCommit preserving) throws ObjectStoreException {
     BlockExtentList freed = new BlockExtentList();
     PerFileObjectIndexUpdate deletes = PerFileObjectIndexUpdate.of(file, Optional.empty());
     PurgeProgress purgeProgress =
-        collectTruncated(record, purgeCursor, maps.dirty().keySet(), deletes, freed);
+        collectTruncated(
+            preserving, record, purgeCursor, purgedVersion, maps.dirty().keySet(), deletes, freed);
     if (!purgeProgress.isLast()) {
       inFlight = new Commit.Purge(purgeProgress);
-      return store.groupCommitter().submit(Set.of(), deletes, true, Durability.SYNC);
+      return submit(preserving, Set.of(), deletes, true, Durability.SYNC);
     }
     if (writer.damage().isPresent()) {
       return CompletableFuture.failedFuture(writer.damage().get());
     }
-    inFlight = new Commit.Purge(purgeProgress);
     PerFileObjectIndexUpdate change = deletes.with(record, record.purged());
-    Set<Integer> segments = takeUnsaved(change, record.purged());
-    return store.groupCommitter().submit(segments, change, true, Durability.SYNC);
+    Set<Integer> segments = takeUnsaved(preserving, change, record.purged());
+    inFlight = new Commit.Purge(purgeProgress);
+    return submit(preserving, segments, change, true, Durability.SYNC);
+  }
+
+  /**
+   * Starts to free those blocks of some preserved versions that no snapshot needs. Nothing may run
+   * meanwhile.
+   */
+  public CompletionStage<Void> trimVersions(List<VersionId> ids) throws ObjectStoreException {
+    requireNoCommit();
+    try (VersionCommit commit = beginVersionCommit(record)) {
+      PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.empty());
+      BlockExtentList freed = new BlockExtentList();
+      for (VersionId id : ids) {
+        versions.trim(commit.set(), id, change, freed);
+      }
+      if (change.versions().isEmpty()) {
+        return nothingToCommit();
+      }
+      inFlight = new Commit.Versions(freed);
+      return submit(commit, Set.of(), change, true, Durability.SYNC);
+    }
+  }
+
+  /**
+   * Starts to store the preserved versions that a migration's source has sent as a {@link
+   * VersionTransfer}.
+   */
+  public CompletionStage<Void> receiveVersions(MemorySegment payload) throws ObjectStoreException {
+    requireNoCommit();
+    try (VersionCommit commit = beginVersionCommit(record)) {
+      PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.empty());
+      versions.receive(payload, commit, change);
+      inFlight = new Commit.Versions(new BlockExtentList());
+      return submit(commit, Set.of(), change, false, Durability.SYNC);
+    } finally {
+      unpinIfClean();
+    }
   }
 
   /**
@@ -596,7 +751,8 @@ public final class FileDataHandle {
     requireNoCommit();
     OsdFileLifecycleRecord renewed = record.withDeletionTime(store.now());
     inFlight =
-        new Commit.Truncate(new PurgeProgress(new BlockExtentList(), purgeCursor, false), renewed);
+        new Commit.Truncate(
+            new PurgeProgress(new BlockExtentList(), purgeCursor, purgedVersion, false), renewed);
     PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.of(renewed));
     return store.groupCommitter().submit(Set.of(), change, true, Durability.INTERVAL);
   }
@@ -629,13 +785,14 @@ public final class FileDataHandle {
     if (writer.damage().isPresent()) {
       throw writer.damage().get();
     }
-    return commitRemoval(
-        record.migrated(where), -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
+    return removeAll(record.migrated(where));
   }
 
   /** Whether the file has any object, including unsynced and unpurged ones. */
   public boolean hasObjects() throws ObjectStoreException {
-    return isDirty() || !store.index().last(file, 0, Long.MAX_VALUE, 1).isEmpty();
+    return isDirty()
+        || !store.index().last(file, 0, Long.MAX_VALUE, 1).isEmpty()
+        || !versions.isEmpty();
   }
 
   /**
@@ -647,7 +804,7 @@ public final class FileDataHandle {
     requireNoCommit();
     OsdFileLifecycleRecord after =
         store.losses().truncated(OsdFileLifecycleRecord.incoming(from, truncateEpoch), 0);
-    return commitRemoval(after, -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
+    return removeAll(after);
   }
 
   private void requireNoCommit() {
@@ -667,8 +824,11 @@ public final class FileDataHandle {
 
   /** Applies the commit in flight after it has succeeded. */
   public void committed() {
+    lastPreserved = versionCommit == null ? Map.of() : versionCommit.added();
+    versions.forgetCached();
     switch (takeCommit()) {
       case Commit.NoOp() -> {}
+      case Commit.Versions(BlockExtentList freed) -> store.segments().free(freed);
       case Commit.Sync() -> {
         saved();
         store.allocations().committedBelow(this, takenBelow);
@@ -678,8 +838,7 @@ public final class FileDataHandle {
         inlineDataPolicy.forget();
         writer.forgetDamage();
         record = after;
-        purgeCursor = purgeProgress.below();
-        store.segments().freePurged(file, purgeProgress.freed(), purgeProgress.isLast());
+        purged(purgeProgress);
         if (after.isDeleted()) {
           var unused = inlineDataPolicy.takeStaged();
           store.tombstoneSweeper().deleted();
@@ -687,8 +846,7 @@ public final class FileDataHandle {
       }
       case Commit.Purge(PurgeProgress purgeProgress) -> {
         saved();
-        store.segments().freePurged(file, purgeProgress.freed(), purgeProgress.isLast());
-        purgeCursor = purgeProgress.below();
+        purged(purgeProgress);
         if (purgeProgress.isLast()) {
           record = record.purged();
         }
@@ -696,18 +854,43 @@ public final class FileDataHandle {
       case Commit.UpdateMigrationState(OsdFileLifecycleRecord after) ->
           record = record.withMigrationState(after.migrationState(), after.formerOsds());
     }
+    versionCommit = null;
     unpinIfClean();
   }
 
+  private BlockExtentList unpreserved(BlockExtentList replaced) {
+    return versionCommit == null || !store.follows(SnapshotSafetyRule.PRESERVE_BLOCKS)
+        ? replaced
+        : versionCommit.unpreserved(replaced);
+  }
+
+  private void purged(PurgeProgress step) {
+    purgeCursor = step.below();
+    purgedVersion = step.lastVersion();
+    store.segments().freePurged(file, unpreserved(step.freed()), step.isLast());
+  }
+
   private void saved() {
-    store.segments().free(maps.committed());
+    store.segments().free(unpreserved(maps.committed()));
     inlineDataPolicy.committed();
   }
 
   /** Handles a commit that the index has refused. Nothing has changed, and it can be retried. */
   public void notCommitted() {
+    if (versionCommit != null) {
+      versionCommit.refused();
+    }
+    outcomeUnknown();
+  }
+
+  /**
+   * Ends a commit without writes that may have taken effect. The owner must release the file next.
+   */
+  void outcomeUnknown() {
+    versionCommit = null;
     switch (takeCommit()) {
       case Commit.NoOp n -> {}
+      case Commit.Versions v -> {}
       case Commit.Truncate c -> {}
       case Commit.UpdateMigrationState r -> {}
       case Commit.Sync s -> unsaved();

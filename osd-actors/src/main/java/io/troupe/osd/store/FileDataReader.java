@@ -22,7 +22,7 @@ public final class FileDataReader {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
 
   /** A reply may exceed this by the extents of one object. */
-  private static final int EXTENTS_PER_REPLY = 4096;
+  static final int EXTENTS_PER_REPLY = 4096;
 
   private final FileDataHandle objects;
   private final ObjectStore store;
@@ -150,21 +150,19 @@ public final class FileDataReader {
     return new MigrationBlockReader(objects.blocks(), object, map, only);
   }
 
-  private List<ObjectReadPlan> parts(long object, BlockMap map) {
-    List<ObjectReadPlan> parts = new ArrayList<>();
+  static void addExtents(long object, BlockMap map, List<ReplicaExtents.Extent> extents) {
     for (int b = 0; b < map.blocks(); b++) {
       int from = b;
       while (!map.isHole(b)) {
         b++;
       }
       if (b > from) {
-        parts.add(new ObjectReadPlan(objects, object, from * BLOCK, (b - from) * BLOCK, map));
+        extents.add(new ReplicaExtents.Extent(object, from * BLOCK, (b - from) * BLOCK));
       }
     }
-    return parts;
   }
 
-  private void requireNoPossibleLoss(long first) throws ObjectStoreException {
+  void requireNoPossibleLoss(long first) throws ObjectStoreException {
     Optional<ObjectStoreException> possibleLoss =
         store.losses().possibleLossFrom(file, objects.record(), first);
     if (possibleLoss.isPresent()) {
@@ -211,9 +209,7 @@ public final class FileDataReader {
       if (extents.size() >= EXTENTS_PER_REPLY) {
         return new ReplicaExtents(extents, e.getKey());
       }
-      for (ObjectReadPlan p : parts(e.getKey(), e.getValue())) {
-        extents.add(new ReplicaExtents.Extent(p.object(), p.offset(), p.length()));
-      }
+      addExtents(e.getKey(), e.getValue(), extents);
     }
     return new ReplicaExtents(extents, blockMapPage.next());
   }

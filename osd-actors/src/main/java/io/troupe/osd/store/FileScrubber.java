@@ -28,7 +28,7 @@ record FileScrubber(ObjectStore store, FileId file) {
               BYTES_PER_STEP,
               Long.MAX_VALUE,
               completeTo,
-              key -> ObjectIndexKeys.fileIn(key).equals(file));
+              key -> ObjectIndexKeys.fileIn(key).equals(file) && !ObjectIndexKeys.isVersion(key));
       if (openFileTracker.isClosing()) {
         throw new ObjectStoreException(Errno.EBUSY, "the object store is being closed");
       }

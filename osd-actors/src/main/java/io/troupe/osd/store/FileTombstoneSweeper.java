@@ -4,7 +4,6 @@ import io.troupe.actors.id.FileId;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.StoreException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -107,7 +106,7 @@ final class FileTombstoneSweeper {
     try (Cursor files = store.index().filesFrom(from)) {
       while (seen < RECORDS_PER_STEP && files.next()) {
         seen++;
-        next = successor(files.key());
+        next = ObjectIndexKeys.successor(files.key());
         FileId file = ObjectIndexKeys.fileIn(files.key());
         OsdFileLifecycleRecord record = OsdFileLifecycleRecord.decode(files.value());
         if (record.hasPendingWork()) {
@@ -173,7 +172,7 @@ final class FileTombstoneSweeper {
     try (Cursor copies = store.index().pendingWorkFrom(from)) {
       while (seen < RECORDS_PER_STEP && copies.next()) {
         seen++;
-        next = successor(copies.key());
+        next = ObjectIndexKeys.successor(copies.key());
         FileId file = ObjectIndexKeys.fileIn(copies.key());
         if (store.index().file(file).hasPendingWork()) {
           addPending(file);
@@ -196,7 +195,7 @@ final class FileTombstoneSweeper {
     try (Cursor deleted = store.index().tombstonesFrom(from)) {
       while (seen < RECORDS_PER_STEP && deleted.next()) {
         seen++;
-        next = successor(deleted.key());
+        next = ObjectIndexKeys.successor(deleted.key());
         if (DeletedFileBitmap.decode(deleted.value()).lastSecond() < old) {
           expired.add(deleted.key());
         }
@@ -217,10 +216,6 @@ final class FileTombstoneSweeper {
     } catch (StoreException e) {
       failed(e);
     }
-  }
-
-  private static byte[] successor(byte[] key) {
-    return Arrays.copyOf(key, key.length + 1);
   }
 
   /** Continues after a commit, so that the next step sees its changes. */

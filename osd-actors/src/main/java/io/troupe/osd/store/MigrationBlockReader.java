@@ -16,7 +16,7 @@ import java.util.Optional;
  * failing disk. That is final, because the source deletes its copy after the migration. Anything
  * that may be an outage of the disk or of a segment therefore fails the export instead.
  */
-public final class MigrationBlockReader {
+public final class MigrationBlockReader implements MigrationPayload {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
 
   /** More damaged blocks in one object do not count as isolated. */
@@ -27,7 +27,9 @@ public final class MigrationBlockReader {
     DATA,
     HOLE,
     /** Reads as EIO. */
-    LOST
+    LOST,
+    /** Not a range of an object, but an encoded {@link VersionTransfer}. */
+    VERSIONS
   }
 
   /** Adjacent blocks of one kind. The bytes are zeros unless the kind is {@link Kind#DATA}. */
@@ -62,12 +64,12 @@ public final class MigrationBlockReader {
     return touched;
   }
 
-  /** The memory that {@link #read} needs. */
+  @Override
   public int sizeBytes() {
     return selected.cardinality() * BLOCK;
   }
 
-  /** Reads and verifies the blocks. The ranges are slices of the given memory. */
+  @Override
   public List<Range> read(MemorySegment memory) throws ObjectStoreException {
     try {
       return readRanges(memory);

@@ -230,11 +230,13 @@ final class ObjectBlockWriter {
         maps.changed(object, map);
         for (int k = 0; k < e.blocks(); k++, moved++) {
           int block = inline.get(moved);
-          if (InlineDataPolicy.isUnsynced(map, block)) {
+          boolean isUnsynced = InlineDataPolicy.isUnsynced(map, block);
+          map.setStored(block, e.location(k), all.asSlice((long) moved * BLOCK, BLOCK));
+          if (isUnsynced) {
             inlineDataPolicy.removed();
+          } else {
+            map.markRelocated(block);
           }
-          MemorySegment whole = all.asSlice((long) moved * BLOCK, BLOCK);
-          map.setStored(block, e.location(k), whole);
         }
       }
     }

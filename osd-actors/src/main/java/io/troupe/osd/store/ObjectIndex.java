@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * The durable index of block maps and file records. {@link ObjectIndexKeys} defines the keys, and
@@ -38,6 +39,7 @@ final class ObjectIndex {
   private final Index pendingWork;
 
   private final Index deleted;
+  private final VersionIndex versions;
   private final ObjectIndexLossHistory indexLossHistory;
   private final DiskFaultReporter faults;
 
@@ -57,8 +59,22 @@ final class ObjectIndex {
     this.files = indexRecordStore.index("osd.file");
     this.pendingWork = indexRecordStore.index("osd.cut");
     this.deleted = indexRecordStore.index("osd.deleted");
+    this.versions = new VersionIndex(indexRecordStore);
     this.indexLossHistory = indexLossHistory;
     this.faults = faults;
+  }
+
+  /** Runs a read of the preserved versions, and reports its failure like that of any other read. */
+  <T> T readVersions(FileId file, Function<VersionIndex, T> read) throws ObjectStoreException {
+    try {
+      return read.apply(versions);
+    } catch (StoreException e) {
+      throw unreadable(file, e);
+    }
+  }
+
+  VersionIndex versions() {
+    return versions;
   }
 
   /** An object as the index has it, without its inline blocks. */
@@ -374,13 +390,15 @@ final class ObjectIndex {
         b.value().ifPresentOrElse(v -> batch.put(inline, key, v), () -> batch.delete(inline, key));
       }
       c.deletes().forEach(o -> batch.delete(objects, ObjectIndexKeys.object(c.file(), o)));
+      c.versions().forEach(v -> versions.addTo(batch, c.file(), v));
       c.record().ifPresent(r -> put(batch, ObjectIndexKeys.file(c.file()), r, c.endsPendingWork()));
     }
     if (reclaims) {
       batch.reclaiming();
     }
     CompletionStage<Long> done = indexRecordStore.commit(batch, durability);
-    return changes.stream().allMatch(c -> c.puts().isEmpty() && !c.isNeeded())
+    return changes.stream()
+            .allMatch(c -> c.puts().isEmpty() && c.versions().isEmpty() && !c.isNeeded())
         ? done
         : done.whenComplete((sequence, failure) -> puts.incrementAndGet());
   }

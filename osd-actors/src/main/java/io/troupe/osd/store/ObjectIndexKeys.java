@@ -11,6 +11,10 @@ import java.util.UUID;
  * The big-endian keys of the object index. Block maps and inline records use {@code | volume uuid
  * (16) | inode (8) | object (8) |}, and file records omit the object. Tombstones are grouped by
  * 4,096 inodes: {@code | volume uuid (16) | inode / 4096 (8) |}.
+ *
+ * <p>A {@link PreservedVersion} has the key of its object with the sign bit set, followed by the
+ * complement of its snapshot number (4). A block only ever moves from a live record to a version,
+ * and so to a higher key: a scan in key order cannot miss it.
  */
 final class ObjectIndexKeys {
   static final int FILE_BYTES = 24;
@@ -31,6 +35,31 @@ final class ObjectIndexKeys {
   /** The key of a staged block: the key of its object, and the block's number (2). */
   static byte[] block(byte[] object, int block) {
     return ByteBuffer.allocate(object.length + 2).put(object).putShort((short) block).array();
+  }
+
+  static byte[] version(FileId f, VersionId id) {
+    return start(f, 12).putLong(id.object() | Long.MIN_VALUE).putInt(~id.snapshot()).array();
+  }
+
+  /** The keys of an object's versions with numbers in a range, both inclusive, newest first. */
+  static KeyRange versions(FileId f, long object, int from, int through) {
+    return KeyRange.between(
+        version(f, new VersionId(object, through)),
+        successor(version(f, new VersionId(object, from))));
+  }
+
+  /** Whether a key of the index of block maps belongs to a preserved version. */
+  static boolean isVersion(byte[] key) {
+    return key[FILE_BYTES] < 0;
+  }
+
+  static VersionId versionIn(byte[] key) {
+    return new VersionId(objectIn(key), ~ByteBuffer.wrap(key).getInt(FILE_BYTES + 8));
+  }
+
+  /** Returns the lowest key above the given one. */
+  static byte[] successor(byte[] key) {
+    return Arrays.copyOf(key, key.length + 1);
   }
 
   static byte[] file(FileId f) {
@@ -65,6 +94,6 @@ final class ObjectIndexKeys {
   }
 
   static long objectIn(byte[] key) {
-    return ByteBuffer.wrap(key).getLong(FILE_BYTES);
+    return ByteBuffer.wrap(key).getLong(FILE_BYTES) & Long.MAX_VALUE;
   }
 }

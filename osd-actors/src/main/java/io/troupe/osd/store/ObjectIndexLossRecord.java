@@ -34,7 +34,9 @@ record ObjectIndexLossRecord(
     /** The index was rolled back, so records may be stale and miss truncates. */
     ROLLED_BACK(3),
     /** Only truncates may be missing. */
-    CUTS(4);
+    CUTS(4),
+    /** Only records about snapshots may be missing. */
+    SNAPSHOTS(5);
 
     private final byte code;
 
@@ -47,7 +49,7 @@ record ObjectIndexLossRecord(
     }
 
     boolean mayMissObjects() {
-      return this != CUTS;
+      return this != CUTS && this != SNAPSHOTS;
     }
 
     boolean mayMissTruncates() {
@@ -77,6 +79,11 @@ record ObjectIndexLossRecord(
   /** Whether any object of the file may be affected. */
   boolean affects(FileId file) {
     return affects(file, 0, Long.MAX_VALUE);
+  }
+
+  /** Whether any object of the file, or any preserved version of one, may be affected. */
+  boolean affectsSnapshotsOf(FileId file) {
+    return affects(file, 0, -1); // keys are unsigned
   }
 
   private boolean affects(FileId file, long first, long last) {

@@ -138,6 +138,9 @@ final class ObjectScrubber {
         + ObjectIndexKeys.fileIn(key)
         + " object="
         + ObjectIndexKeys.objectIn(key)
+        + (ObjectIndexKeys.isVersion(key)
+            ? " snapshot=" + ObjectIndexKeys.versionIn(key).snapshot()
+            : "")
         + " osd="
         + copy.osd();
   }

@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
@@ -12,9 +13,11 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -49,6 +52,7 @@ public final class ObjectStore implements AutoCloseable {
   private final ObjectStoreIdentityVerifier objectStoreIdentity;
   private final ObjectIndexLossHistory indexLossHistory;
   private final ObjectIndex index;
+  private final StoreSnapshotSets snapshotSets;
   private final OsdDiskReserveGuard space;
   private final SegmentBlockAllocator segmentAllocator;
   private final ObjectStoreGroupCommitter groupCommitter;
@@ -68,6 +72,7 @@ public final class ObjectStore implements AutoCloseable {
   private final InlineOrMigratingDataDetector inlineDetector;
   private final DrainRemainingFileCounter files;
   private final ObjectStoreOpenFiles openFileTracker = new ObjectStoreOpenFiles();
+  private volatile Set<SnapshotSafetyRule> snapshotRules = EnumSet.allOf(SnapshotSafetyRule.class);
 
   /**
    * Opens the store on any disk and records.
@@ -110,6 +115,7 @@ public final class ObjectStore implements AutoCloseable {
     this.objectStoreIdentity = ObjectStoreIdentityVerifier.establish(indexRecordStore, disk, found);
     this.indexLossHistory = objectStoreIdentity.losses();
     this.index = new ObjectIndex(indexRecordStore, indexLossHistory, faults);
+    this.snapshotSets = new StoreSnapshotSets(index, indexLossHistory);
     ReferencedBlockIndex blocks = new ReferencedBlockIndex(indexRecordStore);
     Optional<ReplicaHealingCheckpoint> inherited =
         objectStoreIdentity.needsFileScan() ? Optional.empty() : blocks.checkpoint();
@@ -353,6 +359,7 @@ public final class ObjectStore implements AutoCloseable {
       groupCommitter.awaitCommitOf(file);
       blockMaps.drop(file); // the last owner may not have seen the outcome of its commit
       objectStoreIdentity.beforeOpen(file);
+      snapshotSets.load(file);
       return new FileDataHandle(this, file, index.file(file), index.commitRecord(file));
     } catch (ObjectStoreException | RuntimeException e) {
       left(file, false);
@@ -360,10 +367,10 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  /** See {@link BulkFileDeleter#deleteAll}. */
+  /** Deletes the files that are not in use, and returns those that are gone completely. */
   CompletionStage<List<FileId>> delete(List<FileId> unused) {
     return groupCommitter.asOneDeletion(
-        () -> new BulkFileDeleter(this, background).deleteAll(unused));
+        () -> new BulkFileCommitter(this).commitAll(unused, (file, objects) -> objects.delete()));
   }
 
   /**
@@ -439,6 +446,23 @@ public final class ObjectStore implements AutoCloseable {
 
   ObjectIndex index() {
     return index;
+  }
+
+  StoreSnapshotSets snapshotSets() {
+    return snapshotSets;
+  }
+
+  Executor background() {
+    return new CallerRunsFallbackExecutor(background);
+  }
+
+  boolean follows(SnapshotSafetyRule rule) {
+    return snapshotRules.contains(rule);
+  }
+
+  /** Lets a test disable rules. */
+  void followOnly(Set<SnapshotSafetyRule> rules) {
+    snapshotRules = rules;
   }
 
   DiskFaultReporter faults() {

@@ -61,4 +61,16 @@ public final class ObjectStoreException extends Exception {
       default -> failure.getCause() == null ? Errno.EIO : errnoOf(failure.getCause());
     };
   }
+
+  /**
+   * Returns a failure that may pass as the refusal of a commit, after which the caller keeps its
+   * changes and retries.
+   */
+  Exception asRefusalIfTemporary() {
+    return switch (errno) {
+      case ENOSPC -> new StoreException(StoreException.Kind.NO_SPACE, detail(), this);
+      case EBUSY -> new StoreException(StoreException.Kind.OVERLOADED, detail(), this);
+      default -> this;
+    };
+  }
 }

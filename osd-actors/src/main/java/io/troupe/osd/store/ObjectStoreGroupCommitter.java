@@ -58,6 +58,9 @@ final class ObjectStoreGroupCommitter {
 
   private final AtomicInteger collectors = new AtomicInteger();
 
+  /** Whether this thread is within {@link #asOneDeletion}. */
+  private final ThreadLocal<Boolean> isCollecting = ThreadLocal.withInitial(() -> false);
+
   // Guarded by this.
   private List<CommitRequest> waiting = new ArrayList<>();
   private boolean scheduled;
@@ -110,7 +113,8 @@ final class ObjectStoreGroupCommitter {
       throw new IllegalStateException("a commit of file " + change.file() + " is in progress");
     }
     if (dirtySegments.isEmpty()
-        && change.record().filter(OsdFileLifecycleRecord::isDeleted).isPresent()) {
+        && (change.record().filter(OsdFileLifecycleRecord::isDeleted).isPresent()
+            || (reclaims && isCollecting.get()))) {
       deletions.add(r);
       commitDeletions();
       return r.done();
@@ -143,12 +147,17 @@ final class ObjectStoreGroupCommitter {
     }
   }
 
-  /** Puts the deletions that an action submits into one commit. The action may read the disk. */
+  /**
+   * Puts the deletions and other removals that an action submits into one commit. The action may
+   * read the disk.
+   */
   <T> T asOneDeletion(Supplier<T> submitting) {
     collectors.incrementAndGet();
+    isCollecting.set(true);
     try {
       return submitting.get();
     } finally {
+      isCollecting.remove();
       collectors.decrementAndGet();
       commitDeletions();
     }

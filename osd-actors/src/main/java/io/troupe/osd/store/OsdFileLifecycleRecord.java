@@ -27,6 +27,8 @@ import java.util.UUID;
  * | former OSDs (u8) | each: uuid (16) | incarnation (i64) | boot (i64) |
  * </pre>
  *
+ * <p>Formats 10 to 17 are 2 to 9 with the number of a snapshot (i32) before the count of truncates.
+ *
  * @param deletedAt the time of the deletion; a deleted file accepts no writes
  * @param intactFrom from this object on the index is complete, despite any {@linkplain
  *     ObjectIndexLossHistory losses} before this record was written
@@ -68,16 +70,17 @@ record OsdFileLifecycleRecord(
 
   private static final int WITH_MIGRATION_STATE = 2;
   private static final int MAY_MISS = 4;
+  private static final int WITH_SNAPSHOT = 8;
 
   private static final long NONE = -1;
   private static final int TRUNCATE_BYTES = 12;
   private static final int FORMER_BYTES = 32;
 
   /** Adds a truncate. Its epoch is the newest, so no later truncate can be missing. */
-  OsdFileLifecycleRecord truncated(int epoch, long fromObject) {
+  OsdFileLifecycleRecord truncated(int epoch, long fromObject, int lastSnapshot) {
     return new OsdFileLifecycleRecord(
         epoch,
-        pendingTruncates.plus(fromObject, epoch),
+        pendingTruncates.plus(fromObject, epoch, lastSnapshot),
         deletedAt,
         intactFrom,
         missesTruncates,
@@ -90,7 +93,7 @@ record OsdFileLifecycleRecord(
   OsdFileLifecycleRecord deleted(long second) {
     return new OsdFileLifecycleRecord(
         truncateEpoch,
-        pendingTruncates.plus(0, PendingTruncates.DELETE_EPOCH),
+        pendingTruncates.plus(0, PendingTruncates.DELETE_EPOCH, 0),
         OptionalLong.of(deletedAt.orElse(second)),
         OptionalLong.empty(),
         false,
@@ -103,7 +106,7 @@ record OsdFileLifecycleRecord(
   OsdFileLifecycleRecord migrated(MigrationState.Migrated where) {
     return new OsdFileLifecycleRecord(
         truncateEpoch,
-        pendingTruncates.plus(0, PendingTruncates.DELETE_EPOCH),
+        pendingTruncates.plus(0, PendingTruncates.DELETE_EPOCH, 0),
         OptionalLong.empty(),
         OptionalLong.empty(),
         false,
@@ -228,6 +231,19 @@ record OsdFileLifecycleRecord(
     return deletedAt.isPresent();
   }
 
+  /**
+   * Returns the newest snapshot that may need the blocks which the next commit replaces. A
+   * migration's target gets its versions from the source.
+   */
+  int lastSnapshot() {
+    if (isDeleted()
+        || migrationState instanceof MigrationState.Incoming
+        || migrationState instanceof MigrationState.Migrated) {
+      return 0;
+    }
+    return pendingTruncates.isEmpty() ? Integer.MAX_VALUE : pendingTruncates.snapshot();
+  }
+
   /** Whether a purge or a migration is pending, so that the record must outlive the objects. */
   boolean hasPendingWork() {
     return !pendingTruncates.isEmpty() || migrationState.hasPendingWork();
@@ -243,9 +259,11 @@ record OsdFileLifecycleRecord(
         && !hasMigrationState) {
       return ByteBuffer.allocate(5).put(FORMAT).putInt(truncateEpoch).array();
     }
+    int snapshot = pendingTruncates.snapshot();
     ByteBuffer out =
         ByteBuffer.allocate(
                 22
+                    + (snapshot == 0 ? 0 : Integer.BYTES)
                     + pendingTruncates.pending().size() * TRUNCATE_BYTES
                     + (hasMigrationState
                         ? MigrationState.BYTES + 1 + formerOsds.size() * FORMER_BYTES
@@ -255,11 +273,15 @@ record OsdFileLifecycleRecord(
                     (LONG_FORMAT
                         + (missesTruncates ? MISSES : 0)
                         + (hasMigrationState ? WITH_MIGRATION_STATE : 0)
-                        + (mayMissTruncates ? MAY_MISS : 0)))
+                        + (mayMissTruncates ? MAY_MISS : 0)
+                        + (snapshot == 0 ? 0 : WITH_SNAPSHOT)))
             .putInt(truncateEpoch)
             .putLong(deletedAt.orElse(NONE))
-            .putLong(intactFrom.orElse(NONE))
-            .put((byte) pendingTruncates.pending().size());
+            .putLong(intactFrom.orElse(NONE));
+    if (snapshot != 0) {
+      out.putInt(snapshot);
+    }
+    out.put((byte) pendingTruncates.pending().size());
     pendingTruncates.pending().forEach(c -> out.putLong(c.from()).putInt(c.epoch()));
     if (hasMigrationState) {
       migrationState.encode(out);
@@ -284,20 +306,23 @@ record OsdFileLifecycleRecord(
           MigrationState.Local.NEVER_MIGRATED,
           List.of());
     }
-    if (format < LONG_FORMAT || format > LONG_FORMAT + MISSES + WITH_MIGRATION_STATE + MAY_MISS) {
+    if (format < LONG_FORMAT
+        || format > LONG_FORMAT + MISSES + WITH_MIGRATION_STATE + MAY_MISS + WITH_SNAPSHOT) {
       throw new IllegalStateException("file record has unsupported format " + format);
     }
     OptionalLong deletedAt = known(in.getLong());
     OptionalLong intactFrom = known(in.getLong());
+    int more = format - LONG_FORMAT;
+    int snapshot = (more & WITH_SNAPSHOT) == 0 ? 0 : in.getInt();
     List<PendingTruncates.Truncate> pendingTruncates = new ArrayList<>();
     for (int left = in.get(); left > 0; left--) {
       pendingTruncates.add(new PendingTruncates.Truncate(in.getLong(), in.getInt()));
     }
-    int more = format - LONG_FORMAT;
+
     boolean hasMigrationState = (more & WITH_MIGRATION_STATE) != 0;
     return new OsdFileLifecycleRecord(
         epoch,
-        new PendingTruncates(pendingTruncates),
+        new PendingTruncates(pendingTruncates, snapshot),
         deletedAt,
         intactFrom,
         (more & MISSES) != 0,

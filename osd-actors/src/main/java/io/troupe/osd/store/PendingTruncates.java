@@ -10,12 +10,13 @@ import java.util.List;
  *
  * @param pending ascending by epoch and by object; a truncate replaces earlier ones that removed
  *     less
+ * @param snapshot the newest snapshot that precedes them, or 0
  */
-record PendingTruncates(List<Truncate> pending) {
+record PendingTruncates(List<Truncate> pending, int snapshot) {
   /** Further truncates wait until the objects of these are purged. */
   static final int MAX_PENDING = 8;
 
-  static final PendingTruncates NONE = new PendingTruncates(List.of());
+  static final PendingTruncates NONE = new PendingTruncates(List.of(), 0);
 
   /** Later than all epochs. */
   static final int DELETE_EPOCH = Integer.MAX_VALUE;
@@ -42,16 +43,24 @@ record PendingTruncates(List<Truncate> pending) {
     return false;
   }
 
-  /** Adds a truncate with the newest epoch. */
-  PendingTruncates plus(long from, int epoch) {
+  /** Adds a truncate with the newest epoch, which follows the given snapshot. */
+  PendingTruncates plus(long from, int epoch, int lastSnapshot) {
     List<Truncate> all = new ArrayList<>(pending);
     all.removeIf(c -> c.from() >= from); // the new truncate covers these
     all.add(new Truncate(from, epoch));
-    return new PendingTruncates(all);
+    return new PendingTruncates(
+        all, pending.isEmpty() ? lastSnapshot : Math.min(snapshot, lastSnapshot));
   }
 
   boolean isEmpty() {
     return pending.isEmpty();
+  }
+
+  /**
+   * Whether the file was deleted or has migrated, so that its preserved versions are purged too.
+   */
+  boolean removesFile() {
+    return !pending.isEmpty() && pending.getLast().epoch() == DELETE_EPOCH;
   }
 
   boolean isFull() {

@@ -19,6 +19,7 @@ import java.util.Optional;
  * @param deletes objects whose block maps are deleted
  * @param inlineDeletes objects whose inline records are deleted
  * @param staged records of single inline blocks
+ * @param versions changes of preserved versions
  */
 record PerFileObjectIndexUpdate(
     FileId file,
@@ -28,7 +29,8 @@ record PerFileObjectIndexUpdate(
     Map<Long, byte[]> inlinePuts,
     List<Long> deletes,
     List<Long> inlineDeletes,
-    List<StagedBlock> staged) {
+    List<StagedBlock> staged,
+    List<VersionIndex.Update> versions) {
   /**
    * The record of one block of a staged object.
    *
@@ -46,6 +48,7 @@ record PerFileObjectIndexUpdate(
         false,
         new HashMap<>(),
         new HashMap<>(),
+        new ArrayList<>(),
         new ArrayList<>(),
         new ArrayList<>(),
         new ArrayList<>());
@@ -94,7 +97,7 @@ record PerFileObjectIndexUpdate(
   PerFileObjectIndexUpdate with(OsdFileLifecycleRecord before, OsdFileLifecycleRecord after) {
     boolean ends = !after.hasPendingWork() && before.hasPendingWork();
     return new PerFileObjectIndexUpdate(
-        file, Optional.of(after), ends, puts, inlinePuts, deletes, inlineDeletes, staged);
+        file, Optional.of(after), ends, puts, inlinePuts, deletes, inlineDeletes, staged, versions);
   }
 
   long bytes() {
@@ -107,6 +110,9 @@ record PerFileObjectIndexUpdate(
     }
     for (StagedBlock b : staged) {
       sum += OVERHEAD_BYTES + b.value().map(v -> v.length).orElse(0);
+    }
+    for (VersionIndex.Update v : versions) {
+      sum += v.bytes();
     }
     return sum;
   }

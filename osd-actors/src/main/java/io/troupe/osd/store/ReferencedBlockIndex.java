@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.id.FileId;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
@@ -54,11 +55,13 @@ public final class ReferencedBlockIndex {
   private final ObjectIndexRecordStore indexRecordStore;
   private final Index objects;
   private final Index store;
+  private final VersionIndex versions;
 
   public ReferencedBlockIndex(ObjectIndexRecordStore indexRecordStore) {
     this.indexRecordStore = indexRecordStore;
     this.objects = indexRecordStore.index(OBJECTS);
     this.store = indexRecordStore.index("osd.store");
+    this.versions = new VersionIndex(indexRecordStore);
   }
 
   /** Reads objects in key order. Fewer than the limit are returned only at the end of the index. */
@@ -78,6 +81,28 @@ public final class ReferencedBlockIndex {
 
   public Optional<Entry> get(byte[] key) {
     return indexRecordStore.get(objects, key).map(value -> new Entry(key, value));
+  }
+
+  /**
+   * Returns the record with that key, which has no blocks if it is deleted, followed by all
+   * preserved versions to which blocks may have moved from it since the key was noted.
+   */
+  public List<Entry> withVersions(byte[] key) {
+    List<Entry> found = new ArrayList<>();
+    found.add(get(key).orElseGet(() -> Entry.deleted(key)));
+    FileId file = ObjectIndexKeys.fileIn(key);
+    if (!ObjectIndexKeys.isVersion(key) && versions.volumeRecord(file.volume()).isPresent()) {
+      try (Cursor cursor =
+          indexRecordStore.cursor(
+              objects,
+              ObjectIndexKeys.versions(
+                  file, ObjectIndexKeys.objectIn(key), 1, Integer.MAX_VALUE))) {
+        while (cursor.next()) {
+          found.add(new Entry(cursor.key(), cursor.value()));
+        }
+      }
+    }
+    return found;
   }
 
   /** Empty until a master of this release has served the set. */

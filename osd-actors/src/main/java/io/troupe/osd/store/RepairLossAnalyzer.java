@@ -22,6 +22,8 @@ final class RepairLossAnalyzer {
         lost.add(lost(l.from(), l.through(), Kind.ROLLED_BACK, l.file()));
       } else if (l.indexName().equals("osd.object")) {
         lost.add(lost(l.from(), l.through(), Kind.OLDER, l.file()));
+      } else if (l.indexName().equals(VersionIndex.SNAPSHOTS)) {
+        lost.add(lost(Optional.empty(), Optional.empty(), Kind.SNAPSHOTS, l.file()));
       }
     }
     for (Loss files : discarded) {

@@ -100,6 +100,7 @@ public final class ReplicaRepairContext {
               Long.MAX_VALUE,
               key ->
                   ObjectIndexKeys.fileIn(key).equals(file)
+                      && !ObjectIndexKeys.isVersion(key)
                       && ObjectIndexKeys.objectIn(key) < below);
       repaired += batchResult.repaired();
       unchecked += batchResult.undecided().size() + batchResult.damaged().size();

@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 final class OsdFileLifecycleRecordTest {
   static Stream<OsdFileLifecycleRecord> records() {
-    OsdFileLifecycleRecord truncated = OsdFileLifecycleRecord.NEW.truncated(3, 7).truncated(4, 9);
+    OsdFileLifecycleRecord truncated =
+        OsdFileLifecycleRecord.NEW.truncated(3, 7, 0).truncated(4, 9, 0);
     return Stream.of(
             OsdFileLifecycleRecord.NEW,
             truncated,
@@ -59,9 +60,10 @@ final class OsdFileLifecycleRecordTest {
   @Test
   void unmigratedFilesKeepTheOldFormat() {
     assertThat(
-            HexFormat.of().formatHex(OsdFileLifecycleRecord.NEW.truncated(3, 7).purged().encode()))
+            HexFormat.of()
+                .formatHex(OsdFileLifecycleRecord.NEW.truncated(3, 7, 0).purged().encode()))
         .isEqualTo("0100000003");
-    assertThat(HexFormat.of().formatHex(OsdFileLifecycleRecord.NEW.truncated(3, 7).encode()))
+    assertThat(HexFormat.of().formatHex(OsdFileLifecycleRecord.NEW.truncated(3, 7, 0).encode()))
         .isEqualTo("0200000003ffffffffffffffffffffffffffffffff01" + "000000000000000700000003");
   }
 }

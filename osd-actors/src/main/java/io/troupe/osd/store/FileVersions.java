@@ -1,0 +1,289 @@
+package io.troupe.osd.store;
+
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
+import io.troupe.actors.snapshot.SnapshotSet;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a file as its snapshots have it, and builds the index changes that remove or import its
+ * preserved versions. Only for the thread of the file's owner.
+ */
+public final class FileVersions {
+  /** The most recently read object. Most reads continue in it. */
+  private record ComposedMap(VersionId id, BlockMap map) {}
+
+  private final FileDataHandle objects;
+  private final ObjectStore store;
+  private final FileId file;
+  private @Nullable ComposedMap lastRead;
+
+  FileVersions(FileDataHandle objects, ObjectStore store, FileId file) {
+    this.objects = objects;
+    this.store = store;
+    this.file = file;
+  }
+
+  private SnapshotSet set() {
+    return store.snapshotSets().current(file.volume());
+  }
+
+  /** Returns the number of the volume's newest snapshot, or 0. */
+  public int newestSnapshot() {
+    return set().newest();
+  }
+
+  /** Fails with EBUSY if this store has not heard of the snapshot yet. */
+  public void requireKnown(int snapshot) throws ObjectStoreException {
+    store.snapshotSets().requireKnown(file.volume(), snapshot);
+  }
+
+  /** Returns the operations on all files of the volume in this store. */
+  public StoreSnapshotOperations ofStore() {
+    return new StoreSnapshotOperations(store, file.volume());
+  }
+
+  /**
+   * Whether the index still has objects that were truncated before the snapshot. They must be
+   * purged before the snapshot is read, and before the file changes again.
+   */
+  public boolean hasTruncateBefore(int snapshot) {
+    PendingTruncates pending = objects.record().pendingTruncates();
+    return !pending.isEmpty()
+        && !pending.removesFile()
+        && snapshot > pending.snapshot()
+        && store.follows(SnapshotSafetyRule.PURGE_BEFORE_LATER_SNAPSHOTS);
+  }
+
+  // ---- reading; no commit of the file may be in flight
+
+  /**
+   * Looks a range up in a snapshot; see {@link StoreSnapshotSets#requireReadable} for the errors.
+   */
+  public ObjectReadPlan locate(int snapshot, long object, int offset, int length)
+      throws ObjectStoreException {
+    store.snapshotSets().requireReadable(file, snapshot);
+    VersionId id = new VersionId(object, snapshot);
+    if (lastRead == null || !lastRead.id().equals(id)) {
+      lastRead = new ComposedMap(id, compose(id));
+    }
+    return new ObjectReadPlan(objects, object, offset, length, lastRead.map());
+  }
+
+  /** Starts from the committed map, since unsynced writes came after the snapshot. */
+  private BlockMap compose(VersionId id) throws ObjectStoreException {
+    BlockMap map =
+        store.index().load(file, objects.record(), id.object()).orElseGet(() -> BlockMap.create(0));
+    return store
+        .index()
+        .readVersions(
+            file,
+            index -> {
+              for (PreservedVersion version :
+                  index.of(file, id.object(), id.snapshot(), set().last())) {
+                index.withInline(file, version).covered().stream()
+                    .forEach(b -> map.copyBlock(version.map(), b));
+              }
+              return map;
+            });
+  }
+
+  /** A commit has changed the index. */
+  void forgetCached() {
+    lastRead = null;
+  }
+
+  /** See {@link io.troupe.actors.replica.ReplicaCommand.FindSnapshotExtents}. */
+  public ReplicaExtents extents(int snapshot, int since, long first) throws ObjectStoreException {
+    store.snapshotSets().requireReadable(file, snapshot);
+    if (since != 0) {
+      store.snapshotSets().requireReadable(file, since);
+    }
+    int limit = store.objectsPerStep();
+    List<PreservedVersion> versions =
+        after(first == 0 ? Optional.empty() : Optional.of(new VersionId(first - 1, 0)), limit);
+    long next = versions.size() < limit ? Long.MAX_VALUE : versions.getLast().id().object() + 1;
+    NavigableSet<Long> candidates = new TreeSet<>();
+    versions.stream()
+        .map(PreservedVersion::id)
+        .filter(
+            id ->
+                since == 0
+                    ? id.snapshot() >= snapshot
+                    : id.snapshot() >= since && id.snapshot() < snapshot)
+        .forEach(id -> candidates.add(id.object()));
+    if (next != Long.MAX_VALUE) {
+      candidates.add(next - 1); // the page may lack some of its versions
+    }
+    if (since != 0) {
+      return new ReplicaExtents(
+          candidates.stream()
+              .map(o -> new ReplicaExtents.Extent(o, 0, BlockMap.MAX_BLOCKS * BlockMap.BLOCK_BYTES))
+              .toList(),
+          next);
+    }
+    objects.content().requireNoPossibleLoss(first);
+    List<ObjectIndex.IndexedObject> live = store.index().first(file, first, store.objectsPerStep());
+    live.forEach(o -> candidates.add(o.object()));
+    next =
+        live.size() < store.objectsPerStep() ? next : Math.min(next, live.getLast().object() + 1);
+    List<ReplicaExtents.Extent> extents = new ArrayList<>();
+    for (long object : candidates.headSet(next)) {
+      if (extents.size() >= FileDataReader.EXTENTS_PER_REPLY) {
+        return new ReplicaExtents(extents, object);
+      }
+      FileDataReader.addExtents(object, compose(new VersionId(object, snapshot)), extents);
+    }
+    return new ReplicaExtents(extents, next);
+  }
+
+  private List<PreservedVersion> after(Optional<VersionId> last, int limit)
+      throws ObjectStoreException {
+    boolean hasNone = set().version() == 0 && store.losses().isEmpty();
+    return hasNone
+        ? List.of()
+        : store.index().readVersions(file, index -> index.after(file, last, limit));
+  }
+
+  boolean isEmpty() throws ObjectStoreException {
+    return after(Optional.empty(), 1).isEmpty();
+  }
+
+  // ---- removing
+
+  /**
+   * Adds the deletion of some versions after the given one, and returns the last of them unless
+   * none remains.
+   */
+  Optional<VersionId> purge(
+      Optional<VersionId> last, PerFileObjectIndexUpdate change, BlockExtentList freed)
+      throws ObjectStoreException {
+    List<PreservedVersion> versions = after(last, store.objectsPerStep());
+    for (PreservedVersion version : versions) {
+      version.map().addStoredTo(freed);
+      change.versions().add(VersionIndex.Update.deleting(version));
+    }
+    return versions.size() < store.objectsPerStep()
+        ? Optional.empty()
+        : Optional.of(versions.getLast().id());
+  }
+
+  /** Adds the removal of those blocks of a version that no snapshot needs. */
+  void trim(SnapshotSet set, VersionId id, PerFileObjectIndexUpdate change, BlockExtentList freed)
+      throws ObjectStoreException {
+    for (PreservedVersion version :
+        store
+            .index()
+            .readVersions(
+                file, index -> index.of(file, id.object(), id.snapshot(), id.snapshot()))) {
+      BitSet obsolete = obsolete(set, id);
+      obsolete.and(version.covered());
+      if (!obsolete.isEmpty()) {
+        BlockMap map = version.map();
+        boolean changesInline = obsolete.stream().anyMatch(map::isInline);
+        if (changesInline) {
+          store.index().readVersions(file, index -> index.withInline(file, version));
+        }
+        obsolete.stream()
+            .forEach(
+                b -> {
+                  if (map.isStored(b) && !map.isLost(b)) {
+                    freed.add(map.location(b), 1);
+                  }
+                  map.makeHole(b);
+                });
+        version.covered().andNot(obsolete);
+        change.versions().add(VersionIndex.Update.of(version, changesInline));
+      }
+    }
+  }
+
+  /**
+   * Returns the blocks that no snapshot reads from a version, because it has none before it or
+   * finds them in an older version.
+   */
+  private BitSet obsolete(SnapshotSet set, VersionId id) throws ObjectStoreException {
+    int reader = set.newestUpTo(id.snapshot());
+    BitSet blocks = new BitSet();
+    if (id.snapshot() > set.last() || reader == id.snapshot()) {
+      return blocks;
+    }
+    if (reader == 0 || !store.follows(SnapshotSafetyRule.KEEP_SHARED_VERSIONS)) {
+      blocks.set(0, BlockMap.MAX_BLOCKS);
+      return blocks;
+    }
+    return PreservedVersion.coveredBy(
+        store
+            .index()
+            .readVersions(file, index -> index.of(file, id.object(), reader, id.snapshot() - 1))
+            .stream());
+  }
+
+  // ---- migration
+
+  /**
+   * Returns the covered blocks of some versions after the given one, in order; nothing at the end.
+   */
+  public SequencedMap<VersionId, BitSet> list(Optional<VersionId> last)
+      throws ObjectStoreException {
+    SequencedMap<VersionId, BitSet> found = new LinkedHashMap<>();
+    after(last, store.objectsPerStep())
+        .forEach(version -> found.put(version.id(), version.covered()));
+    return found;
+  }
+
+  /**
+   * Selects for another OSD as many of the wanted blocks as fit into one transfer. No commit of the
+   * file may be in flight.
+   */
+  public VersionTransfer export(Map<VersionId, BitSet> wanted) throws ObjectStoreException {
+    return store
+        .index()
+        .readVersions(
+            file,
+            index -> {
+              VersionTransfer transfer = new VersionTransfer();
+              for (Iterator<Map.Entry<VersionId, BitSet>> i = wanted.entrySet().iterator();
+                  i.hasNext() && !transfer.isFull(); ) {
+                Map.Entry<VersionId, BitSet> next = i.next();
+                transfer.add(
+                    objects.blocks(),
+                    index.withInline(file, find(index, next.getKey())),
+                    next.getValue());
+              }
+              return transfer;
+            });
+  }
+
+  private PreservedVersion find(VersionIndex index, VersionId id) {
+    return index.of(file, id.object(), id.snapshot(), id.snapshot()).stream()
+        .findAny()
+        .orElseGet(() -> PreservedVersion.empty(id));
+  }
+
+  /** Adds the blocks of a {@link VersionTransfer} that are needed and missing here. */
+  void receive(MemorySegment payload, VersionCommit commit, PerFileObjectIndexUpdate change)
+      throws ObjectStoreException {
+    for (PreservedVersion sent : VersionTransfer.decode(payload)) {
+      PreservedVersion own = store.index().readVersions(file, index -> find(index, sent.id()));
+      BitSet blocks = sent.covered();
+      blocks.andNot(own.covered());
+      blocks.andNot(obsolete(commit.set(), sent.id()));
+      if (!blocks.isEmpty()) {
+        commit.add(own, sent.map(), blocks, change);
+      }
+    }
+  }
+}
