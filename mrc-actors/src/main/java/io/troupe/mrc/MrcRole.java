@@ -2,22 +2,27 @@ package io.troupe.mrc;
 
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
+import io.troupe.lsm.StoreException;
 import io.troupe.lsm.group.GroupMemberStorageLifecycle;
 import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.group.ReplicationGroupRecordReader;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.file.FileEntity;
+import io.troupe.mrc.namespace.SnapshotRecords;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
 import io.troupe.mrc.read.CrossPartitionStaleReader;
+import io.troupe.mrc.read.LsmMetadataReader;
 import io.troupe.mrc.read.StaleReadInterceptor;
+import io.troupe.mrc.snapshot.SnapshotCoordinator;
 import io.troupe.mrc.volume.MrcSettings;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.ClusterViewCache;
@@ -31,6 +36,7 @@ import io.troupe.sharding.group.GroupMembershipReconciler;
 import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -42,6 +48,8 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The MRC role: hosts the Volume and File entities and this node's members of replicated
@@ -56,6 +64,11 @@ public final class MrcRole {
    * instead.
    */
   private static final int NO_PASSIVATION_LIMIT = Integer.MAX_VALUE;
+
+  /** Far below the time after which an idle entity is passivated. */
+  private static final Duration WAKE_INTERVAL = Duration.ofSeconds(5);
+
+  private static final Logger LOG = LoggerFactory.getLogger(MrcRole.class);
 
   private final ActorSystem<?> system;
   private final MrcSettings settings;
@@ -119,6 +132,29 @@ public final class MrcRole {
             .onFailure(SupervisorStrategy.resume()),
         "partitions",
         DispatcherSelector.fromConfig(DISPATCHER));
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(
+            WAKE_INTERVAL,
+            WAKE_INTERVAL,
+            this::wakeSnapshotCoordinators,
+            system.dispatchers().lookup(DispatcherSelector.fromConfig(DISPATCHER)));
+  }
+
+  /** Keeps schedules and removals of snapshots going in volumes that no client uses. */
+  private void wakeSnapshotCoordinators() {
+    for (VolumeRecord volume : dirViewCache.view().volumes()) {
+      PartitionId first = new PartitionId(volume.id(), 0);
+      try {
+        if (volume.partition(0).filter(p -> p.keepers().contains(dirViewCache.self())).isPresent()
+            && SnapshotCoordinator.hasBackgroundWork(
+                new SnapshotRecords(first, new LsmMetadataReader(store, first)))) {
+          entities().tell(dirViewCache.self(), first, new VolumeEntity.Begin());
+        }
+      } catch (StoreException e) {
+        LOG.debug("partition={} event=snapshot-catalog-unreadable", first, e);
+      }
+    }
   }
 
   private Entities entities() {

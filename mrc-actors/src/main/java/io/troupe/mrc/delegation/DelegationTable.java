@@ -181,11 +181,10 @@ public final class DelegationTable {
 
   /** Marks the holder as recorded. Returns false if its lease has ended meanwhile. */
   public boolean markRecorded(long id, long leaseId) {
-    DelegationHolder holder = holders.get(id);
-    if (holder == null || holder.leaseId != leaseId) {
+    if (!hasLease(id, leaseId)) {
       return false;
     }
-    holder.isRecorded = true;
+    holder(id).isRecorded = true;
     return true;
   }
 
@@ -685,6 +684,25 @@ public final class DelegationTable {
       }
     }
     return all;
+  }
+
+  /** Returns the holders, apart from the given ones, that may have buffered changes. */
+  public Set<Long> writersExcept(Set<Long> others) {
+    Set<Long> writers = new HashSet<>(exclusiveDelegationTable.holders());
+    holders.values().stream()
+        .filter(
+            h ->
+                !others.contains(h.id)
+                    && (h.cacheKeys.containsValue(true)
+                        || h.recalls.values().stream()
+                            .anyMatch(
+                                r ->
+                                    !r.isAcknowledged
+                                        && (r.recall.cause() == DelegationRecall.Cause.ALL
+                                            || !r.recall.alone().isEmpty()))))
+        .forEach(h -> writers.add(h.id));
+    writers.removeAll(others);
+    return writers;
   }
 
   /** The sessions of the holders, including those of idle mounts. */

@@ -115,6 +115,14 @@ public final class ExclusiveDelegationTable {
     return c != null && c.state == State.EVICTED;
   }
 
+  /** Returns the holders whose buffered changes would still be accepted. */
+  List<Long> holders() {
+    return claimants.values().stream()
+        .filter(c -> c.state != State.EVICTED && !c.chunks.isEmpty())
+        .map(c -> c.id)
+        .toList();
+  }
+
   /** Whether the holder's batches have to be refused. */
   public boolean refuses(long holder) {
     return isEvicted(holder) && rules.contains(DelegationSafetyRule.REFUSE_EVICTED);

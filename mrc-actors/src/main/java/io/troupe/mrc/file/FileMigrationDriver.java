@@ -1,5 +1,6 @@
 package io.troupe.mrc.file;
 
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
@@ -14,6 +15,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.FileLocationUpdateAck;
+import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.placement.PlacementCandidates;
 import io.troupe.mrc.placement.PlacementPolicy;
@@ -35,7 +37,7 @@ record FileMigrationDriver(
     TruncateCoordinator file, ClusterViewCache dirViewCache, PlacementPolicy policy) {
   /** Handles an OSD's notification that its data has migrated. */
   CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from) {
-    return file.describe()
+    return describe()
         .thenCompose(
             found ->
                 requestMove(from, Optional.empty())
@@ -48,6 +50,20 @@ record FileMigrationDriver(
                                 ? recordLocation(xlocVersionOf(found), from, m.to().orElseThrow())
                                 : failed(
                                     Errno.EAGAIN, "OSD " + from + " has not migrated the file")));
+  }
+
+  /** A deleted file has data to migrate for as long as a snapshot has it. */
+  private CompletionStage<Result<AttributesAndLayout>> describe() {
+    return AsyncResultCombinators.recover(
+        file.describe(),
+        Errno.ENOENT,
+        missing ->
+            dirViewCache.view().protocol() < ProtocolVersions.SNAPSHOTS
+                ? done(missing)
+                : file.askVolume(
+                    r ->
+                        new VolumeCommand.Snapshots(
+                            new SnapshotRequest.DescribeRetained(file.file().inode(), r))));
   }
 
   /** Returns the location version, which is arbitrary for a deleted file. */
@@ -105,7 +121,7 @@ record FileMigrationDriver(
           Errno.EOPNOTSUPP,
           "some nodes run an earlier version of Troupe; upgrade them to migrate data");
     }
-    return file.describe()
+    return describe()
         .thenCompose(
             found ->
                 switch (found) {

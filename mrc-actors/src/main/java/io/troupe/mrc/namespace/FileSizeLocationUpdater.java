@@ -62,6 +62,10 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
       return NamespaceReader.failure(found);
     }
     Attributes a = r.attributes();
+    if (!r.xlocs().map(tables.snapshots()::mayTruncate).orElse(true)) {
+      return Result.failed(
+          Errno.EAGAIN, "an OSD of the file has not heard of the newest snapshot yet");
+    }
     Optional<Result.Failed<Done>> quotaError = tables.accounts().checkGrowth(a, sizeBytes);
     if (quotaError.isPresent()) {
       return quotaError.get().as();
@@ -76,6 +80,7 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
     boolean keepsCharge = sizeBytes > dataEnd && tables.accounts().isCounted(inode);
     long charged = keepsCharge ? tables.accounts().records().chargedBytes(a) : 0;
     resized(r, next);
+    tables.snapshots().setTruncatePending(inode, true);
     if (charged > sizeBytes) {
       tables.accounts().preallocate(truncated, charged);
     }
@@ -89,14 +94,17 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
     }
     if (r.pendingTruncate().isPresent() && r.attributes().truncateEpoch() == epoch) {
       tables.putWithoutRecall(r.withPendingTruncate(OptionalLong.empty()));
+      tables.snapshots().setTruncatePending(inode, false);
     }
     return Result.ok(r.attributes());
   }
 
   Result<Done> relocate(long inode, int view, OsdId from, OsdId to) {
-    Result<InodeRecord> found = NamespaceReader.existing(tables, inode);
+    Optional<InodeRecord> retained = tables.retained(inode);
+    Result<InodeRecord> found =
+        retained.isPresent() ? Result.ok(retained.get()) : NamespaceReader.existing(tables, inode);
     if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
-      return tables.garbage(inode).filter(x -> x.has(from)).isPresent()
+      return tables.garbage(inode).filter(g -> g.xlocs().has(from)).isPresent()
           ? Result.failed(Errno.EAGAIN, "inode " + inode + " is being deleted")
           : NamespaceReader.failure(found);
     }
@@ -104,7 +112,23 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
     if (before.isPresent() && before.get().version() != view) {
       return Result.failed(Errno.EAGAIN, "inode " + inode + " was migrated concurrently");
     }
-    before.ifPresent(x -> tables.putWithoutRecall(r.locatedAt(x.moved(from, to))));
+    before
+        .map(x -> x.moved(from, to))
+        .ifPresent(
+            moved -> {
+              if (retained.isEmpty()) {
+                tables.putWithoutRecall(r.locatedAt(moved));
+              } else {
+                tables.putRetained(r.locatedAt(moved));
+                tables
+                    .garbage(inode)
+                    .ifPresent(
+                        g ->
+                            tables.addGarbage(
+                                new PartitionMetadataReader.DeletedFile(
+                                    inode, moved, g.retention())));
+              }
+            });
     return NamespaceReader.done();
   }
 

@@ -36,7 +36,19 @@ public enum MetadataTableId {
   /** volume, partition, kind, … → see {@link QuotaRecordReader}. */
   QUOTA("mrc.quota"),
   /** volume, partition, number → see {@link AuditLog}. */
-  AUDIT("mrc.audit");
+  AUDIT("mrc.audit"),
+  /** volume, partition, kind, … → see {@link SnapshotRecords}. */
+  SNAPSHOT("mrc.snapshot"),
+  /** volume, partition, table, key, snapshot → see {@link RecordVersions}. */
+  VERSION("mrc.version"),
+  /** volume, partition, snapshot, table, key → nothing: the versions by snapshot. */
+  CHANGED("mrc.changed"),
+  /**
+   * volume, inode → a deleted inode that a snapshot has, with the current location of its data. The
+   * value is empty unless it is a regular file. Its extended attributes stay in place, because one
+   * commit could not move them all.
+   */
+  RETAINED("mrc.retained");
 
   private final String index;
 

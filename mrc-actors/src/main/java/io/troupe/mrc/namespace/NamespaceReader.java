@@ -113,6 +113,14 @@ public final class NamespaceReader {
     return existing(tables, inode).map(InodeRecord::describe);
   }
 
+  /** See {@link io.troupe.actors.volume.SnapshotRequest.DescribeRetained}. */
+  public Result<AttributesAndLayout> describeRetained(long inode) {
+    return tables
+        .retained(inode)
+        .map(r -> Result.ok(r.describe()))
+        .orElse(Result.failed(Errno.ENOENT));
+  }
+
   /** Lists a directory. An entry that refers to another partition has only its inode number. */
   public Result<DirectoryPage> readDirectory(long inode, long afterCookie, int maxEntries) {
     return readDirectory(inode, afterCookie, maxEntries, transactionsWithin(inode));

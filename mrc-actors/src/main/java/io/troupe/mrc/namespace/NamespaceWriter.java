@@ -420,6 +420,24 @@ public final class NamespaceWriter {
     tables.removeGarbage(inode);
   }
 
+  /** Removes a garbage record, unless it has changed since the OSDs were asked. */
+  public void removeGarbage(PartitionMetadataReader.DeletedFile reaped) {
+    if (tables.garbage(reaped.inode()).filter(reaped::equals).isPresent()) {
+      tables.removeGarbage(reaped.inode());
+    }
+  }
+
+  // ---- snapshots
+
+  public SnapshotWriter snapshots() {
+    return tables.snapshots();
+  }
+
+  /** See {@link io.troupe.actors.volume.SnapshotRequest.Trim}. */
+  public Result<Optional<byte[]>> trimVersions(int removed, Optional<byte[]> position) {
+    return tables.snapshots().trim(removed, position, unlinkOperations::releaseRetained);
+  }
+
   // ---- creation
 
   public Result<CreateFileReply> createFile(

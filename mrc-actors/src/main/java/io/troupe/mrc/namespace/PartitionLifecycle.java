@@ -86,6 +86,9 @@ record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
     if (!tables.isEmpty(FileId.ROOT_INODE)) {
       return Result.failed(Errno.ENOTEMPTY);
     }
+    if (tables.snapshots().set().newest() != 0) {
+      return Result.failed(Errno.ENOTEMPTY, "it has snapshots");
+    }
     tables.put(head.get().markRemoving());
     return NamespaceReader.done();
   }

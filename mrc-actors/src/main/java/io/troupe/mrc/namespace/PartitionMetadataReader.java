@@ -1,9 +1,13 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.StoreSnapshotRequest;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.DirectoryCookies;
@@ -17,10 +21,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /** Typed access to the records of one partition, for reading. */
 public class PartitionMetadataReader {
@@ -373,14 +379,71 @@ public class PartitionMetadataReader {
         });
   }
 
-  /** A file whose objects are to be deleted. */
-  public record DeletedFile(long inode, ReplicaLocationList xlocs) {}
+  /**
+   * A file whose objects are to be deleted; the value of {@link MetadataTableId#GARBAGE}.
+   *
+   * <pre>
+   *   | xloc set | only if retained: truncate epoch (i32) | last snapshot (i32) |
+   * </pre>
+   *
+   * @param retention present if a snapshot has the file. It is then truncated instead, so that its
+   *     OSDs keep exactly the blocks that snapshots need
+   */
+  public record DeletedFile(
+      long inode,
+      ReplicaLocationList xlocs,
+      Optional<StoreSnapshotRequest.RetainedFile> retention) {
+    public DeletedFile(long inode, ReplicaLocationList xlocs) {
+      this(inode, xlocs, Optional.empty());
+    }
 
-  /** Returns the location of a deleted file's remaining objects. */
-  Optional<ReplicaLocationList> garbage(long inode) {
+    /** Returns the request to each of the file's OSDs. */
+    public ReplicaCommand command(ActorRef<Result<Done>> replyTo) {
+      return retention
+          .<ReplicaCommand>map(
+              r ->
+                  new ReplicaCommand.Truncate(
+                      r.truncateEpoch(), 0, xlocs.first(), replyTo, r.lastSnapshot()))
+          .orElseGet(() -> new ReplicaCommand.Delete(replyTo));
+    }
+
+    byte[] encode() {
+      byte[] location = ReplicaLocationCodec.encode(xlocs);
+      return retention
+          .map(
+              r ->
+                  ByteBuffer.allocate(location.length + 8)
+                      .put(location)
+                      .putInt(r.truncateEpoch())
+                      .putInt(r.lastSnapshot())
+                      .array())
+          .orElse(location);
+    }
+
+    static DeletedFile decode(long inode, byte[] value) {
+      ByteBuffer in = ByteBuffer.wrap(value);
+      ReplicaLocationList xlocs = ReplicaLocationCodec.decode(in);
+      return new DeletedFile(
+          inode,
+          xlocs,
+          in.hasRemaining()
+              ? Optional.of(new StoreSnapshotRequest.RetainedFile(inode, in.getInt(), in.getInt()))
+              : Optional.empty());
+    }
+  }
+
+  Optional<DeletedFile> garbage(long inode) {
     return records
         .get(MetadataTableId.GARBAGE, keys.inode(inode))
-        .map(v -> ReplicaLocationCodec.decode(ByteBuffer.wrap(v)));
+        .map(v -> DeletedFile.decode(inode, v));
+  }
+
+  /** Returns a deleted regular file that a snapshot still has. */
+  Optional<InodeRecord> retained(long inode) {
+    return records
+        .get(MetadataTableId.RETAINED, keys.inode(inode))
+        .filter(v -> isLocal(inode) && v.length > 0)
+        .map(v -> InodeCodec.decode(inode, v));
   }
 
   List<DeletedFile> garbage(long afterInode, int max) {
@@ -390,31 +453,51 @@ public class PartitionMetadataReader {
         afterInode == 0 ? keys.firstOf(partition) : NamespaceKeys.after(keys.inode(afterInode)),
         keys.endOf(partition),
         (key, value) -> {
-          found.add(
-              new DeletedFile(
-                  NamespaceKeys.inodeIn(key),
-                  ReplicaLocationCodec.decode(java.nio.ByteBuffer.wrap(value))));
+          found.add(DeletedFile.decode(NamespaceKeys.inodeIn(key), value));
           return found.size() < max;
         });
     return found;
   }
 
   /**
-   * Returns a page of the files stored on an OSD.
+   * Returns a page of the files stored on an OSD, including deleted ones that a snapshot has.
    *
-   * @param max the number of inodes to scan
+   * @param max the number of inodes to scan of either kind
    */
   FileScanPage filesAt(OsdId osd, long afterInode, int max) {
+    // In this order, because a file moves from the first table to the second.
+    List<FileScanPage> pages =
+        List.of(
+            filesAt(MetadataTableId.INODE, osd, afterInode, max),
+            filesAt(MetadataTableId.RETAINED, osd, afterInode, max));
+    OptionalLong unfinished =
+        pages.stream().filter(p -> !p.isLast()).mapToLong(FileScanPage::lastLooked).min();
+    long last =
+        unfinished.orElseGet(
+            () -> Math.max(pages.getFirst().lastLooked(), pages.getLast().lastLooked()));
+    return new FileScanPage(
+        pages.stream()
+            .flatMap(p -> p.inodes().stream())
+            .filter(i -> i <= last)
+            .distinct()
+            .sorted()
+            .toList(),
+        last,
+        unfinished.isEmpty());
+  }
+
+  private FileScanPage filesAt(MetadataTableId table, OsdId osd, long afterInode, int max) {
     List<Long> found = new ArrayList<>();
     long[] last = {afterInode};
     int[] seen = {0};
     records.scan(
-        MetadataTableId.INODE,
+        table,
         afterInode == 0 ? keys.firstOf(partition) : NamespaceKeys.after(keys.inode(afterInode)),
         keys.endOf(partition),
         (key, value) -> {
           last[0] = NamespaceKeys.inodeIn(key);
-          if (InodeCodec.decode(last[0], value).xlocs().filter(x -> x.has(osd)).isPresent()) {
+          if (value.length > 0
+              && InodeCodec.decode(last[0], value).xlocs().filter(x -> x.has(osd)).isPresent()) {
             found.add(last[0]);
           }
           return ++seen[0] < max;

@@ -3,7 +3,6 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
@@ -19,6 +18,7 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
   private final UncommittedRecordOverlay overlay;
   private final OperationReadWriteSet footprint = new OperationReadWriteSet();
   private final QuotaAccounting quotaAccounting;
+  private final SnapshotWriter snapshots;
   private boolean recordsParents;
   private LongConsumer relinked = inode -> {};
 
@@ -26,6 +26,21 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
     super(partition, overlay);
     this.overlay = overlay;
     this.quotaAccounting = new QuotaAccounting(partition, overlay);
+    this.snapshots = new SnapshotWriter(this, overlay);
+  }
+
+  SnapshotWriter snapshots() {
+    return snapshots;
+  }
+
+  private void putVersioned(MetadataTableId table, byte[] key, byte[] value) {
+    snapshots.preserve(table, key);
+    overlay.put(table, key, value);
+  }
+
+  private void deleteVersioned(MetadataTableId table, byte[] key) {
+    snapshots.preserve(table, key);
+    overlay.delete(table, key);
   }
 
   CrossSubtreeHardLinks boundaryLinks() {
@@ -84,7 +99,7 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
 
   /** Writes an inode whose attributes are unchanged, so that no delegation is recalled. */
   void putWithoutRecall(InodeRecord r) {
-    overlay.put(MetadataTableId.INODE, keys.inode(r.attributes().inode()), InodeCodec.encode(r));
+    putVersioned(MetadataTableId.INODE, keys.inode(r.attributes().inode()), InodeCodec.encode(r));
   }
 
   void put(MetadataPartitionHeader head) {
@@ -118,7 +133,7 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
   }
 
   private void put(long directory, Dentry d) {
-    overlay.put(MetadataTableId.DENTRY, keys.dentry(directory, d.cookie()), d.encode());
+    putVersioned(MetadataTableId.DENTRY, keys.dentry(directory, d.cookie()), d.encode());
   }
 
   /** Removes an entry. The last entry of its hash bucket fills the gap. */
@@ -131,26 +146,55 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
       Dentry moved = Dentry.decode(last, value);
       put(directory, new Dentry(entry.cookie(), moved.inode(), moved.name()));
     }
-    overlay.delete(MetadataTableId.DENTRY, keys.dentry(directory, last));
+    deleteVersioned(MetadataTableId.DENTRY, keys.dentry(directory, last));
     footprint.entryChanged(directory, entry.name(), entry.inode(), 0);
   }
 
   void putXattr(long inode, Name name, byte[] value) {
-    overlay.put(MetadataTableId.XATTR, keys.xattr(inode, name), value);
+    putVersioned(MetadataTableId.XATTR, keys.xattr(inode, name), value);
   }
 
   void removeXattr(long inode, Name name) {
-    overlay.delete(MetadataTableId.XATTR, keys.xattr(inode, name));
+    deleteVersioned(MetadataTableId.XATTR, keys.xattr(inode, name));
   }
 
-  /** Removes the inode with its extended attributes. */
-  void removeInode(long inode) {
-    for (Name name : xattrs(inode)) {
-      removeXattr(inode, name);
-    }
+  /**
+   * Removes the inode with its extended attributes, and returns whether it is retained for a
+   * snapshot.
+   */
+  boolean removeInode(InodeRecord r) {
+    long inode = r.attributes().inode();
     recount(inode, Optional.empty());
-    overlay.delete(MetadataTableId.INODE, keys.inode(inode));
+    deleteVersioned(MetadataTableId.INODE, keys.inode(inode));
     footprint.keyChanged(inode);
+    if (r.pendingTruncate().isPresent()) {
+      snapshots.setTruncatePending(inode, false);
+    }
+    if (!snapshots.mustRetain(inode)) {
+      dropXattrs(inode);
+      return false;
+    }
+    if (r.xlocs().isPresent() || !xattrs(inode).isEmpty()) {
+      putRetained(r);
+    }
+    return true;
+  }
+
+  /** No snapshot has the inode, so nothing is preserved. */
+  private void dropXattrs(long inode) {
+    xattrs(inode).forEach(name -> overlay.delete(MetadataTableId.XATTR, keys.xattr(inode, name)));
+  }
+
+  void putRetained(InodeRecord r) {
+    overlay.put(
+        MetadataTableId.RETAINED,
+        keys.inode(r.attributes().inode()),
+        r.xlocs().isPresent() ? InodeCodec.encode(r) : new byte[0]);
+  }
+
+  void removeRetained(long inode) {
+    dropXattrs(inode);
+    overlay.delete(MetadataTableId.RETAINED, keys.inode(inode));
   }
 
   void markOrphan(long inode) {
@@ -255,8 +299,8 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
     overlay.delete(MetadataTableId.HOLDER, keys.numbered(partition, holder));
   }
 
-  void addGarbage(long inode, ReplicaLocationList xlocs) {
-    overlay.put(MetadataTableId.GARBAGE, keys.inode(inode), ReplicaLocationCodec.encode(xlocs));
+  void addGarbage(DeletedFile file) {
+    overlay.put(MetadataTableId.GARBAGE, keys.inode(file.inode()), file.encode());
   }
 
   void removeGarbage(long inode) {
@@ -273,6 +317,10 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
     int removed = 0;
     for (MetadataTableId table :
         new MetadataTableId[] {
+          MetadataTableId.SNAPSHOT,
+          MetadataTableId.VERSION,
+          MetadataTableId.CHANGED,
+          MetadataTableId.RETAINED,
           MetadataTableId.HOLD,
           MetadataTableId.INTENT,
           MetadataTableId.DECISION,
@@ -301,9 +349,12 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
             return found.size() < limit;
           });
       for (byte[] key : found) {
-        if (table == MetadataTableId.INODE) {
-          Optional<InodeRecord> r = inode(NamespaceKeys.inodeIn(key));
-          r.flatMap(InodeRecord::xlocs).ifPresent(x -> addGarbage(NamespaceKeys.inodeIn(key), x));
+        if (table == MetadataTableId.INODE || table == MetadataTableId.RETAINED) {
+          long inode = NamespaceKeys.inodeIn(key);
+          inode(inode)
+              .or(() -> retained(inode))
+              .flatMap(InodeRecord::xlocs)
+              .ifPresent(x -> addGarbage(new DeletedFile(inode, x)));
         }
         overlay.delete(table, key);
       }

@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.replica.StoreSnapshotRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -157,15 +158,23 @@ final class UnlinkOperations {
         unlinked.add(inode);
       } else {
         clearFlags(inode, flags);
-        discard(decremented);
+        removeInode(decremented);
       }
     } else {
       removeInode(decremented);
     }
   }
 
+  /** Deletes an inode, and queues the objects of a regular file for deletion. */
   void removeInode(InodeRecord r) {
-    tables.removeInode(r.attributes().inode());
+    long inode = r.attributes().inode();
+    Optional<StoreSnapshotRequest.RetainedFile> retention =
+        tables.removeInode(r)
+            ? Optional.of(
+                new StoreSnapshotRequest.RetainedFile(
+                    inode, r.attributes().truncateEpoch() + 1, tables.snapshots().set().newest()))
+            : Optional.empty();
+    r.xlocs().ifPresent(x -> discard(new PartitionMetadataReader.DeletedFile(inode, x, retention)));
     long bytes = r.attributes().isRegular() ? r.attributes().sizeBytes() : 0;
     tables.put(tables.head().orElseThrow().plusUsage(-1, -bytes));
   }
@@ -178,7 +187,7 @@ final class UnlinkOperations {
     if (r.isPresent() && tables.isOrphan(inode)) {
       tables.unmarkOrphan(inode);
       clearFlags(inode, tables.flags(inode));
-      discard(r.get());
+      removeInode(r.get());
     }
     return NamespaceReader.done();
   }
@@ -189,16 +198,19 @@ final class UnlinkOperations {
     }
   }
 
-  /** Deletes an unreachable regular file, and queues its objects for deletion. */
-  private void discard(InodeRecord r) {
-    long inode = r.attributes().inode();
-    r.xlocs().ifPresent(x -> discardData(inode, x));
-    removeInode(r);
+  /** Deletes what is left of an inode that no snapshot has any more. */
+  void releaseRetained(long inode) {
+    tables.retained(inode).flatMap(InodeRecord::xlocs).ifPresent(x -> discardData(inode, x));
+    tables.removeRetained(inode);
   }
 
   void discardData(long inode, ReplicaLocationList xlocs) {
-    tables.addGarbage(inode, xlocs);
-    discarded.add(new PartitionMetadataReader.DeletedFile(inode, xlocs));
+    discard(new PartitionMetadataReader.DeletedFile(inode, xlocs));
+  }
+
+  private void discard(PartitionMetadataReader.DeletedFile file) {
+    tables.addGarbage(file);
+    discarded.add(file);
   }
 
   /** Records that the File entity may count opens from now on. */

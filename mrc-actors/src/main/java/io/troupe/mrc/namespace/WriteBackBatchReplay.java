@@ -36,6 +36,12 @@ final class WriteBackBatchReplay {
   /** How far a restricted key may date a change ahead; MRCs may have different clocks. */
   private static final Duration CLOCK_ERROR = Duration.ofHours(1);
 
+  /**
+   * The holder sends the rest again. A proposal has 1 MiB and carries each record twice, and
+   * preserved versions can be much larger than the changes that cause them.
+   */
+  private static final long MAX_BYTES = 320 << 10;
+
   private final PartitionMetadataWriter tables;
   private final WriteBackChangePipeline pipeline;
   private final UnlinkOperations unlinkOperations;
@@ -93,7 +99,10 @@ final class WriteBackBatchReplay {
     long first = c.first() + skipped;
     int processed = 0;
     int applied = 0;
-    while (processed < changes.size() && replay(changes.get(processed))) {
+    long maxBytes = tables.changedBytes() + MAX_BYTES;
+    while (processed < changes.size()
+        && tables.changedBytes() < maxBytes
+        && replay(changes.get(processed))) {
       processed++;
       applied += refusal.isEmpty() ? 1 : 0;
     }

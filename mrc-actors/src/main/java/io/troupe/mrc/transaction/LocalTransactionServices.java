@@ -25,6 +25,17 @@ public interface LocalTransactionServices {
       Function<NamespaceWriter, Result<T>> change,
       Consumer<Result<T>> answer);
 
+  /**
+   * Like {@link #change}, for the commit decision. It waits while a snapshot is taken, whereas the
+   * other steps must go on.
+   */
+  default <T> void decide(
+      ChangeRecallPolicy author,
+      Function<NamespaceWriter, Result<T>> change,
+      Consumer<Result<T>> answer) {
+    change(author, change, answer);
+  }
+
   /** Commits a change that is invisible to clients. */
   default <T> void change(Function<NamespaceWriter, Result<T>> change, Consumer<Result<T>> answer) {
     change(ChangeRecallPolicy.ANONYMOUS, change, answer);

@@ -289,7 +289,7 @@ final class TwoPhaseCommitAttempt {
         new ReplyCacheEntry.Value(
             plan.inode() == TransactionParticipantOperation.MADE ? createdInode : plan.inode(),
             false);
-    local.change(
+    local.decide(
         new ChangeRecallPolicy(holder, ChangeRecallPolicy.RecallWaitPolicy.FOR_ITS_OWN),
         n -> {
           // The disk may have hung meanwhile: never commit after the client has seen a failure.

@@ -17,6 +17,7 @@ import io.troupe.sharding.Entities;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
@@ -59,6 +60,25 @@ record ActorBackedPartitionServices(
             ? CompletableFuture.completedFuture(Result.ok(SyncedSizeAndMtime.NONE))
             : entities.ask(osd, file(inode), ReplicaCommand.GetSyncedEnd::new, timeout);
     whenAnswered(request, "OSD " + osd, answer);
+  }
+
+  @Override
+  public <T> void askReplica(
+      OsdId store,
+      long inode,
+      Function<ActorRef<Result<T>>, ReplicaCommand> command,
+      Consumer<Result<T>> answer) {
+    whenAnswered(entities.ask(store, file(inode), command, timeout), "OSD " + store, answer);
+  }
+
+  @Override
+  public Set<OsdId> stores() {
+    return ClusterViewCache.get(context.getSystem()).view().stores();
+  }
+
+  @Override
+  public boolean isOnline(OsdId store) {
+    return ClusterViewCache.get(context.getSystem()).view().canServe(store);
   }
 
   private <T> void whenAnswered(

@@ -335,6 +335,14 @@ final class CrossPartitionHandler implements LocalTransactionServices {
       ChangeRecallPolicy author,
       Function<NamespaceWriter, Result<T>> change,
       Consumer<Result<T>> answer) {
+    changes.accept(QueuedMetadataChange.transactional(change, answer).by(author).evenIfFrozen());
+  }
+
+  @Override
+  public <T> void decide(
+      ChangeRecallPolicy author,
+      Function<NamespaceWriter, Result<T>> change,
+      Consumer<Result<T>> answer) {
     changes.accept(QueuedMetadataChange.transactional(change, answer).by(author));
   }
 

@@ -7,6 +7,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.StoreSnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.PartitionMetadataReader.DeletedFile;
@@ -24,6 +25,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
@@ -61,7 +65,7 @@ final class DeletedFileReaper {
 
   private record Tick() implements Command {}
 
-  private record Deleted(long inode, boolean everywhere) implements Command {}
+  private record Deleted(DeletedFile file, boolean everywhere) implements Command {}
 
   /** How long new garbage waits for more, unless it already fills the concurrency limit. */
   static final Duration BATCH_DELAY = Duration.ofMillis(400);
@@ -194,9 +198,9 @@ final class DeletedFileReaper {
         .onMessage(
             Deleted.class,
             d -> {
-              inFlight.remove(d.inode());
+              inFlight.remove(d.file().inode());
               if (d.everywhere()) {
-                volume.tell(new VolumeEntity.Reaped(d.inode()));
+                volume.tell(new VolumeEntity.Reaped(d.file()));
               } else {
                 incomplete = true;
               }
@@ -253,11 +257,13 @@ final class DeletedFileReaper {
   }
 
   private void deleteNext() {
-    Map<Long, List<OsdId>> locations = new LinkedHashMap<>();
-    Map<OsdId, List<Long>> byOsd = new HashMap<>();
+    Map<DeletedFile, List<OsdId>> locations = new LinkedHashMap<>();
+    Map<OsdId, List<DeletedFile>> byOsd = new HashMap<>();
     while (inFlight.size() < settings.maxConcurrentReaps() && !todo.isEmpty()) {
       DeletedFile g = todo.remove();
       if (!inFlight.add(g.inode())) {
+        incomplete = true; // the record may have changed from a truncate to a deletion
+
         continue;
       }
       List<OsdId> osds =
@@ -269,28 +275,40 @@ final class DeletedFileReaper {
                           || !dirViewCache.isDecommissioned(osd.node())) // nothing is left there
               .toList();
       if (osds.stream().allMatch(osd -> osd.isSet() || dirViewCache.isOnline(osd.node()))) {
-        locations.put(g.inode(), osds);
-        osds.forEach(osd -> byOsd.computeIfAbsent(osd, o -> new ArrayList<>()).add(g.inode()));
+        locations.put(g, osds);
+        osds.forEach(osd -> byOsd.computeIfAbsent(osd, o -> new ArrayList<>()).add(g));
       } else {
-        context.getSelf().tell(new Deleted(g.inode(), false));
+        context.getSelf().tell(new Deleted(g, false));
       }
     }
     Map<OsdId, CompletableFuture<Set<Long>>> bulkResults = new HashMap<>();
-    byOsd.forEach((osd, inodes) -> bulkResults.put(osd, bulkDelete(osd, inodes)));
-    locations.forEach((inode, osds) -> delete(inode, osds, bulkResults));
+    byOsd.forEach((osd, files) -> bulkResults.put(osd, bulkDelete(osd, files)));
+    locations.forEach((file, osds) -> delete(file, osds, bulkResults));
   }
 
   /** Returns the files that the OSD has deleted in bulk. The others are requested individually. */
-  private CompletableFuture<Set<Long>> bulkDelete(OsdId osd, List<Long> inodes) {
-    if (inodes.size() < MIN_BULK_DELETE || dirViewCache.view().protocol() < ProtocolVersions.BULK) {
+  private CompletableFuture<Set<Long>> bulkDelete(OsdId osd, List<DeletedFile> files) {
+    List<Long> deleted =
+        files.stream().filter(f -> f.retention().isEmpty()).map(DeletedFile::inode).toList();
+    List<StoreSnapshotRequest.RetainedFile> retained =
+        files.stream().flatMap(f -> f.retention().stream()).toList();
+    return askInBulk(osd, deleted.size(), r -> new ReplicaCommand.DeleteFiles(deleted, r))
+        .thenCombine(
+            askInBulk(
+                osd,
+                retained.size(),
+                r -> new ReplicaCommand.Snapshots(new StoreSnapshotRequest.Retain(retained, r))),
+            (one, other) ->
+                Stream.concat(one.stream(), other.stream()).collect(Collectors.toSet()));
+  }
+
+  private CompletableFuture<Set<Long>> askInBulk(
+      OsdId osd, int files, Function<ActorRef<Result<List<Long>>>, ReplicaCommand> command) {
+    if (files < MIN_BULK_DELETE || dirViewCache.view().protocol() < ProtocolVersions.BULK) {
       return CompletableFuture.completedFuture(Set.of());
     }
     return entities
-        .<Result<List<Long>>>ask(
-            osd,
-            file(FileId.ROOT_INODE),
-            r -> new ReplicaCommand.DeleteFiles(inodes, r),
-            settings.requestTimeout())
+        .<Result<List<Long>>>ask(osd, file(FileId.ROOT_INODE), command, settings.requestTimeout())
         .handle(
             (answer, failure) ->
                 answer instanceof Result.Ok<List<Long>>(List<Long> deleted)
@@ -304,7 +322,8 @@ final class DeletedFileReaper {
   }
 
   private void delete(
-      long inode, List<OsdId> osds, Map<OsdId, CompletableFuture<Set<Long>>> bulkResults) {
+      DeletedFile file, List<OsdId> osds, Map<OsdId, CompletableFuture<Set<Long>>> bulkResults) {
+    long inode = file.inode();
     List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
     for (OsdId osd : osds) {
       answers.add(
@@ -314,10 +333,7 @@ final class DeletedFileReaper {
                       deleted.contains(inode)
                           ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
                           : entities.<Result<Done>>ask(
-                              osd,
-                              file(inode),
-                              ReplicaCommand.Delete::new,
-                              settings.requestTimeout())));
+                              osd, file(inode), file::command, settings.requestTimeout())));
     }
     CompletableFuture<Void> all =
         CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new));
@@ -325,7 +341,7 @@ final class DeletedFileReaper {
         all,
         (nothing, failure) ->
             new Deleted(
-                inode,
+                file,
                 failure == null
                     && answers.stream().allMatch(a -> a.join() instanceof Result.Ok<Done>)));
   }

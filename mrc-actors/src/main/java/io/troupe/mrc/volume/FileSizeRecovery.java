@@ -17,9 +17,11 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -122,33 +124,75 @@ final class FileSizeRecovery {
   }
 
   private void attempt(RecoveryRun run) {
-    long inode = run.mark().inode();
-    if (run.equals(running.get(inode))) {
-      Optional<ReplicaLocation> location =
-          namespace.describe(inode)
-                  instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout file)
-              ? file.xlocs().map(xlocs -> xlocs.first())
-              : Optional.empty();
-      collect(
-          run,
-          new ArrayDeque<>(location.map(ReplicaLocation::osds).orElse(List.of())),
-          SyncedSizeAndMtime.NONE);
+    if (run.equals(running.get(run.mark().inode()))) {
+      collect(run.mark(), end -> commit(run, end), () -> attemptAfter(RETRY_DELAY, run));
     }
   }
 
-  private void collect(RecoveryRun run, Deque<OsdId> osds, SyncedSizeAndMtime soFar) {
+  /**
+   * Stores the sizes of the marked files of all other holders, and leaves the marks in place. A
+   * snapshot would otherwise hide what those writers have synced.
+   *
+   * @return the files whose sizes are not stored yet; the set shrinks as that happens
+   */
+  Set<Long> refreshExcept(Set<Long> holders) {
+    Set<Long> unknown = new LinkedHashSet<>();
+    for (Mark mark :
+        marks.values().stream()
+            .filter(m -> !holders.contains(m.holder()) || isRunning(m.inode()))
+            .toList()) {
+      unknown.add(mark.inode());
+      collect(
+          mark,
+          end ->
+              changes.accept(
+                  QueuedMetadataChange.<Boolean>reclaimingAndOpening(
+                      n ->
+                          Result.ok(
+                              n.sizeMark(mark.inode()).filter(mark::equals).isPresent()
+                                  && report(n, mark, end)),
+                      (result, recalled) -> {
+                        if (result instanceof Result.Ok<Boolean>) {
+                          unknown.remove(mark.inode());
+                        }
+                      })),
+          () -> {});
+    }
+    return unknown;
+  }
+
+  private void collect(Mark mark, Consumer<SyncedSizeAndMtime> done, Runnable failed) {
+    Optional<ReplicaLocation> location =
+        namespace.describe(mark.inode())
+                instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout file)
+            ? file.xlocs().map(xlocs -> xlocs.first())
+            : Optional.empty();
+    collect(
+        mark.inode(),
+        new ArrayDeque<>(location.map(ReplicaLocation::osds).orElse(List.of())),
+        SyncedSizeAndMtime.NONE,
+        done,
+        failed);
+  }
+
+  private void collect(
+      long inode,
+      Deque<OsdId> osds,
+      SyncedSizeAndMtime soFar,
+      Consumer<SyncedSizeAndMtime> done,
+      Runnable failed) {
     if (osds.isEmpty()) {
-      commit(run, soFar);
+      done.accept(soFar);
       return;
     }
     context.askSyncedEnd(
         osds.remove(),
-        run.mark().inode(),
+        inode,
         answer -> {
           if (answer instanceof Result.Ok<SyncedSizeAndMtime>(SyncedSizeAndMtime end)) {
-            collect(run, osds, soFar.and(end));
+            collect(inode, osds, soFar.and(end), done, failed);
           } else {
-            attemptAfter(RETRY_DELAY, run);
+            failed.run();
           }
         });
   }

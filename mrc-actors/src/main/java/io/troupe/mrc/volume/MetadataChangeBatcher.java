@@ -5,6 +5,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.QuotaGrantReply;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.pekko.RecordChange;
@@ -117,6 +118,12 @@ final class MetadataChangeBatcher {
 
   private boolean isRecovered;
   private boolean building;
+  private boolean isFrozen;
+
+  /** The clients' changes that wait for a snapshot to be taken. */
+  private final List<QueuedMetadataChange<?>> frozen = new ArrayList<>();
+
+  private Optional<Set<SnapshotSafetyRule>> snapshotRules = Optional.empty();
   private Optional<LongConsumer> relinked = Optional.empty();
 
   /** The same limit as for requests that wait for the lease. */
@@ -177,13 +184,30 @@ final class MetadataChangeBatcher {
     relinked = Optional.of(listener);
   }
 
+  /**
+   * Takes effect with the next batch; see {@link io.troupe.mrc.namespace.SnapshotWriter#enable}.
+   */
+  void enableSnapshots(Set<SnapshotSafetyRule> rules) {
+    snapshotRules = Optional.of(rules);
+  }
+
+  /** Holds back clients' changes from the next batch on, or lets them continue. */
+  void setFrozen(boolean now) {
+    isFrozen = now;
+    if (!now) {
+      frozen.reversed().forEach(pending::addFirst);
+      frozen.clear();
+      next();
+    }
+  }
+
   /** Returns the number of the batch in flight, if any. */
   OptionalLong inFlightBatch() {
     return inFlight.isEmpty() ? OptionalLong.empty() : OptionalLong.of(written);
   }
 
   boolean isIdle() {
-    return inFlight.isEmpty() && pending.isEmpty() && waiting.isEmpty();
+    return inFlight.isEmpty() && pending.isEmpty() && frozen.isEmpty() && waiting.isEmpty();
   }
 
   // ---- recovery
@@ -273,7 +297,7 @@ final class MetadataChangeBatcher {
     if (retryDeduplicator.join(operation, clock.instant())) {
       return;
     }
-    if (pending.size() >= settings.maxPending()) {
+    if (pending.size() + frozen.size() >= settings.maxPending()) {
       operation.fail(Errno.EAGAIN, "partition " + partition + " has too many changes waiting");
       return;
     }
@@ -316,6 +340,7 @@ final class MetadataChangeBatcher {
       if (relinked.isPresent()) {
         change.recordParents(relinked.get());
       }
+      snapshotRules.ifPresent(change.snapshots()::enable);
       List<QueuedMetadataChange<?>> batch = new ArrayList<>();
       boolean isAborted = false;
       List<Runnable> batchAnswers = new ArrayList<>();
@@ -326,6 +351,10 @@ final class MetadataChangeBatcher {
           && overlay.bytes() < leadership.maxBatchBytes()
           && !pending.isEmpty()) {
         QueuedMetadataChange<?> operation = pending.remove();
+        if (isFrozen && operation.waitsWhileFrozen()) {
+          frozen.add(operation);
+          continue;
+        }
         retryDeduplicator.markDequeued(operation);
         if (operation.isExpired(now)) {
           operation.fail(Errno.EAGAIN, diskHungMessage());
@@ -474,6 +503,7 @@ final class MetadataChangeBatcher {
   /** Fails all requests with EAGAIN, regardless of the outcome of the batch in flight. */
   void shutDown(String why) {
     isRecovered = false; // prevents new batches
+    setFrozen(false);
     inFlight.forEach(o -> o.fail(Errno.EAGAIN, why));
     while (!pending.isEmpty()) {
       failPending(Errno.EAGAIN, why);

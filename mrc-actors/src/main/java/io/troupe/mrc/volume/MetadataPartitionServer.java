@@ -22,7 +22,9 @@ import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.journal.BatchSyncPolicy;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
+import io.troupe.mrc.namespace.SnapshotRecords;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import io.troupe.mrc.read.CorruptRecordReporter;
@@ -61,6 +63,7 @@ final class MetadataPartitionServer {
   private final QuotaRebalancer quotaRebalancer;
   private final MrcQuotaService quotaRequestHandler;
   private final ParentPointerBackfill parents;
+  private final PartitionSnapshotService snapshots;
   private int clusterProtocol;
 
   /**
@@ -204,10 +207,26 @@ final class MetadataPartitionServer {
             quotaRebalancer,
             watchers::wake,
             disk);
+    this.snapshots =
+        new PartitionSnapshotService(
+            partition,
+            directories.partitions(),
+            records,
+            new PartitionFreeze.Parts(
+                namespace,
+                new SnapshotRecords(partition, records),
+                changeBatcher,
+                delegationHandler.delegations(),
+                sizes,
+                partitionOpenFileTracker::finishTruncate),
+            context,
+            clock,
+            this::runGuarded);
     changeBatcher.whenRecovered(
         () -> runGuarded(partitionOpenFileTracker::recoverSessions), Optional.empty());
     changeBatcher.whenRecovered(() -> runGuarded(delegationHandler::begin), Optional.empty());
     changeBatcher.whenRecovered(() -> runGuarded(quotaRequestHandler::begin), Optional.empty());
+    changeBatcher.whenRecovered(() -> runGuarded(snapshots::begin), Optional.empty());
   }
 
   /** Applies the volume's current policy and the protocol number from the DIR. */
@@ -223,6 +242,9 @@ final class MetadataPartitionServer {
     }
     if (protocol >= ProtocolVersions.RESILIENCE) {
       delegations().claims().startRecording();
+    }
+    if (protocol >= ProtocolVersions.SNAPSHOTS) {
+      changeBatcher.enableSnapshots(snapshots.rules());
     }
     if (isUpgrade && protocol >= ProtocolVersions.RESILIENCE) {
       changeBatcher.whenRecovered(() -> runGuarded(parents::enable), Optional.empty());
@@ -243,6 +265,10 @@ final class MetadataPartitionServer {
 
   PartitionOpenFileTracker opens() {
     return partitionOpenFileTracker;
+  }
+
+  PartitionSnapshotService snapshots() {
+    return snapshots;
   }
 
   NamespaceReader namespace() {
@@ -319,6 +345,8 @@ final class MetadataPartitionServer {
           when delegationHandler.delegations().isUnawareOfRestart(c.holder()) ->
           c.refuse(Errno.EAGAIN, "partition " + partition + " has restarted");
       case VolumeCommand.Held c -> read(c.holder(), c.read(), command);
+      case VolumeCommand.At c -> snapshots.read(c);
+      case VolumeCommand.Snapshots c -> snapshots.handle(c.request());
       case VolumeCommand.RenewTerm c -> delegationHandler.renew(c);
       case VolumeCommand.EndTerm c -> delegationHandler.end(c);
       case VolumeCommand.Claim c -> writeBackRequestHandler.claim(c);
@@ -551,11 +579,11 @@ final class MetadataPartitionServer {
   }
 
   /** Removes the garbage record of a file whose objects all OSDs have deleted. */
-  void reaped(long inode) {
+  void reaped(PartitionMetadataReader.DeletedFile file) {
     change(
         QueuedMetadataChange.<Done>reclaiming(
             n -> {
-              n.removeGarbage(inode);
+              n.removeGarbage(file);
               return Result.ok(Done.DONE);
             },
             result -> {}));

@@ -1,8 +1,10 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
@@ -10,6 +12,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.read.DirectoryEntryResolver;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -49,6 +52,28 @@ interface PartitionRuntimeServices extends DirectoryEntryResolver.RemotePartitio
 
   /** Asks an OSD about one of the partition's files. Answers once, on this partition's thread. */
   void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedSizeAndMtime>> answer);
+
+  /**
+   * Sends a request to the Replica of one of the volume's files. Answers once, on this partition's
+   * thread; EAGAIN if no reply comes.
+   */
+  default <T> void askReplica(
+      OsdId store,
+      long inode,
+      Function<ActorRef<Result<T>>, ReplicaCommand> command,
+      Consumer<Result<T>> answer) {
+    answer.accept(Result.failed(Errno.EAGAIN, "OSD " + store + " is unknown"));
+  }
+
+  /** Returns the OSDs and replica sets of the cluster that may store data, in a stable order. */
+  default Set<OsdId> stores() {
+    return Set.of();
+  }
+
+  /** Whether one of the {@link #stores} is expected to answer. */
+  default boolean isOnline(OsdId store) {
+    return true;
+  }
 
   long random();
 

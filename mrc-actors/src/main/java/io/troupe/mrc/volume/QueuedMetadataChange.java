@@ -62,6 +62,7 @@ final class QueuedMetadataChange<T> {
   private Map<Account, QuotaGrantReply.Verdict> quotaResults = Map.of();
 
   private boolean waitsForVouchers;
+  private boolean runsWhileFrozen;
   private long pausedMillis;
 
   /** Each callback runs immediately, and sends its replies through the executor. */
@@ -136,6 +137,17 @@ final class QueuedMetadataChange<T> {
   QueuedMetadataChange<T> ignoringExclusiveHolders() {
     waitsForHolders = false;
     return this;
+  }
+
+  /** Applies the change even while a snapshot is taken, because that waits for it. */
+  QueuedMetadataChange<T> evenIfFrozen() {
+    runsWhileFrozen = true;
+    return this;
+  }
+
+  /** Whether this is a client's change, which has to wait while a snapshot is taken. */
+  boolean waitsWhileFrozen() {
+    return waitsForHolders && !runsWhileFrozen;
   }
 
   /** Grants the author exclusive delegations of some changed inodes. */

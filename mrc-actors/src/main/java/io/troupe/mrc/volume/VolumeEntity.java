@@ -17,6 +17,7 @@ import io.troupe.lsm.Store;
 import io.troupe.lsm.group.ProposalException;
 import io.troupe.mrc.journal.MetadataBatchCommitter;
 import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.PlacementPolicy;
 import io.troupe.mrc.read.LsmMetadataReader;
@@ -72,7 +73,7 @@ public final class VolumeEntity {
   private record Renew() implements ControlCommand {}
 
   /** From the reaper: all OSDs have deleted the file's objects. */
-  record Reaped(long inode) implements VolumeCommand.Local {}
+  record Reaped(PartitionMetadataReader.DeletedFile file) implements VolumeCommand.Local {}
 
   /** From the reaper: requests a notification when all earlier commits are synced. */
   record SyncForReaper() implements VolumeCommand.Local {}
@@ -360,7 +361,7 @@ public final class VolumeEntity {
       case ActorBackedPartitionServices.SessionGone s ->
           server.runGuarded(() -> server.opens().forget(s.session()));
       case GraceOver g -> graceOver();
-      case Reaped r -> server.reaped(r.inode());
+      case Reaped r -> server.reaped(r.file());
       case RecheckOrphan n -> server.runGuarded(() -> server.opens().recheckOrphan(n.inode()));
       case SyncForReaper s ->
           server.change(

@@ -170,7 +170,7 @@ final class DeletedFileReaperTest {
 
   private void expectReaped(long inode) {
     assertThat(entityProbes.volume.receiveMessage(MrcNodeFixture.TIMEOUT))
-        .isEqualTo(new VolumeEntity.Reaped(inode));
+        .matches(m -> m instanceof VolumeEntity.Reaped r && r.file().inode() == inode);
     change(n -> n.removeGarbage(inode));
   }
 
@@ -408,7 +408,8 @@ final class DeletedFileReaperTest {
               again[0] = true;
               return entityProbes.volume.receiveMessage(Duration.ofMillis(50));
             });
-    assertThat(reaped).isEqualTo(new VolumeEntity.Reaped(there));
+    assertThat(reaped)
+        .matches(m -> m instanceof VolumeEntity.Reaped r && r.file().inode() == there);
     change(n -> n.removeGarbage(there));
 
     // The offline OSD's files are not forgotten.
@@ -495,8 +496,8 @@ final class DeletedFileReaperTest {
     expectBulkDelete(files).replyTo().tell(Result.ok(unused));
 
     assertThat(reapedNext(unused.size()))
-        .containsExactlyInAnyOrderElementsOf(
-            unused.stream().map(VolumeEntity.Reaped::new).toList());
+        .map(m -> ((VolumeEntity.Reaped) m).file().inode())
+        .containsExactlyInAnyOrderElementsOf(unused);
     expectDelete(FIRST, files.getFirst()).replyTo().tell(DONE);
     expectReaped(files.getFirst());
   }

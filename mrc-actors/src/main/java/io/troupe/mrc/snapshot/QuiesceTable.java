@@ -1,0 +1,152 @@
+package io.troupe.mrc.snapshot;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.snapshot.InformedStores;
+import io.troupe.actors.snapshot.QuiesceStep;
+import io.troupe.actors.volume.SnapshotRequest;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The clients that change the volume, and how far each has come with the current {@link
+ * QuiesceStep}. Clients poll, so the coordinator needs no connection to them. Nothing here is
+ * durable.
+ */
+final class QuiesceTable {
+  /**
+   * A silent client is named as left out for this long. Later only its delegations show that it
+   * existed.
+   */
+  private static final long FORGET_MILLIS = 10_000;
+
+  private static final int MAX_CLIENTS = 50_000;
+  private static final int MAX_TEXT_CHARS = 200;
+
+  /**
+   * What the coordinator knows about a client.
+   *
+   * @param outcome of the current step; empty until the client has finished it
+   */
+  record Status(
+      long id,
+      String label,
+      boolean isSilent,
+      boolean hasChanged,
+      Optional<Result<Done>> outcome) {}
+
+  private static final class Client {
+    SnapshotRequest.Poll last;
+    long heardMillis;
+    boolean isParked;
+    boolean hasLeft;
+
+    Client(SnapshotRequest.Poll first) {
+      this.last = first;
+    }
+  }
+
+  private final CoordinatorServices services;
+  private final Map<Long, Client> clients = new LinkedHashMap<>();
+  private QuiesceStep step;
+
+  QuiesceTable(CoordinatorServices services, InformedStores informed) {
+    this.services = services;
+    // Odd, so never 0; and from the clock, so that it differs from the ids of earlier coordinators.
+    this.step =
+        new QuiesceStep(
+            services.now().toEpochMilli() << 20 | 1, QuiesceStep.Action.RUN, 0, informed);
+  }
+
+  QuiesceStep step() {
+    return step;
+  }
+
+  boolean isEmpty() {
+    return clients.isEmpty();
+  }
+
+  /** Makes a new step the current one, and answers the waiting polls with it. */
+  void announce(QuiesceStep.Action action, long holdMillis, InformedStores informed) {
+    step = new QuiesceStep(step.id() + 2, action, holdMillis, informed);
+    clients.values().forEach(this::answer);
+  }
+
+  private void answer(Client client) {
+    if (client.isParked) {
+      client.isParked = false;
+      client.last.replyTo().tell(Result.ok(step));
+    }
+  }
+
+  void poll(SnapshotRequest.Poll poll) {
+    Client known = clients.get(poll.client());
+    if (known == null
+        ? clients.size() >= MAX_CLIENTS
+        : known.hasLeft || poll.number() <= known.last.number()) {
+      poll.refuse(Errno.EAGAIN, "the poll is outdated, or the volume has too many clients");
+      return;
+    }
+    Client client = clients.computeIfAbsent(poll.client(), id -> new Client(poll));
+    answer(client);
+    client.last = poll;
+    client.heardMillis = services.millis();
+    client.isParked = true;
+    if (poll.step() == step.id()) {
+      services.schedule(
+          QuiesceStep.POLL_WAIT,
+          () -> {
+            if (client.last.number() == poll.number()) {
+              answer(client);
+            }
+          });
+    } else {
+      answer(client);
+    }
+  }
+
+  /** Keeps the entry for a while, so that a delayed poll does not register the client again. */
+  void leave(long id) {
+    Client client = clients.get(id);
+    if (client != null) {
+      client.hasLeft = true;
+      answer(client);
+    }
+  }
+
+  void forgetSilent() {
+    clients.values().removeIf(c -> services.millis() - c.heardMillis > FORGET_MILLIS);
+  }
+
+  boolean hasLeft(long id) {
+    Client client = clients.get(id);
+    return client != null && client.hasLeft;
+  }
+
+  List<Status> statuses() {
+    long now = services.millis();
+    return clients.values().stream()
+        .filter(c -> !c.hasLeft)
+        .map(
+            c ->
+                new Status(
+                    c.last.client(),
+                    shortened(c.last.label()),
+                    now - c.heardMillis > QuiesceStep.SILENCE_LIMIT.toMillis(),
+                    c.last.hasChanged(),
+                    c.last.outcome().filter(o -> c.last.step() == step.id())))
+        .toList();
+  }
+
+  /** Limits a client's text, and keeps it on one line. */
+  static String shortened(String text) {
+    return text.codePoints()
+        .limit(MAX_TEXT_CHARS)
+        .map(c -> Character.isISOControl(c) ? '?' : c)
+        .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+        .toString();
+  }
+}

@@ -1,0 +1,360 @@
+package io.troupe.mrc.snapshot;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.StoreSnapshotRequest;
+import io.troupe.actors.snapshot.InformedStores;
+import io.troupe.actors.snapshot.QuiesceStep;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
+import io.troupe.actors.snapshot.SnapshotSet;
+import io.troupe.actors.volume.SnapshotRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * One attempt to take a snapshot. Clients flush, then hold their changes and flush again;
+ * partitions freeze; stores and partitions install the new set; and all resume. The snapshot is
+ * valid only if all confirm that they were still holding. Whoever holds for too long resumes by
+ * itself, and so fails the attempt.
+ *
+ * <p>Later attempts allow longer holds, and finally leave out the clients and files that do not get
+ * ready.
+ */
+final class SnapshotAttempt {
+  /** The hold limit of each attempt. The first keeps a writer's pause below a second. */
+  static final List<Long> HOLD_MILLIS = List.of(900L, 1_800L, 3_600L, 7_200L);
+
+  /**
+   * From this attempt on, counted from 0, a client that cannot flush and a file that waits for an
+   * OSD are left out.
+   */
+  private static final int FIRST_LENIENT = 2;
+
+  private static final long FLUSH_MILLIS = 10_000;
+
+  /** A store that takes longer counts as uninformed, and delays only the writes to it. */
+  private static final long STORE_MILLIS = 200;
+
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
+  private static final int MAX_LEFT_OUT = 16;
+
+  /**
+   * A snapshot that all participants have confirmed.
+   *
+   * @param moment when the clients were holding
+   */
+  record Taken(int number, Instant moment, InformedStores informed, List<String> leftOut) {}
+
+  private enum Phase {
+    FLUSHING,
+    RESERVING,
+    HOLDING,
+    FREEZING,
+    INSTALLING_STORES,
+    INSTALLING_PARTITIONS,
+    CONFIRMING,
+    ENDED
+  }
+
+  private final CoordinatorServices services;
+  private final CatalogStore catalog;
+  private final QuiesceTable clients;
+  private final int tries;
+  private final long holdMillis;
+  private final Consumer<Result<Taken>> done;
+  private final Map<Long, String> leftOut = new LinkedHashMap<>();
+  private final List<String> unsettled = new ArrayList<>();
+  private final Set<Long> held = new HashSet<>();
+  private final Set<OsdId> stores = new LinkedHashSet<>();
+  private final Set<OsdId> awaitedStores = new HashSet<>();
+  private final Set<OsdId> informedStores = new HashSet<>();
+  private Phase phase = Phase.FLUSHING;
+  private long deadline;
+  private int number;
+  private boolean hasThawed;
+  private Instant moment;
+  private InformedStores informed;
+
+  /**
+   * Prepares an attempt.
+   *
+   * @param tries the number of earlier attempts for the same request
+   */
+  SnapshotAttempt(
+      CoordinatorServices services,
+      CatalogStore catalog,
+      QuiesceTable clients,
+      int tries,
+      Consumer<Result<Taken>> done) {
+    this.services = services;
+    this.catalog = catalog;
+    this.clients = clients;
+    this.tries = tries;
+    this.holdMillis = HOLD_MILLIS.get(tries);
+    this.done = done;
+    this.moment = services.now();
+    this.informed = catalog.get().installed().informed();
+  }
+
+  void begin() {
+    enter(Phase.FLUSHING, FLUSH_MILLIS);
+    clients.announce(QuiesceStep.Action.FLUSH, 0, informed);
+    checkPeriodically();
+  }
+
+  private void checkPeriodically() {
+    check();
+    if (phase != Phase.ENDED) {
+      services.schedule(CHECK_INTERVAL, this::checkPeriodically);
+    }
+  }
+
+  private void enter(Phase next, long limitMillis) {
+    phase = next;
+    deadline = services.millis() + limitMillis;
+  }
+
+  private boolean isLate() {
+    return services.millis() >= deadline;
+  }
+
+  private boolean isLastTry() {
+    return tries == HOLD_MILLIS.size() - 1;
+  }
+
+  /** Continues if the current phase is over. Call it whenever a client has polled. */
+  void check() {
+    switch (phase) {
+      case FLUSHING -> {
+        if (haveClientsFlushed(tries >= FIRST_LENIENT)) {
+          reserve();
+        }
+      }
+      case HOLDING -> {
+        if (haveClientsFlushed(isLastTry())) {
+          freeze();
+        }
+      }
+      case INSTALLING_STORES -> {
+        if (awaitedStores.isEmpty() || isLate()) {
+          installInPartitions();
+        }
+      }
+      case CONFIRMING -> confirm();
+      case FREEZING, INSTALLING_PARTITIONS -> {
+        if (isLate()) {
+          fail("a metadata partition does not answer");
+        }
+      }
+      case RESERVING, ENDED -> {}
+    }
+  }
+
+  private boolean haveClientsFlushed(boolean mayLeaveOut) {
+    boolean haveAll = true;
+    for (QuiesceTable.Status client : clients.statuses()) {
+      if (leftOut.containsKey(client.id())
+          || client.outcome().filter(o -> o instanceof Result.Ok<Done>).isPresent()) {
+        continue;
+      }
+      if (client.isSilent()) {
+        leftOut.put(client.id(), client.label() + " (does not respond)");
+      } else if (client.outcome().isEmpty() && !isLate()) {
+        haveAll = false;
+      } else {
+        String cause =
+            client.outcome().orElse(null) instanceof Result.Failed<Done> f
+                ? "cannot flush: " + QuiesceTable.shortened(f.detail())
+                : "flushes too slowly";
+        if (!mayLeaveOut) {
+          fail("client " + client.label() + " " + cause);
+          return false;
+        }
+        leftOut.put(client.id(), client.label() + " (" + cause + ")");
+      }
+    }
+    return haveAll;
+  }
+
+  /** The number is durable before anybody hears of it, so that it is never used twice. */
+  private void reserve() {
+    phase = Phase.RESERVING;
+    catalog.update(
+        SnapshotCatalog::withPending,
+        result -> {
+          if (result instanceof Result.Failed<Done> f) {
+            end(f.as());
+            return;
+          }
+          number = catalog.get().pending();
+          informed = catalog.get().installed().informed();
+          enter(Phase.HOLDING, holdMillis * 2 / 3);
+          clients.announce(QuiesceStep.Action.HOLD, holdMillis, informed);
+          check();
+        });
+  }
+
+  private <T> void askAllPartitions(
+      Function<ActorRef<Result<T>>, SnapshotRequest> request, Consumer<List<T>> next) {
+    Phase asking = phase;
+    List<T> replies = new ArrayList<>();
+    for (int i = 0; i < services.partitions(); i++) {
+      int partition = i;
+      services.askPartition(
+          partition,
+          request,
+          result -> {
+            if (phase != asking) {
+              return;
+            }
+            if (result instanceof Result.Failed<T> f) {
+              fail("metadata partition " + partition + ": " + f.detail());
+            } else if (replies.add(result.orThrow()) && replies.size() == services.partitions()) {
+              next.accept(replies);
+            }
+          });
+    }
+  }
+
+  private void freeze() {
+    clients.statuses().stream()
+        .map(QuiesceTable.Status::id)
+        .filter(id -> !leftOut.containsKey(id))
+        .forEach(held::add);
+    enter(Phase.FREEZING, holdMillis);
+    moment = services.now();
+    Set<Long> flushed = Set.copyOf(held);
+    this.<SnapshotRequest.Frozen>askAllPartitions(
+        r -> new SnapshotRequest.Freeze(number, holdMillis, holdMillis / 4, flushed, r),
+        this::installInStores);
+  }
+
+  private void installInStores(List<SnapshotRequest.Frozen> partitions) {
+    stores.addAll(services.stores());
+    for (SnapshotRequest.Frozen frozen : partitions) {
+      frozen.stores().stream().sorted(Comparator.comparing(OsdId::uuid)).forEach(stores::add);
+      frozen.holders().stream()
+          .sorted()
+          .filter(id -> !clients.hasLeft(id))
+          .forEach(
+              id ->
+                  leftOut.putIfAbsent(
+                      id,
+                      "mount " + Long.toHexString(id) + " (unreachable, or of an older release)"));
+      frozen.unsettled().forEach(inode -> unsettled.add("inode " + inode + " (waits for an OSD)"));
+    }
+    if (!unsettled.isEmpty() && tries < FIRST_LENIENT) {
+      fail(unsettled.getFirst());
+      return;
+    }
+    enter(Phase.INSTALLING_STORES, STORE_MILLIS);
+    stores.stream().filter(services::isOnline).forEach(awaitedStores::add);
+    SnapshotSet set = catalog.get().set();
+    for (OsdId store : stores.stream().filter(awaitedStores::contains).toList()) {
+      services.<Done>askStore(
+          store,
+          r -> new StoreSnapshotRequest.Install(set, r),
+          result -> {
+            awaitedStores.remove(store);
+            if (result instanceof Result.Ok<Done>) {
+              informedStores.add(store);
+            }
+            check();
+          });
+    }
+    check();
+  }
+
+  private void installInPartitions() {
+    informed =
+        informedStores.containsAll(stores)
+            ? InformedStores.ALL
+            : new InformedStores(false, informedStores);
+    enter(Phase.INSTALLING_PARTITIONS, holdMillis);
+    SnapshotSet set = catalog.get().set();
+    InformedStores stored = informed;
+    this.<Done>askAllPartitions(
+        r -> new SnapshotRequest.Install(set, stored, r), installed -> release());
+  }
+
+  private void release() {
+    for (QuiesceTable.Status client : clients.statuses()) {
+      if (client.hasChanged() && !held.contains(client.id()) && !leftOut.containsKey(client.id())) {
+        if (!isLastTry()) {
+          fail("client " + client.label() + " has reconnected meanwhile");
+          return;
+        }
+        leftOut.put(client.id(), client.label() + " (has just reconnected)");
+      }
+    }
+    enter(Phase.CONFIRMING, holdMillis);
+    clients.announce(QuiesceStep.Action.RUN, 0, informed);
+    this.<Done>askAllPartitions(
+        r -> new SnapshotRequest.Thaw(number, r),
+        thawed -> {
+          hasThawed = true;
+          check();
+        });
+  }
+
+  private void confirm() {
+    for (QuiesceTable.Status client : clients.statuses()) {
+      if (held.contains(client.id()) && client.outcome().isPresent()) {
+        if (client.outcome().get() instanceof Result.Failed<Done>
+            && services.follows(SnapshotSafetyRule.CONFIRM_HOLDS)) {
+          fail("the snapshot took longer than client " + client.label() + " may wait");
+          return;
+        }
+        held.remove(client.id());
+      }
+    }
+    // A client that has closed the volume may have resumed by itself before that, so it counts too.
+    if (hasThawed && (held.isEmpty() || !services.follows(SnapshotSafetyRule.CONFIRM_HOLDS))) {
+      end(Result.ok(new Taken(number, moment, informed, leftOutLabels())));
+    } else if (isLate() || held.stream().anyMatch(clients::hasLeft)) {
+      fail("a client or metadata partition did not confirm the snapshot in time");
+    }
+  }
+
+  private List<String> leftOutLabels() {
+    List<String> all = Stream.concat(leftOut.values().stream(), unsettled.stream()).toList();
+    return all.size() <= MAX_LEFT_OUT
+        ? all
+        : Stream.concat(
+                all.stream().limit(MAX_LEFT_OUT), Stream.of((all.size() - MAX_LEFT_OUT) + " more"))
+            .toList();
+  }
+
+  private void fail(String cause) {
+    end(Result.failed(Errno.EAGAIN, cause));
+  }
+
+  private void end(Result<Taken> result) {
+    if (phase == Phase.ENDED) {
+      return;
+    }
+    phase = Phase.ENDED;
+    if (result instanceof Result.Failed<Taken>) {
+      clients.announce(QuiesceStep.Action.RUN, 0, catalog.get().installed().informed());
+      for (int partition = 0; number != 0 && partition < services.partitions(); partition++) {
+        services.<Done>askPartition(
+            partition, r -> new SnapshotRequest.Thaw(number, r), ignored -> {});
+      }
+    }
+    done.accept(result);
+  }
+}
