@@ -66,4 +66,11 @@ public interface GatewayMailbox extends Executor {
   default IdempotencyRecord memo() {
     return IdempotencyRecord.ofCall();
   }
+
+  /**
+   * Returns an operation that sees the current {@link #memo}, even if it starts in a later message.
+   */
+  default <T> Supplier<T> withCurrentMemo(Supplier<T> operation) {
+    return operation;
+  }
 }

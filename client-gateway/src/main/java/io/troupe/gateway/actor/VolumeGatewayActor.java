@@ -146,6 +146,20 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     return memo;
   }
 
+  @Override
+  public <T> Supplier<T> withCurrentMemo(Supplier<T> operation) {
+    IdempotencyRecord captured = memo;
+    return () -> {
+      IdempotencyRecord outer = memo;
+      memo = captured;
+      try {
+        return operation.get();
+      } finally {
+        memo = outer;
+      }
+    };
+  }
+
   /** Stops the actor after the messages that it has now. */
   public void stop() {
     send(new Stop(), false);

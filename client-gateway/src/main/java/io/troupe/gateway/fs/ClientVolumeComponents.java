@@ -1,6 +1,9 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeFeature;
@@ -32,6 +35,7 @@ import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.opens.SmallFilePrefetcher;
 import io.troupe.gateway.opens.SpeculativeFileOpener;
+import io.troupe.gateway.quiesce.SnapshotParticipant;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.GatewayActorRpcClient;
 import io.troupe.gateway.rpc.MrcSyncedClock;
@@ -44,6 +48,8 @@ import io.troupe.gateway.snapshot.SnapshotRpcClient;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
 import java.time.Clock;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -86,6 +92,7 @@ final class ClientVolumeComponents {
   final WriteJournalRecovery recovery;
   final XattrOperations xattrs;
   final FsyncOperations syncs;
+  final SnapshotParticipant quiesce;
   final VolumeSnapshots snapshots;
   final SnapshotCatalog snapshotCatalog;
   final SnapshotFileHandles snapshotHandles;
@@ -148,7 +155,19 @@ final class ClientVolumeComponents {
     this.fence =
         new LostLockIoGuard(
             volume, sessionLeaseRenewer, mrc, files, inode -> locks().isLocked(inode));
-    StripedIo io = unfenced.withFilter(fence::wrap);
+    this.quiesce =
+        new SnapshotParticipant(
+            volume,
+            cluster,
+            timer,
+            new SnapshotParticipant.Client(
+                setup.id(),
+                MetadataRpcClient.requester(OptionalInt.empty()).client()
+                    + " pid "
+                    + ProcessHandle.current().pid(),
+                this::flushForSnapshot,
+                this::isDone));
+    StripedIo io = unfenced.withFilter(next -> quiesce.guard(fence.wrap(next)));
     UncommittedWriteReplayer writeReplayer = new UncommittedWriteReplayer(io, memory, gateway);
     this.flush =
         new FileFlusher(cluster, mrc, retry, io::isAlive, rules, writeReplayer, changes.backlogs());
@@ -254,6 +273,22 @@ final class ClientVolumeComponents {
         recovery,
         journals,
         snapshotHandles);
+  }
+
+  /** Whether the volume is closed and has nothing left to send to the cluster. */
+  boolean isDone() {
+    return opener.isDone() && metadataWriteBack.dirtyPartitions().isEmpty();
+  }
+
+  /**
+   * Flushes the metadata twice: first because that sends small files in batches, and then for the
+   * sizes that the data flush has queued.
+   */
+  private CompletionStage<Result<Done>> flushForSnapshot() {
+    return AsyncResultCombinators.then(
+        AsyncResultCombinators.then(
+            holder.handOver(holder.behind()), sent -> calls.flushForSnapshot()),
+        synced -> holder.handOver(holder.behind()));
   }
 
   // ---- for components that are created before those that they call

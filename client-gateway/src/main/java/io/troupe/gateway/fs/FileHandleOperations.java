@@ -278,6 +278,28 @@ record FileHandleOperations(
                     .thenApply(left -> open instanceof Result.Ok<Done> ? left : open));
   }
 
+  /**
+   * Makes the data of all completed writes durable and reports the sizes. Unlike {@link #sync}, it
+   * leaves write errors for the programs to receive.
+   */
+  CompletionStage<Result<Done>> flushForSnapshot() {
+    List<CompletionStage<Result<Done>>> flushed = new ArrayList<>();
+    for (OpenInode open : files.all()) {
+      if (!open.isClean()) {
+        flushed.add(
+            flush
+                .flush(open, FlushDurabilityLevel.CLOSE)
+                .thenApply(
+                    r ->
+                        r instanceof Result.Failed<Done> f
+                                && (f.errno() == Errno.ENOENT || f.errno() == Errno.ESTALE)
+                            ? Result.ok(Done.DONE)
+                            : r));
+      }
+    }
+    return then(allOf(flushed), all -> flush.syncPending());
+  }
+
   /** See {@link VolumeFileSystem#report}. */
   void report(Instant now) {
     flush.syncPendingInBackground();

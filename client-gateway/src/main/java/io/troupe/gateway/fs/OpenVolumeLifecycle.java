@@ -81,6 +81,7 @@ record OpenVolumeLifecycle(ClientVolumeComponents parts) {
   }
 
   void giveUp() {
+    var unused = parts.quiesce.leave();
     parts.files.logUnflushed();
     parts.metadataWriteBack.close();
     parts.writeBack.close(parts.files.all());
@@ -89,13 +90,16 @@ record OpenVolumeLifecycle(ClientVolumeComponents parts) {
 
   CompletionStage<Result<Done>> endSession() {
     String name = parts.sessionLeaseRenewer.name();
+    CompletionStage<Result<Done>> left = parts.quiesce.leave();
     return allOf(
-        parts.sessionLeaseRenewer.end().stream()
-            .map(
-                p ->
-                    parts.mrc.<Done>whileUnanswered(
-                        () ->
-                            parts.cluster.askVolume(p, r -> new VolumeCommand.EndSession(name, r))))
-            .toList());
+            parts.sessionLeaseRenewer.end().stream()
+                .map(
+                    p ->
+                        parts.mrc.<Done>whileUnanswered(
+                            () ->
+                                parts.cluster.askVolume(
+                                    p, r -> new VolumeCommand.EndSession(name, r))))
+                .toList())
+        .thenCombine(left, (ended, ignored) -> ended);
   }
 }

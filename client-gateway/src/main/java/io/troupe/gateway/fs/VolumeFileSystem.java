@@ -41,6 +41,7 @@ import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
+import io.troupe.gateway.quiesce.SnapshotParticipant;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.snapshot.SnapshotFileHandles;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
@@ -199,6 +200,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public Optional<Succession> succession() {
+    // The successor of a crashed process writes without a call.
+    if (!isReadOnly()) {
+      gateway.run(parts.quiesce::register);
+    }
     return Optional.of(parts.takeover());
   }
 
@@ -262,6 +267,18 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return parts.snapshots;
   }
 
+  /**
+   * Keeps snapshots from holding this client's calls, because each is part of a call of another
+   * client.
+   */
+  public void workWithinOtherClientsCalls() {
+    parts.quiesce.exempt();
+  }
+
+  SnapshotParticipant quiesce() {
+    return parts.quiesce;
+  }
+
   /** Returns access to the volume's change feeds. */
   public Feeds feeds() {
     return new Feeds(volume, cluster, parts.mrc);
@@ -307,8 +324,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** Whether the volume is closed and has nothing left to send to the cluster. */
   public boolean isDone() {
-    return gateway.await(
-        () -> parts.opener.isDone() && parts.metadataWriteBack.dirtyPartitions().isEmpty());
+    return gateway.await(parts::isDone);
   }
 
   /** Stops retrying the flushes of released files, and logs the files that remain unflushed. */
@@ -316,9 +332,25 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     gateway.run(lifecycle::giveUp);
   }
 
-  private <T> CompletionStage<Result<T>> onInode(
+  /** Every call that changes the volume passes here, so that a snapshot can hold it back. */
+  private <T> CompletionStage<Result<T>> change(Supplier<CompletionStage<Result<T>>> call) {
+    return gateway.call(() -> parts.quiesce.change(call));
+  }
+
+  private <T> CompletionStage<Result<T>> afterChanges(Supplier<CompletionStage<Result<T>>> call) {
+    return gateway.call(() -> parts.quiesce.afterQueued(call));
+  }
+
+  private <T> CompletionStage<Result<T>> changeInode(
       long inode, Supplier<CompletionStage<Result<T>>> call) {
-    return gateway.call(() -> parts.refusals.onInode(inode, call));
+    return change(() -> parts.refusals.onInode(inode, call));
+  }
+
+  private <T> CompletionStage<Result<T>> changeHandle(
+      long handle, Supplier<CompletionStage<Result<T>>> call) {
+    return SnapshotFileHandles.isSnapshotHandle(handle)
+        ? SnapshotRouter.readOnly()
+        : change(() -> parts.refusals.onHandle(handle, call));
   }
 
   private <T> CompletionStage<Result<T>> onHandle(
@@ -366,40 +398,33 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> setXattr(
       long inode, Name name, byte[] value, XattrMode mode) {
-    return router.change(
-        inode, () -> gateway.call(() -> parts.xattrs.set(inode, name, value, mode)));
+    return router.change(inode, () -> change(() -> parts.xattrs.set(inode, name, value, mode)));
   }
 
   @Override
   public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {
-    return router.change(inode, () -> gateway.call(() -> parts.xattrs.remove(inode, name)));
+    return router.change(inode, () -> change(() -> parts.xattrs.remove(inode, name)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeNode(
       long parent, Name name, int mode, int rdev, Caller caller) {
     return router.add(
-        parent,
-        name,
-        () -> gateway.call(() -> parts.changes.makeNode(parent, name, mode, rdev, caller)));
+        parent, name, () -> change(() -> parts.changes.makeNode(parent, name, mode, rdev, caller)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeDirectory(
       long parent, Name name, int mode, Caller caller) {
     return router.add(
-        parent,
-        name,
-        () -> gateway.call(() -> parts.changes.makeDirectory(parent, name, mode, caller)));
+        parent, name, () -> change(() -> parts.changes.makeDirectory(parent, name, mode, caller)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeSymlink(
       long parent, Name name, byte[] target, Caller caller) {
     return router.add(
-        parent,
-        name,
-        () -> gateway.call(() -> parts.changes.makeSymlink(parent, name, target, caller)));
+        parent, name, () -> change(() -> parts.changes.makeSymlink(parent, name, target, caller)));
   }
 
   @Override
@@ -409,7 +434,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         newParent,
         newName,
         () ->
-            gateway.call(
+            change(
                 () ->
                     parts.attributes.overlaid(
                         () -> parts.changes.link(inode, newParent, newName))));
@@ -422,14 +447,14 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         parent,
         name,
         () ->
-            gateway.call(
+            change(
                 () -> parts.changes.unlink(parent, name, () -> parts.opener.flushCloses(parent))));
   }
 
   @Override
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
     return router.remove(
-        parent, name, () -> gateway.call(() -> parts.changes.removeDirectory(parent, name)));
+        parent, name, () -> change(() -> parts.changes.removeDirectory(parent, name)));
   }
 
   @Override
@@ -440,13 +465,13 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         name,
         newParent,
         newName,
-        () -> gateway.call(() -> parts.names.rename(parent, name, newParent, newName, mode)));
+        () -> change(() -> parts.names.rename(parent, name, newParent, newName, mode)));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
     return router.change(
-        inode, () -> gateway.call(() -> parts.attributes.set(inode, change, gateway.memo())));
+        inode, () -> change(() -> parts.attributes.set(inode, change, gateway.memo())));
   }
 
   // ---- replica counts
@@ -514,7 +539,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         parent,
         name,
         () ->
-            gateway.call(
+            change(
                 () ->
                     name.equals(Name.NONE)
                             && cluster.view().protocol() < ProtocolVersions.UNNAMED_FILES
@@ -534,7 +559,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return router.change(
         inode,
         () ->
-            onInode(
+            changeInode(
                 inode,
                 () -> opened(parts.fence.guardInode(inode, () -> parts.opener.open(inode, true)))));
   }
@@ -546,7 +571,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
-    return gateway.call(
+    return afterChanges(
         () ->
             SnapshotFileHandles.isSnapshotHandle(handle)
                 ? parts.snapshotHandles.release(handle)
@@ -569,7 +594,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return router.change(
         inode,
         () ->
-            onInode(
+            changeInode(
                 inode,
                 () ->
                     parts.fence.guardInode(
@@ -585,12 +610,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   private <T> CompletionStage<Result<T>> onWrite(
       long handle, Supplier<CompletionStage<Result<T>>> call) {
-    return onHandle(handle, () -> parts.coherence.coherentWrite(handle, call));
+    return changeHandle(handle, () -> parts.coherence.coherentWrite(handle, call));
   }
 
   private <T> CompletionStage<Result<T>> onExtend(
       long handle, Supplier<CompletionStage<Result<T>>> call) {
-    return onHandle(
+    return changeHandle(
         handle,
         () ->
             parts.coherence.thenReportSize(
@@ -642,7 +667,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> punch(
       long handle, long offset, long length, boolean clearPrivileges) {
-    return onHandle(
+    return changeHandle(
         handle,
         () ->
             parts.coherence.thenReportSize(
@@ -658,9 +683,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       return failed(Errno.EOPNOTSUPP);
     }
     // An OSD's copy has no deadline within the lease, so the caller copies a locked file itself.
-    return gateway.call(
+    return change(
         () ->
-            parts.fence.applies(from) || parts.fence.applies(to)
+            !parts.quiesce.areAllStoresInformed()
+                    || parts.fence.applies(from)
+                    || parts.fence.applies(to)
                 ? failed(Errno.EOPNOTSUPP)
                 : parts.copies.copy(from, fromOffset, to, toOffset, length));
   }
@@ -683,33 +710,33 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return SnapshotRouter.syncIfLive(
         handle,
         () ->
-            gateway.call(
+            afterChanges(
                 () -> parts.calls.flush(handle).thenApply(r -> parts.refusals.closed(handle, r))));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
     return SnapshotRouter.syncIfLive(
-        handle, () -> gateway.call(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.FSYNC)));
+        handle, () -> afterChanges(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.FSYNC)));
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
     return SnapshotRouter.syncIfLive(
         handle,
-        () -> gateway.call(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.DATASYNC)));
+        () -> afterChanges(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.DATASYNC)));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsyncDirectory(long inode) {
     return SnapshotInodeNumbers.isLive(inode)
-        ? gateway.call(() -> parts.syncs.syncDirectory(inode))
+        ? afterChanges(() -> parts.syncs.syncDirectory(inode))
         : done();
   }
 
   @Override
   public CompletionStage<Result<Done>> sync() {
-    return gateway.call(parts.syncs::syncVolume);
+    return afterChanges(parts.syncs::syncVolume);
   }
 
   /**

@@ -113,7 +113,13 @@ final class ServerSideCopier implements AutoCloseable {
       client = Optional.of(TroupeClient.inProcess(system, entities, CLIENT_SETTINGS));
     }
     return volumes.computeIfAbsent(
-        id, i -> client.get().openFileSystem(volume.get().name()).toCompletableFuture().join());
+        id,
+        i -> {
+          VolumeFileSystem opened =
+              client.get().openFileSystem(volume.get().name()).toCompletableFuture().join();
+          opened.workWithinOtherClientsCalls();
+          return opened;
+        });
   }
 
   private static <T> T await(CompletionStage<Result<T>> stage) {
