@@ -11,7 +11,7 @@ import java.time.Duration;
  */
 record ClusterSimSettings(
     int protocol, Duration metadataTimeout, Duration dataTimeout, Duration slowOsdTimeout) {
-  static final ClusterSimSettings DEFAULT = withProtocol(ProtocolVersions.NEWEST);
+  static final ClusterSimSettings DEFAULT = withProtocol(ProtocolVersions.RESILIENCE);
 
   static ClusterSimSettings withProtocol(int protocol) {
     return new ClusterSimSettings(
@@ -21,6 +21,6 @@ record ClusterSimSettings(
   /** Short timeouts let a few lost messages fail a call. */
   static ClusterSimSettings withTimeouts(int seconds) {
     Duration timeout = Duration.ofSeconds(seconds);
-    return new ClusterSimSettings(ProtocolVersions.NEWEST, timeout, timeout, timeout);
+    return new ClusterSimSettings(ProtocolVersions.RESILIENCE, timeout, timeout, timeout);
   }
 }

@@ -54,7 +54,7 @@ final class FileLockWorkload {
             seed,
             rules,
             ClusterSimSettings.withProtocol(
-                hasDurableSessions ? ProtocolVersions.NEWEST : ProtocolVersions.RESILIENCE - 1),
+                hasDurableSessions ? ProtocolVersions.RESILIENCE : ProtocolVersions.RESILIENCE - 1),
             ClusterSimDriver.javaClients(CLIENTS, MetadataDurability.INTERVAL, 0, 0));
     random = sim.events.random;
   }

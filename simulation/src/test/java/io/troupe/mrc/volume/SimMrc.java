@@ -110,7 +110,7 @@ public final class SimMrc {
 
   private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
   private Duration tickDelay = DelegationTable.TICK;
-  private int protocol = ProtocolVersions.NEWEST;
+  private int protocol = ProtocolVersions.RESILIENCE;
   private int starts;
   private int commitsToRefuse;
   private boolean hasServed;
