@@ -113,7 +113,7 @@ final class SnapshotCommandTest {
     assertThat(snapshot("list"))
         .anyMatch(line -> line.matches("holder +20\\S+Z +manual +1.0 MiB"))
         .anyMatch(line -> line.startsWith(unnamed));
-    assertFails("holder", "create", "holder");
+    assertFails("this name exists", "create", "holder");
     assertFails("cannot name a snapshot", "create", "a/b");
     assertFails("has no snapshot other", "remove", "holder", "other");
     assertThat(snapshot("remove", "holder", unnamed)).hasSize(2);
