@@ -38,9 +38,20 @@ final class ClusterFaultInjector {
     MRC_LOSES_POWER
   }
 
+  /** The programs that run on the mounts. */
+  interface Workload {
+    /** Starts the programs of a machine, also after a reboot. */
+    void start(SimMount mount);
+
+    void machineDied(SimMount mount);
+
+    boolean isMounted(SimMount mount);
+  }
+
   private final ClusterSim cluster;
   private final SimEventLoop events;
   private final ConsistencyModel consistencyModel;
+  private Workload workload;
   private int count;
   private boolean isStopped;
   private boolean isRepaired;
@@ -48,7 +59,12 @@ final class ClusterFaultInjector {
   ClusterFaultInjector(ClusterSim cluster) {
     this.cluster = cluster;
     this.events = cluster.events;
+    this.workload = cluster.workload;
     this.consistencyModel = cluster.consistencyModel;
+  }
+
+  void setWorkload(Workload other) {
+    workload = other;
   }
 
   int count() {
@@ -123,7 +139,7 @@ final class ClusterFaultInjector {
   private void kill(SimMount mount, int outage) {
     if (mount.kind == SimMount.Kind.CLOSE_TO_OPEN) {
       losePower(mount, outage); // a Java client has no successor
-    } else if (cluster.workload.isMounted(mount)) {
+    } else if (workload.isMounted(mount)) {
       boolean isOnlyFault =
           cluster.scenario.isNetworkReliable() && cluster.scenario.faults().size() == 1;
       consistencyModel.processDied(mount, !isOnlyFault);
@@ -133,8 +149,8 @@ final class ClusterFaultInjector {
 
   private void losePower(SimMount mount, int outage) {
     consistencyModel.machineDied(mount);
-    cluster.workload.machineDied(mount);
-    mount.losePower(outage, () -> cluster.workload.start(mount));
+    workload.machineDied(mount);
+    mount.losePower(outage, () -> workload.start(mount));
   }
 
   private void disturb(SimOsd osd) {

@@ -2,10 +2,15 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
@@ -22,6 +27,7 @@ import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.mrc.volume.SimMrc;
+import io.troupe.osd.replica.SimMigrationTransport;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.osd.store.SimReplicaSet;
 import io.troupe.testkit.SimEventLoop;
@@ -54,7 +60,8 @@ import java.util.stream.IntStream;
  *
  * <p>{@code -Dseed=N -Dtrace=true} repeats a run and prints its calls, messages and faults.
  */
-final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
+final class ClusterSim
+    implements SimMrc.Cluster, SimOsd.EventScheduler, SimMigrationTransport.Network {
   static final int OBJECT_BYTES = 4096;
   private static final Duration LIMIT = Duration.ofMinutes(30);
 
@@ -125,7 +132,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
       osdIds.add(i < scenario.sets() ? OsdId.ofSet(i + 1) : new OsdId(new UUID(1, i)));
       osds.add(new SimOsd(osdIds.getLast(), this, disks, rules.disabled()));
     }
-    StripingPolicy striping = new StripingPolicy(OBJECT_BYTES, scenario.stripeWidth());
+    StripingPolicy striping = new StripingPolicy(settings.objectBytes(), scenario.stripeWidth());
     VolumePolicy policy =
         new VolumePolicy(
             striping, 0755, 0, 0, Optional.of(scenario.durability()), 1, scenario.features());
@@ -133,6 +140,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
     this.mrc = new SimMrc(events, policy, (i, copies) -> place(i, striping), rules.ofMrc(), this);
     mrc.setProtocol(settings.protocol());
     mrc.disableLockRule(rules.disabled());
+    mrc.followOnly(rules.ofSnapshots());
     this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-1"));
     this.directory =
         mrc.prepare(n -> n.makeDirectory(FileId.ROOT_INODE, Name.of("small"), 0755, Caller.ROOT))
@@ -154,7 +162,24 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
             List.of(partition),
             VolumeRecord.State.ACTIVE);
     return new DirectoryView(
-        ViewVersion.NONE, List.of(), List.of(volume), Optional.empty(), settings.protocol());
+        ViewVersion.NONE, services(), List.of(volume), Optional.empty(), settings.protocol());
+  }
+
+  /** Only the scans of snapshots look for OSDs in the view. */
+  private List<ServiceStatus> services() {
+    return osdIds.stream()
+        .filter(osd -> !osd.isSet() && settings.protocol() >= ProtocolVersions.SNAPSHOTS)
+        .map(
+            osd ->
+                new ServiceRecord(
+                    osd.node(),
+                    List.of(Role.OSD),
+                    "simulated",
+                    Optional.empty(),
+                    1L << 30,
+                    1L << 30))
+        .map(osd -> new ServiceStatus(osd, true, 0, 0))
+        .toList();
   }
 
   private Result<ReplicaLocationList> place(long inode, StripingPolicy striping) {
@@ -223,7 +248,8 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
 
   // ---- OSDs
 
-  Optional<SimOsd> runningOsd(OsdId id) {
+  @Override
+  public Optional<SimOsd> runningOsd(OsdId id) {
     int index = osdIds.indexOf(id);
     return events.nanos() < osdDownUntilNanos[index]
         ? Optional.empty()
@@ -257,7 +283,28 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
     consistencyModel.osdLostData();
   }
 
+  @Override
+  public void send(Runnable arrives) {
+    mrcLink.send(false, arrives);
+  }
+
+  @Override
+  public void tellMrc(FileId file, FileCommand command) {
+    mrcLink.send(false, () -> mrc.askFile(file, command));
+  }
+
   // ---- the MRC
+
+  @Override
+  public List<OsdId> stores() {
+    return osdIds;
+  }
+
+  /** The directory service notices only some outages. */
+  @Override
+  public boolean isOnline(OsdId osd) {
+    return runningOsd(osd).isPresent() || events.oneIn(2);
+  }
 
   @Override
   public void tellReplica(OsdId osd, FileId file, ReplicaCommand command) {
@@ -288,6 +335,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.EventScheduler {
   @Override
   public void sizeRecoveryIsLate(long inode) {
     consistencyModel.mayShowOldSize.add(inode);
+    consistencyModel.onDataAtRisk.run();
   }
 
   @Override

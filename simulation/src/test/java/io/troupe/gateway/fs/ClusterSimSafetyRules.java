@@ -2,6 +2,7 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.gateway.data.DataWriteBackSafetyRule;
 import io.troupe.gateway.data.FlushSafetyRules;
 import io.troupe.testkit.SeededSimulationRunner;
@@ -54,6 +55,10 @@ record ClusterSimSafetyRules(String disabled) {
 
   Set<io.troupe.mrc.delegation.DelegationSafetyRule> ofMrc() {
     return enabled(io.troupe.mrc.delegation.DelegationSafetyRule.class);
+  }
+
+  Set<SnapshotSafetyRule> ofSnapshots() {
+    return enabled(SnapshotSafetyRule.class);
   }
 
   private <R extends Enum<R>> Set<R> enabled(Class<R> type) {

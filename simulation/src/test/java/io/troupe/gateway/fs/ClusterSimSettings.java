@@ -8,10 +8,27 @@ import java.time.Duration;
  *
  * @param dataTimeout for an OSD that is unreachable
  * @param slowOsdTimeout for an OSD that is alive
+ * @param objectBytes the volume's object size
  */
 record ClusterSimSettings(
-    int protocol, Duration metadataTimeout, Duration dataTimeout, Duration slowOsdTimeout) {
+    int protocol,
+    Duration metadataTimeout,
+    Duration dataTimeout,
+    Duration slowOsdTimeout,
+    int objectBytes) {
+  /**
+   * Without snapshots: the polls of their participants would change the run of every recorded seed.
+   */
   static final ClusterSimSettings DEFAULT = withProtocol(ProtocolVersions.RESILIENCE);
+
+  ClusterSimSettings(
+      int protocol, Duration metadataTimeout, Duration dataTimeout, Duration slowOsdTimeout) {
+    this(protocol, metadataTimeout, dataTimeout, slowOsdTimeout, ClusterSim.OBJECT_BYTES);
+  }
+
+  ClusterSimSettings withObjectBytes(int bytes) {
+    return new ClusterSimSettings(protocol, metadataTimeout, dataTimeout, slowOsdTimeout, bytes);
+  }
 
   static ClusterSimSettings withProtocol(int protocol) {
     return new ClusterSimSettings(

@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /** The programs of a {@link ClusterSim}: two on each mount, which run random {@link Task}s. */
-final class ClusterSimWorkload {
+final class ClusterSimWorkload implements ClusterFaultInjector.Workload {
   private static final int PROGRAMS = 2;
   private static final int CALLS_OF_A_BUSY_MOUNT = 64;
   private static final int CALLS_OF_A_QUIET_MOUNT = 20;
@@ -45,8 +45,8 @@ final class ClusterSimWorkload {
     return Objects.requireNonNull(programs.get(mount));
   }
 
-  /** Starts the programs of a machine, also after a reboot. */
-  void start(SimMount mount) {
+  @Override
+  public void start(SimMount mount) {
     Programs here = of(mount);
     here.isMounted = true;
     here.running = PROGRAMS;
@@ -55,11 +55,13 @@ final class ClusterSimWorkload {
     }
   }
 
-  void machineDied(SimMount mount) {
+  @Override
+  public void machineDied(SimMount mount) {
     of(mount).isMounted = false;
   }
 
-  boolean isMounted(SimMount mount) {
+  @Override
+  public boolean isMounted(SimMount mount) {
     return of(mount).isMounted;
   }
 

@@ -31,6 +31,9 @@ final class ConsistencyModel {
   /** Files whose attributes may lack synced appends. Reads must still return those appends. */
   final Set<Long> mayShowOldSize = new HashSet<>();
 
+  /** Runs whenever a fault may lose changes that were acknowledged but not synced. */
+  Runnable onDataAtRisk = () -> {};
+
   private final SimEventLoop events;
   private final Map<Long, FileHistoryChecker> contents = new LinkedHashMap<>();
   private final List<FileHistoryChecker> metadata = new ArrayList<>();
@@ -111,10 +114,12 @@ final class ConsistencyModel {
   }
 
   void osdLostData() {
+    onDataAtRisk.run();
     contents.values().forEach(FileHistoryChecker::markAllAtRisk);
   }
 
   void metadataRolledBack() {
+    onDataAtRisk.run();
     mayLoseOpens = true;
     names.freeze();
     all().forEach(FileHistoryChecker::rolledBack);
@@ -125,12 +130,14 @@ final class ConsistencyModel {
    * changes.
    */
   void leaseExpired(SimMount mount) {
+    onDataAtRisk.run();
     mayLoseOpens = true;
     contents.values().forEach(fileHistoryChecker -> fileHistoryChecker.markAtRisk(mount.number));
   }
 
   /** The mount has lost its exclusive delegations, and with them its backlog. */
   void evicted(SimMount mount) {
+    onDataAtRisk.run();
     mayLoseOpens = true;
     if (mount.hasBacklog()) {
       names.freeze();
@@ -152,6 +159,7 @@ final class ConsistencyModel {
   void processDied(SimMount mount, boolean mayMissLease) {
     mountUnreachable();
     if (mayMissLease) {
+      onDataAtRisk.run();
       contents.values().forEach(content -> content.markAtRisk(mount.number));
     }
   }

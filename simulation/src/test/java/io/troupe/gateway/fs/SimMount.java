@@ -131,6 +131,7 @@ final class SimMount implements OuterCache {
               new WriteMemoryBudget(
                   cluster.scenario.unsyncedMemoryBytes(), settings.dataTimeout(), ports),
               holder);
+      fs.quiesce().followOnly(cluster.rules.ofSnapshots());
       if (kind != Kind.CLOSE_TO_OPEN) {
         fs.offerDelegations();
         fs.keepBacklogsIn(backlogStore, kind == Kind.DEFERRING);

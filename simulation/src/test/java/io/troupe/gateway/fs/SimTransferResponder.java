@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
  * @param memory the client's buffer, which a read fills
  * @param reply the pending reply; the client completes it when it abandons the request
  */
-record SimTransferResponder(
+public record SimTransferResponder(
     ObjectRequest request, MemorySegment memory, CompletableFuture<Result<ObjectIoResult>> reply)
     implements ObjectResponder {
   @Override

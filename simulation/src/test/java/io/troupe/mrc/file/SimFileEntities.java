@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
@@ -38,6 +39,8 @@ public final class SimFileEntities implements TruncateCoordinator.Peers {
     void tellReplica(OsdId osd, FileId file, ReplicaCommand command);
 
     <T> ActorRef<T> replyTo(Consumer<T> receiver);
+
+    Set<OsdId> stores();
   }
 
   private record Step(
@@ -59,6 +62,11 @@ public final class SimFileEntities implements TruncateCoordinator.Peers {
           entity.add(
               t -> t.begin(c), result -> c.replyTo().tell(TruncateCoordinator.clientReply(result)));
       case FileCommand.FinishCut c -> entity.add(TruncateCoordinator::finish, c.replyTo()::tell);
+      case FileCommand.MoveFrom c ->
+          entity.addSerialized(
+              t -> new SimMigrationDriver(t).migrateFrom(c.osd(), host.stores()), c.replyTo());
+      case FileCommand.Moved c ->
+          entity.addSerialized(t -> new SimMigrationDriver(t).moved(c.from()), c.replyTo());
       default -> throw new AssertionError("not simulated: " + command);
     }
   }
@@ -78,6 +86,21 @@ public final class SimFileEntities implements TruncateCoordinator.Peers {
         Consumer<Result<AttributesAndLayout>> reply) {
       waiting.add(new Step(work, reply, host.nanos()));
       next();
+    }
+
+    /** Queues work that must not overlap a truncate. */
+    <T> void addSerialized(
+        Function<TruncateCoordinator, CompletionStage<Result<T>>> work,
+        ActorRef<Result<T>> replyTo) {
+      add(
+          t ->
+              work.apply(t)
+                  .thenApply(
+                      result -> {
+                        replyTo.tell(result);
+                        return Result.failed(Errno.EAGAIN, "not a truncate");
+                      }),
+          ignored -> {});
     }
 
     private void next() {

@@ -17,6 +17,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
@@ -27,6 +28,7 @@ import io.troupe.mrc.delegation.ExclusiveDelegationTable;
 import io.troupe.mrc.file.SimFileEntities;
 import io.troupe.mrc.journal.MetadataBatchEvent;
 import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
+import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.PartitionMetadataReader;
@@ -45,6 +47,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -68,6 +71,15 @@ public final class SimMrc {
     /** The message and its reply may be lost. */
     default void tellReplica(OsdId osd, FileId file, ReplicaCommand command) {
       throw new AssertionError("there is no OSD " + osd);
+    }
+
+    /** Returns all OSDs and replica sets. */
+    default List<OsdId> stores() {
+      return List.of();
+    }
+
+    default boolean isOnline(OsdId osd) {
+      return true;
     }
 
     /** A batch has become visible to readers. */
@@ -111,6 +123,8 @@ public final class SimMrc {
   private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
   private Duration tickDelay = DelegationTable.TICK;
   private int protocol = ProtocolVersions.RESILIENCE;
+  private Set<SnapshotSafetyRule> snapshotRules = EnumSet.allOf(SnapshotSafetyRule.class);
+  private int slowCommitMillis = 100;
   private int starts;
   private int commitsToRefuse;
   private boolean hasServed;
@@ -144,6 +158,21 @@ public final class SimMrc {
   /** Applies from the next start on. */
   public void setProtocol(int number) {
     protocol = number;
+  }
+
+  /** Applies from the next start on. */
+  public void followOnly(Set<SnapshotSafetyRule> followed) {
+    snapshotRules = followed;
+  }
+
+  /** Sets the longest time that one of the occasional slow commits takes. */
+  public void setSlowCommitMillis(int millis) {
+    slowCommitMillis = millis;
+  }
+
+  /** Returns the number of records in a table. */
+  public int count(MetadataTableId table) {
+    return disk.records.table(table).size();
   }
 
   public static Stream<String> lockRuleNames() {
@@ -329,8 +358,13 @@ public final class SimMrc {
     }
 
     void begin() {
+      server.snapshots().followOnly(snapshotRules);
       server.applyPolicy(policy, protocol);
       server.batches().recovered(disk.batches());
+      if (protocol >= ProtocolVersions.SNAPSHOTS) {
+        new SimDeletedFileReaper(this, events, hasServed ? settings.reopenGrace() : Duration.ZERO)
+            .begin();
+      }
       if (hasServed) {
         schedule(
             settings.reopenGrace(),
@@ -366,7 +400,7 @@ public final class SimMrc {
     }
 
     private Duration randomDelay() {
-      return Duration.ofMillis(events.random.nextInt(events.oneIn(20) ? 100 : 4));
+      return Duration.ofMillis(events.random.nextInt(events.oneIn(20) ? slowCommitMillis : 4));
     }
 
     private void write(boolean syncs) {
@@ -377,10 +411,13 @@ public final class SimMrc {
 
     /**
      * Deletes the objects once the removal is durable, as the {@link DeletedFileReaper} does, but
-     * tries once.
+     * tries once. With snapshots, a {@link SimDeletedFileReaper} does this instead.
      */
     @Override
     public void discarded(List<PartitionMetadataReader.DeletedFile> garbage) {
+      if (protocol >= ProtocolVersions.SNAPSHOTS) {
+        return;
+      }
       schedule(
           Duration.ofMillis(events.random.nextInt(2_000)),
           () ->
@@ -449,6 +486,46 @@ public final class SimMrc {
       after(
           FileSizeRecovery.BLOCKS_FOR.minusMillis(1),
           () -> namespace.sizeMark(inode).ifPresent(mark -> cluster.sizeRecoveryIsLate(inode)));
+    }
+
+    @Override
+    public <T> void ask(
+        int partition,
+        Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
+        Consumer<Result<T>> answer) {
+      tellVolume(command.apply(replyOnce(answer)));
+    }
+
+    @Override
+    public <T> void askReplica(
+        OsdId store,
+        long inode,
+        Function<ActorRef<Result<T>>, ReplicaCommand> command,
+        Consumer<Result<T>> answer) {
+      tellReplica(store, fileId(inode), command.apply(replyOnce(answer)));
+    }
+
+    /** Passes on the first reply, or EAGAIN if none comes in time. */
+    private <T> ActorRef<Result<T>> replyOnce(Consumer<Result<T>> answer) {
+      AtomicBoolean isAnswered = new AtomicBoolean();
+      Consumer<Result<T>> once =
+          result -> {
+            if (!isAnswered.getAndSet(true)) {
+              answer.accept(result);
+            }
+          };
+      after(settings.requestTimeout(), () -> once.accept(Result.failed(Errno.EAGAIN, "no reply")));
+      return replyTo(once);
+    }
+
+    @Override
+    public Set<OsdId> stores() {
+      return new LinkedHashSet<>(cluster.stores());
+    }
+
+    @Override
+    public boolean isOnline(OsdId store) {
+      return cluster.isOnline(store);
     }
 
     @Override

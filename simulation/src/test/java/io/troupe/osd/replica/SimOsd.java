@@ -1,18 +1,22 @@
 package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.volume.PendingTruncate;
+import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
 import io.troupe.osd.store.SimOsdStorage;
 import io.troupe.osd.store.SimReplicaSet;
+import io.troupe.osd.store.SimStoreContents;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -23,11 +27,13 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,9 +56,15 @@ public final class SimOsd {
   private final Set<WriteSequenceTracker.ReplaySafetyRule> rules;
   private final EventScheduler eventScheduler;
   private final Random random;
+  private final OsdId id;
   private final SimOsdStorage store;
 
   private final Map<FileId, Replica> replicas = new LinkedHashMap<>();
+
+  /** Present once entities start on demand and can migrate. */
+  private Optional<SimMigrationTransport.Network> network = Optional.empty();
+
+  private Set<SnapshotSafetyRule> snapshotRules = EnumSet.allOf(SnapshotSafetyRule.class);
 
   /** How often its machine was started. */
   private int boots;
@@ -79,6 +91,7 @@ public final class SimOsd {
     this.rules.removeIf(rule -> rule.name().equals(disabledRule));
     this.eventScheduler = eventScheduler;
     this.random = random;
+    this.id = id;
     this.store =
         id.isSet()
             ? new SimReplicaSet(id, random.nextLong(), this::after, disabledRule)
@@ -94,6 +107,40 @@ public final class SimOsd {
           event.run();
           advance();
         });
+  }
+
+  /**
+   * Enables migrations and the staging of small syncs. A stopped entity then stays stopped until
+   * its next request, so that bulk requests find unused files; call {@link
+   * #wakeFilesWithPendingWork} periodically.
+   */
+  public void enableSnapshots(
+      SimMigrationTransport.Network cluster, Set<SnapshotSafetyRule> followed) {
+    network = Optional.of(cluster);
+    snapshotRules = followed;
+    if (store instanceof SimOsdStorage.Unreplicated single && random.nextBoolean()) {
+      single.store().stage(0, 6, 8);
+    }
+  }
+
+  /** Does the periodic housekeeping of a real OSD. */
+  public void wakeFilesWithPendingWork() {
+    if (isRestarting || isHung || store.isDead()) {
+      return;
+    }
+    store.hold(false); // the housekeeping waits for the log
+    List<FileId> pending = store.objectStore().filesWithPendingWork();
+    while (store.runBackground()) {}
+    store.hold(true);
+    pending.stream()
+        .map(file -> replicas.computeIfAbsent(file, Replica::new))
+        .filter(r -> r.entity == null)
+        .forEach(Replica::begin);
+    advance();
+  }
+
+  public SimStoreContents contents() {
+    return store.contents();
   }
 
   public Optional<SimReplicaSet> set() {
@@ -127,10 +174,23 @@ public final class SimOsd {
 
     void begin() {
       forget();
+      if (network.isPresent()) {
+        store.finishCommitOf(file);
+      }
+
       store.hold(false); // a new inode number may have to be recorded first
       try {
+        store.followOnly(snapshotRules);
         objects = store.open(file);
-        entity = new SimReplicaEntity(objects, 200, new EntityHost(this), rules);
+        EntityHost host = new EntityHost(this);
+        entity =
+            network.isEmpty()
+                ? new SimReplicaEntity(objects, 200, host, rules)
+                : new SimReplicaEntity(
+                    objects,
+                    host,
+                    new SimMigrationTransport(id, file, network.get(), host),
+                    MigrationSafetyRules.ALL);
       } catch (ObjectStoreException e) {
         // Refuse requests, like an entity that cannot read its state.
         refusal = e.errno() == Errno.EBUSY ? Errno.EBUSY : Errno.EIO;
@@ -138,6 +198,15 @@ public final class SimOsd {
       store.hold(true);
       if (entity != null) {
         entity.core.begin();
+      }
+    }
+
+    /** Starts the next core at once, unless cores start on demand. */
+    void resume() {
+      if (network.isEmpty()) {
+        begin();
+      } else {
+        forget();
       }
     }
 
@@ -154,14 +223,14 @@ public final class SimOsd {
         if (isRestarting) {
           forget();
         } else {
-          begin();
+          resume();
         }
       }
     }
   }
 
   /** Runs the events of one entity on the simulation's scheduler, until the entity is replaced. */
-  private final class EntityHost implements SimReplicaEntity.Host {
+  private final class EntityHost implements SimReplicaEntity.Host, SimMigrationTransport.Entity {
     private final Replica replica;
     private final int generation;
     private int timers;
@@ -181,6 +250,20 @@ public final class SimOsd {
     @Override
     public void soon(Runnable event) {
       eventScheduler.soon(() -> run(event));
+    }
+
+    @Override
+    public void soon(Consumer<PerFileRequestScheduler> event) {
+      soon(() -> deliver(event));
+    }
+
+    @Override
+    public void after(Duration delay, Consumer<PerFileRequestScheduler> event) {
+      eventScheduler.after(delay, () -> run(() -> deliver(event)));
+    }
+
+    private void deliver(Consumer<PerFileRequestScheduler> event) {
+      event.accept(Objects.requireNonNull(replica.entity).core);
     }
 
     @Override
@@ -232,7 +315,7 @@ public final class SimOsd {
         crash(false);
         return;
       }
-      replicas.values().forEach(Replica::begin);
+      replicas.values().forEach(Replica::resume);
     }
     if (!isWorkScheduled) {
       isWorkScheduled = true;
@@ -327,7 +410,40 @@ public final class SimOsd {
     advance();
   }
 
+  /** Runs a request for the whole store, which the entity of the root directory receives. */
+  private void serveStore(FileId root, Consumer<FileDataHandle> request) {
+    Replica replica = replicas.computeIfAbsent(root, Replica::new);
+    if (isRestarting || isHung) {
+      return;
+    }
+    if (replica.objects == null) {
+      replica.begin();
+    }
+    if (replica.objects != null) {
+      store.hold(false); // a new inode number may have to be recorded first
+      request.accept(replica.objects);
+      store.hold(true);
+    }
+    advance();
+  }
+
   public void tell(FileId file, ReplicaCommand command) {
+    switch (command) {
+      case ReplicaCommand.Snapshots c ->
+          serveStore(file, root -> root.versions().ofStore().execute(c.request()));
+      case ReplicaCommand.DeleteFiles c ->
+          serveStore(
+              file,
+              root -> {
+                var unused =
+                    root.deleteOthers(c.inodes())
+                        .thenAccept(deleted -> c.replyTo().tell(Result.ok(deleted)));
+              });
+      default -> tellEntity(file, command);
+    }
+  }
+
+  private void tellEntity(FileId file, ReplicaCommand command) {
     submit(
         file,
         switch (command) {
@@ -335,7 +451,26 @@ public final class SimOsd {
               new ReplicaRequest.Sync(c.soon(), r -> c.replyTo().tell(r.map(this::withBoot)));
           case ReplicaCommand.Truncate c ->
               new ReplicaRequest.Truncate(
-                  c.truncateEpoch(), c.sizeBytes(), c.location(), c.replyTo()::tell);
+                  c.truncateEpoch(),
+                  c.sizeBytes(),
+                  c.location(),
+                  c.lastSnapshot(),
+                  c.replyTo()::tell);
+          case ReplicaCommand.TrimVersions c -> ReplicaRequest.TrimVersions.of(c);
+          case ReplicaCommand.FindSnapshotExtents c ->
+              new ReplicaRequest.FindSnapshotExtents(
+                  c.snapshot(), c.since(), c.fromObject(), c.replyTo()::tell);
+          case ReplicaCommand.Move c -> new ReplicaRequest.Move(c.to(), c.replyTo()::tell);
+          case ReplicaCommand.Receive c ->
+              new ReplicaRequest.PrepareTarget(
+                  c.number(), c.truncateEpoch(), c.from(), c.newestSnapshot(), c.replyTo()::tell);
+          case ReplicaCommand.Keep c ->
+              new ReplicaRequest.TakeOwnership(
+                  c.number(), c.truncateEpoch(), c.places(), c.former(), c.replyTo()::tell);
+          case ReplicaCommand.Discard c ->
+              new ReplicaRequest.Discard(c.number(), c.from(), c.replyTo()::tell);
+          case ReplicaCommand.SyncOf c ->
+              new ReplicaRequest.SyncOfFormerOsd(c.former(), c.replyTo()::tell);
           case ReplicaCommand.FindExtents c ->
               new ReplicaRequest.FindExtents(c.fromObject(), c.replyTo()::tell);
           case ReplicaCommand.Delete c -> new ReplicaRequest.Delete(c.replyTo()::tell);
@@ -376,7 +511,7 @@ public final class SimOsd {
     } catch (IOException e) {
       throw new AssertionError("the store does not start any more", e);
     }
-    replicas.values().forEach(Replica::begin);
+    replicas.values().forEach(Replica::resume);
     advance();
   }
 

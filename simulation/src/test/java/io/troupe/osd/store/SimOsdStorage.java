@@ -1,8 +1,10 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Set;
 
 /**
  * The storage of a simulated OSD: its own disk, or a {@link SimReplicaSet}. The simulator runs the
@@ -10,6 +12,22 @@ import java.time.Duration;
  */
 public interface SimOsdStorage {
   FileDataHandle open(FileId file) throws ObjectStoreException;
+
+  /** Returns the store of the current process. */
+  ObjectStore objectStore();
+
+  SimStoreContents contents();
+
+  /** Applies until the next restart. */
+  default void followOnly(Set<SnapshotSafetyRule> rules) {
+    objectStore().followOnly(rules);
+  }
+
+  /** Completes a bulk commit of the file, for which a real entity would block when it starts. */
+  default void finishCommitOf(FileId file) {
+    while (objectStore().groupCommitter().isCommitting(file)
+        && (commit() || runSync() || runBackground())) {}
+  }
 
   /** Whether commits wait for {@link #commit}. */
   void hold(boolean commits);
@@ -51,6 +69,16 @@ public interface SimOsdStorage {
     @Override
     public FileDataHandle open(FileId file) throws ObjectStoreException {
       return store.open(file);
+    }
+
+    @Override
+    public ObjectStore objectStore() {
+      return store.objectStore();
+    }
+
+    @Override
+    public SimStoreContents contents() {
+      return SimStoreContents.of(store.records(), store.unreferencedBlocks());
     }
 
     @Override

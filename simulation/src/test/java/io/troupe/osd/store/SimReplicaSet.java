@@ -195,6 +195,17 @@ public final class SimReplicaSet implements SimOsdStorage {
   }
 
   @Override
+  public ObjectStore objectStore() {
+    return store;
+  }
+
+  @Override
+  public SimStoreContents contents() {
+    return SimStoreContents.of(
+        records, members.master().disk.allocatedBlocks() - records.liveBlocks());
+  }
+
+  @Override
   public void hold(boolean commits) {
     records.hold(commits);
   }

@@ -1,0 +1,413 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.snapshot.QuiesceStep;
+import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.snapshot.SnapshotList;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
+import io.troupe.mrc.namespace.MetadataTableId;
+import io.troupe.mrc.volume.SimActorRefs;
+import io.troupe.mrc.volume.SimMrc;
+import io.troupe.osd.replica.SimOsd;
+import io.troupe.osd.store.SimReplicaSet;
+import io.troupe.osd.store.SimStoreContents;
+import io.troupe.testkit.SimEventLoop;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/**
+ * Takes, reads and removes snapshots on a {@link ClusterSim}, while a {@link SnapshotSimWorkload}
+ * changes files, the {@link ClusterFaultInjector} injects faults, and files migrate. It checks that
+ *
+ * <ul>
+ *   <li>each snapshot is one moment between its request and the reply ({@link
+ *       SnapshotHistoryChecker}),
+ *   <li>each snapshot reads the same every time, also after a power loss of all machines,
+ *   <li>nothing is left over after all snapshots are removed.
+ * </ul>
+ */
+final class SnapshotSim {
+  /** Several blocks, so that a preserved version may cover a part of an object. */
+  static final int OBJECT_BYTES = 16 << 10;
+
+  private static final Duration LIMIT = Duration.ofHours(2);
+  private static final Duration HOUSEKEEPING_INTERVAL = Duration.ofSeconds(1);
+  private static final int MAX_CLEANUP_SECONDS = 120;
+  private static final List<MetadataTableId> TEMPORARY_TABLES =
+      List.of(
+          MetadataTableId.VERSION,
+          MetadataTableId.CHANGED,
+          MetadataTableId.RETAINED,
+          MetadataTableId.GARBAGE);
+
+  /** What runs have covered. */
+  enum Event {
+    SNAPSHOT,
+    FILE_COMPARED,
+    PARTICIPANT_LEFT_OUT,
+    MIGRATION,
+    MIGRATION_OF_DELETED_FILE,
+    DISK_LOST
+  }
+
+  /** A snapshot, the moments of its request and reply, and its content at the first read. */
+  private static final class Taken {
+    final SnapshotInfo info;
+    final TrackedFile.Period period;
+    Optional<String> firstRead = Optional.empty();
+
+    Taken(SnapshotInfo info, TrackedFile.Period period) {
+      this.info = info;
+      this.period = period;
+    }
+  }
+
+  private final ClusterSim cluster;
+  private final SimEventLoop events;
+  private final SnapshotHistoryChecker history;
+  private final SnapshotSimWorkload workload;
+
+  /** The administrator's client, which no fault hits directly. */
+  private final SimMount admin;
+
+  private final List<Taken> snapshots = new ArrayList<>();
+  private final Map<Event, Integer> counts = new EnumMap<>(Event.class);
+  private final boolean hasSlowCommits;
+  private int names;
+
+  SnapshotSim(
+      long seed, ClusterSimSafetyRules rules, Function<SimEventLoop, ClusterSimScenario> draw)
+      throws IOException {
+    cluster =
+        new ClusterSim(
+            seed,
+            rules,
+            ClusterSimSettings.withProtocol(ProtocolVersions.SNAPSHOTS)
+                .withObjectBytes(OBJECT_BYTES),
+            draw);
+    events = cluster.events;
+    history = new SnapshotHistoryChecker(events);
+    workload = new SnapshotSimWorkload(cluster, history);
+    admin = new SimMount(cluster.mounts.size(), SimMount.Kind.CLOSE_TO_OPEN, cluster);
+    admin.link.makeReliable();
+    cluster.consistencyModel.onDataAtRisk = history::markUnsyncedAtRisk;
+    cluster.clusterFaultInjector.setWorkload(workload);
+    cluster.osds.forEach(osd -> osd.enableSnapshots(cluster, rules.ofSnapshots()));
+    hasSlowCommits = events.oneIn(3);
+    cluster.mrc.setSlowCommitMillis(hasSlowCommits ? 1_000 : 100);
+    cluster.startServers();
+    keepHouse();
+    events.runFor(QuiesceStep.SILENCE_LIMIT); // a new coordinator waits that long
+    workload.speedUp();
+    cluster.mounts.forEach(workload::start);
+  }
+
+  /** Draws a cluster with all kinds of client, whose stripes leave an OSD free for migrations. */
+  static ClusterSimScenario drawScenario(SimEventLoop events) {
+    ClusterSimScenario any = ClusterSimScenario.draw(events);
+    return new ClusterSimScenario(
+        any.durability(),
+        Set.of(),
+        Math.min(2, any.stripeWidth()),
+        events.oneIn(3) ? 1 + events.random.nextInt(ClusterSimScenario.OSDS) : 0,
+        any.unsyncedMemoryBytes(),
+        List.of(SimMount.Kind.values()),
+        any.defersAtOnce(),
+        true,
+        any.isNetworkReliable(),
+        any.limitsDelegations(),
+        true,
+        List.of(),
+        any.faults(),
+        3 * any.callsPerFault());
+  }
+
+  /** Stops idle entities, as their timeout does, and wakes those with pending work. */
+  private void keepHouse() {
+    for (OsdId id : cluster.stores()) {
+      cluster
+          .runningOsd(id)
+          .ifPresent(
+              osd -> {
+                if (events.oneIn(8)) {
+                  osd.passivateAll();
+                } else {
+                  osd.wakeFilesWithPendingWork();
+                }
+              });
+    }
+    events.after(HOUSEKEEPING_INTERVAL, this::keepHouse);
+  }
+
+  Map<Event, Integer> run() {
+    administer();
+    snapshots.forEach(this::verify);
+    if (events.oneIn(2)) {
+      cluster.clusterFaultInjector.blackout();
+      events.runUntil(workload::isDone, LIMIT);
+      snapshots.forEach(this::verify);
+    }
+    while (!snapshots.isEmpty()) {
+      remove(events.oneOf(snapshots));
+      if (events.oneIn(2)) {
+        awaitCleanup(this::isTrimmed);
+        snapshots.forEach(this::verify);
+      }
+    }
+    awaitCleanup(() -> isTrimmed() && leftovers().isEmpty());
+    TrackedFile.Period now = new TrackedFile.Period(events.moment(), events.moment());
+    history.checkSyncedData("the volume", readDirectory(cluster.directory), now);
+    cluster.osds.forEach(
+        osd ->
+            osd.set()
+                .ifPresent(
+                    set -> count(Event.DISK_LOST, set.count(SimReplicaSet.Event.DISK_LOST))));
+    return counts;
+  }
+
+  /**
+   * Checks that the removal of each snapshot frees what was reported as exclusive to it, and
+   * returns the sum.
+   */
+  long runAndCompareFreedBytes() {
+    administer();
+    long sum = 0;
+    while (!snapshots.isEmpty()) {
+      long before = settledBytes();
+      Taken snapshot = events.oneOf(snapshots);
+      Long exclusive = call(fs -> fs.snapshots().exclusiveBytes()).get(snapshot.info.number());
+      remove(snapshot);
+      long freed = before - settledBytes();
+      assertThat(exclusive)
+          .as("the exclusive bytes of snapshot %d", snapshot.info.number())
+          .isEqualTo(freed);
+      sum += freed;
+    }
+    return sum;
+  }
+
+  private long settledBytes() {
+    awaitCleanup(this::isTrimmed);
+    events.runFor(Duration.ofSeconds(20));
+    return cluster.osds.stream().mapToLong(osd -> osd.contents().blocks()).sum() * 4096;
+  }
+
+  private void count(Event event, int more) {
+    counts.merge(event, more, Integer::sum);
+  }
+
+  // ---- the administrator
+
+  /** Runs random steps beside the programs and the faults, and then ends both. */
+  private void administer() {
+    for (int steps = events.random.nextInt(6, 16); steps > 0; steps--) {
+      workload.speedUp();
+      events.runFor(Duration.ofMillis(events.random.nextInt(events.oneIn(6) ? 1_500 : 60)));
+      workload.speedUp();
+      int what = snapshots.isEmpty() ? 0 : events.random.nextInt(10);
+      if (what < 4) {
+        take();
+      } else if (what < 7) {
+        migrate();
+        migrate();
+      } else if (what < 8) {
+        remove(events.oneOf(snapshots));
+      } else {
+        verifyUnlessUnreachable(events.oneOf(snapshots));
+      }
+    }
+    workload.stop();
+    cluster.clusterFaultInjector.stop();
+    cluster.repairNetwork();
+    events.runUntil(
+        () ->
+            workload.isDone()
+                && cluster.mrc.isRunning()
+                && cluster.stores().stream().allMatch(osd -> cluster.runningOsd(osd).isPresent()),
+        LIMIT);
+  }
+
+  private <T> Result<T> tryCall(Function<VolumeFileSystem, CompletionStage<Result<T>>> call) {
+    CompletableFuture<Result<T>> reply = new CompletableFuture<>();
+    admin.call(call, reply::complete);
+    events.runUntil(reply::isDone, LIMIT);
+    return reply.join();
+  }
+
+  private <T> T call(Function<VolumeFileSystem, CompletionStage<Result<T>>> call) {
+    return tryCall(call).orThrow();
+  }
+
+  private void take() {
+    String name = "s" + ++names;
+    long requested = events.moment();
+    events.trace("SNAPSHOT", name, "is requested at", requested);
+    Result<SnapshotInfo> result =
+        tryCall(fs -> fs.snapshots().create(name, SnapshotInfo.Origin.MANUAL));
+    events.trace("SNAPSHOT", name, result);
+    if (result instanceof Result.Ok<SnapshotInfo>(SnapshotInfo info)) {
+      snapshots.add(new Taken(info, new TrackedFile.Period(requested, events.moment())));
+      count(Event.SNAPSHOT, 1);
+      count(Event.PARTICIPANT_LEFT_OUT, info.leftOut().size());
+      if (events.oneIn(3)) {
+        verifyUnlessUnreachable(snapshots.getLast());
+      }
+    } else {
+      assertThat(
+              cluster.clusterFaultInjector.count() > 0
+                  || !cluster.scenario.isNetworkReliable()
+                  || hasSlowCommits)
+          .as("a fault explains %s", result)
+          .isTrue();
+    }
+  }
+
+  /** A removal that fails is repeated when all snapshots are removed. */
+  private void remove(Taken snapshot) {
+    events.trace("SNAPSHOT", snapshot.info.name(), "is removed");
+    snapshots.remove(snapshot);
+    var unused = tryCall(fs -> fs.snapshots().remove(snapshot.info.name()));
+  }
+
+  /** Starts to migrate a stripe of any file, which may be deleted. */
+  private void migrate() {
+    List<TrackedFile> files = history.files.stream().filter(file -> file.inode != 0).toList();
+    if (files.isEmpty()) {
+      return;
+    }
+    TrackedFile file = events.oneOf(files);
+    OsdId from =
+        cluster
+            .stores()
+            .get(
+                Math.floorMod(
+                    file.inode + events.random.nextInt(cluster.scenario.stripeWidth()),
+                    ClusterSimScenario.OSDS));
+    Event event =
+        cluster.mrc.exists(file.inode) ? Event.MIGRATION : Event.MIGRATION_OF_DELETED_FILE;
+    events.trace(event, file.inode, "from", from);
+    cluster.mrc.askFile(
+        new FileId(SimMrc.PARTITION.volume(), file.inode),
+        new FileCommand.MoveFrom(
+            from,
+            SimActorRefs.to(started -> count(event, started instanceof Result.Ok<?> ? 1 : 0))));
+  }
+
+  // ---- checks
+
+  private void verifyUnlessUnreachable(Taken snapshot) {
+    try {
+      verify(snapshot);
+    } catch (FsException e) {
+      if (!cluster.clusterFaultInjector.explain(e.errno())) {
+        throw e;
+      }
+    }
+  }
+
+  private void verify(Taken snapshot) {
+    events.trace("SNAPSHOT", snapshot.info.name(), "is read");
+    long all =
+        call(fs -> fs.lookup(cluster.directory, SnapshotInodeNumbers.DIRECTORY_NAME)).inode();
+    List<TrackedFile.Found> tree =
+        readDirectory(call(fs -> fs.lookup(all, Name.of(snapshot.info.name()))).inode());
+    String what = "snapshot " + snapshot.info.name();
+    if (snapshot.firstRead.isPresent()) {
+      assertThat(tree.toString())
+          .as("%s at a later read", what)
+          .isEqualTo(snapshot.firstRead.get());
+      return;
+    }
+    snapshot.firstRead = Optional.of(tree.toString());
+    history.checkSyncedData(what, tree, snapshot.period);
+    if (snapshot.info.leftOut().isEmpty()) {
+      count(Event.FILE_COMPARED, history.checkOneMoment(what, tree, snapshot.period));
+    }
+  }
+
+  private List<TrackedFile.Found> readDirectory(long directory) {
+    List<TrackedFile.Found> tree = new ArrayList<>();
+    DirectoryPage page = new DirectoryPage(List.of(), 0, false);
+    while (!page.last()) {
+      long cookie = page.next();
+      page = call(fs -> fs.readDirectory(directory, cookie, 100));
+      page.entries().forEach(entry -> tree.add(read(entry)));
+    }
+    return tree;
+  }
+
+  private TrackedFile.Found read(DirectoryEntry entry) {
+    long inode = entry.attributes().inode();
+    OpenedFile opened = call(fs -> fs.open(inode, false));
+    byte[] content = new byte[(int) opened.attributes().sizeBytes()];
+    Result<Integer> length =
+        tryCall(fs -> fs.read(opened.handle(), 0, MemorySegment.ofArray(content)));
+    var unused = tryCall(fs -> fs.release(opened.handle()));
+    return new TrackedFile.Found(
+        SnapshotInodeNumbers.inVolume(inode),
+        entry.name(),
+        Arrays.copyOf(content, length.orThrow()));
+  }
+
+  /**
+   * Also removes the snapshots whose creation or removal has failed in the eyes of the
+   * administrator.
+   */
+  private boolean isTrimmed() {
+    SnapshotList list = call(fs -> fs.snapshots().list());
+    List<SnapshotInfo> unwanted =
+        list.snapshots().stream()
+            .filter(info -> snapshots.stream().noneMatch(s -> s.info.equals(info)))
+            .toList();
+    unwanted.forEach(info -> call(fs -> fs.snapshots().remove(info.name())));
+    return unwanted.isEmpty() && list.removing() == 0;
+  }
+
+  private void awaitCleanup(BooleanSupplier isDone) {
+    for (int seconds = 0; !isDone.getAsBoolean(); seconds++) {
+      if (seconds == MAX_CLEANUP_SECONDS) {
+        throw new AssertionError(
+            "the cleanup does not end: " + leftovers() + " " + call(fs -> fs.snapshots().list()));
+      }
+      events.runFor(Duration.ofSeconds(1));
+    }
+  }
+
+  private List<String> leftovers() {
+    List<String> found = new ArrayList<>();
+    TEMPORARY_TABLES.stream()
+        .filter(table -> cluster.mrc.count(table) > 0)
+        .forEach(table -> found.add(table.index()));
+    for (SimOsd osd : cluster.osds) {
+      SimStoreContents held = osd.contents();
+      // The members of a set reclaim space only by whole segments.
+      boolean leaks = osd.set().isEmpty() && held.unreferencedBlocks() != 0;
+      if (held.versions() > 0 || held.markers() > 0 || held.hasStrayInlineBlocks() || leaks) {
+        found.add("OSD " + cluster.osds.indexOf(osd) + ": " + held);
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,104 @@
+package io.troupe.mrc.file;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.ReplicasStatus;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.FileMigrationProgress;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.FileLocationUpdateAck;
+import io.troupe.actors.volume.SnapshotRequest;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Starts migrations and records their results, in place of {@link FileMigrationDriver}, which needs
+ * an actor system.
+ */
+record SimMigrationDriver(TruncateCoordinator file) {
+  /** Starts a migration to an OSD that is not in the file's stripe and has no redirect. */
+  CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId from, Set<OsdId> all) {
+    return then(
+        locate(),
+        xlocs -> {
+          List<OsdId> osds = xlocs.first().osds();
+          List<OsdId> others = all.stream().filter(osd -> !osds.contains(osd)).toList();
+          if (others.isEmpty() || !osds.contains(from)) {
+            return failed(Errno.EINVAL);
+          }
+          OsdId to = others.get(xlocs.version() % others.size());
+          return then(
+              move(to, Optional.empty()),
+              target ->
+                  target.to().isPresent()
+                      ? failed(Errno.EBUSY)
+                      : move(from, Optional.of(to))
+                          .thenApply(
+                              started ->
+                                  started.map(
+                                      m -> new ReplicasStatus(osds.size(), 0, m.copiedBytes()))));
+        });
+  }
+
+  CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from) {
+    return locate()
+        .thenCompose(
+            found -> {
+              int version =
+                  found instanceof Result.Ok<ReplicaLocationList>(ReplicaLocationList xlocs)
+                      ? xlocs.version()
+                      : 0;
+              return then(
+                  move(from, Optional.empty()),
+                  status ->
+                      status.moved()
+                          ? file.<FileLocationUpdateAck>askVolume(
+                              r ->
+                                  new VolumeCommand.Relocate(
+                                      file.file().inode(),
+                                      version,
+                                      from,
+                                      status.to().orElseThrow(),
+                                      r))
+                          : failed(Errno.EAGAIN));
+            });
+  }
+
+  private CompletionStage<Result<ReplicaLocationList>> locate() {
+    return file.describe()
+        .thenCompose(
+            found ->
+                found instanceof Result.Failed<AttributesAndLayout> f && f.errno() == Errno.ENOENT
+                    ? file.<AttributesAndLayout>askVolume(
+                        r ->
+                            new VolumeCommand.Snapshots(
+                                new SnapshotRequest.DescribeRetained(file.file().inode(), r)))
+                    : CompletableFuture.completedFuture(found))
+        .thenApply(found -> found.map(d -> d.xlocs().orElseThrow()));
+  }
+
+  private CompletionStage<Result<FileMigrationProgress>> move(OsdId osd, Optional<OsdId> to) {
+    return file.peers()
+        .askReplica(osd, file.file(), r -> new ReplicaCommand.Move(to, r), file.timeout());
+  }
+
+  private static <T, R> CompletionStage<Result<R>> then(
+      CompletionStage<Result<T>> first, Function<T, CompletionStage<Result<R>>> next) {
+    return first.thenCompose(
+        result ->
+            result instanceof Result.Failed<T> f
+                ? failed(f.errno())
+                : next.apply(result.orThrow()));
+  }
+
+  private static <T> CompletionStage<Result<T>> failed(Errno errno) {
+    return CompletableFuture.completedFuture(Result.failed(errno));
+  }
+}
