@@ -113,7 +113,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       lock(lockFile, root);
       NodeId node = identify(root, osd, acceptedLoss);
-      DataDirectoryFormat.markCurrent(root);
+      DataDirectoryFormat.raiseTo(root, DataDirectoryFormat.BEFORE_SNAPSHOTS);
       DataDirectory data = new DataDirectory(root, node, acceptedLoss, lockFile);
       DataDirectoryPermissions.secure(root, List.of(data.lsm(), data.objects()));
       return data;

@@ -7,11 +7,18 @@ import java.nio.file.Path;
 
 /**
  * The format version of a data directory, stored in its file {@code format}. Version 1 has no such
- * file, version 2 prefixes serialized records with their length, and version 3 adds file migration
- * between OSDs. Older formats are read and upgraded; a newer format is refused and left unchanged.
+ * file, version 2 prefixes serialized records with their length, version 3 adds file migration
+ * between OSDs, and version 4 adds snapshots. Older formats are read and upgraded; a newer format
+ * is refused and left unchanged.
+ *
+ * <p>A directory gets version 4 only once all nodes support snapshots. Until then you can return a
+ * node to the previous release.
  */
 final class DataDirectoryFormat {
-  static final int NEWEST = 3;
+  static final int NEWEST = 4;
+
+  /** The format that a node writes whatever protocol its cluster uses. */
+  static final int BEFORE_SNAPSHOTS = 3;
 
   private static final String FILE_NAME = "format";
   private static final int DIGITS = 9;
@@ -24,30 +31,34 @@ final class DataDirectoryFormat {
    * @throws IOException if a later version wrote the directory
    */
   static void check(Path root) throws IOException {
+    int format = read(root);
+    if (format > NEWEST) {
+      throw new IOException(
+          ("data directory %s has format %d, but this version of Troupe supports formats up"
+                  + " to %d: use the version that wrote it, or a newer one")
+              .formatted(root, format, NEWEST));
+    }
+  }
+
+  private static int read(Path root) throws IOException {
     Path file = root.resolve(FILE_NAME);
     if (Files.notExists(file)) {
-      return;
+      return 1;
     }
     String text = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).strip();
     if (!text.matches("[0-9]{1," + DIGITS + "}")) {
       throw new IOException(file + " is damaged: it must contain a number, such as " + NEWEST);
     }
-    if (Integer.parseInt(text) > NEWEST) {
-      throw new IOException(
-          ("data directory %s has format %s, but this version of Troupe supports formats up"
-                  + " to %d: use the version that wrote it, or a newer one")
-              .formatted(root, text, NEWEST));
-    }
+    return Integer.parseInt(text);
   }
 
   /**
-   * Records the newest format. From then on, the directory requires this version or a later one.
+   * Records a format unless the directory has a later one. From then on, releases that do not know
+   * it refuse the directory.
    */
-  static void markCurrent(Path root) throws IOException {
-    Path file = root.resolve(FILE_NAME);
-    String newest = NEWEST + "\n";
-    if (Files.notExists(file) || !Files.readString(file).equals(newest)) {
-      DurableFileWriter.write(root, FILE_NAME, newest);
+  static void raiseTo(Path root, int format) throws IOException {
+    if (read(root) < format) {
+      DurableFileWriter.write(root, FILE_NAME, format + "\n");
     }
   }
 }

@@ -347,6 +347,7 @@ public final class NodeRuntime implements AutoCloseable {
     StartupWaiter.awaitRegistered(
         system, data.node(), hostsReplicatedDir || wasMember ? FOREVER : READY_TIMEOUT);
     osd.ifPresent(o -> FreeSpaceReporter.start(system, o));
+    DataFormatUpgrader.start(system, data.root());
     clusterPeerStore.track(Cluster.get(system.classicSystem()));
     LOG.info(
         "node={} roles={} address={} event=started",

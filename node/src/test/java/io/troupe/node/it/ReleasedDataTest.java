@@ -8,6 +8,7 @@ import io.airlift.compress.v3.zstd.ZstdInputStream;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
@@ -123,7 +124,37 @@ final class ReleasedDataTest {
 
     try (NodeRuntime node = start(dir, 0, List.of(), Map.of())) {
       assertIntact(node);
+      takeSnapshot(node, "upgraded");
       assertFilesCanBeChanged(node);
+      assertSnapshotIntact(node, "upgraded", "1ef71b5/tree.txt");
+    }
+    assertThat(dir.resolve("format")).hasContent("4");
+  }
+
+  @Test
+  void preservesSnapshots() throws Exception {
+    unpack("protocol-19/killed", dir);
+
+    try (NodeRuntime node = start(dir, 0, List.of(), Map.of())) {
+      assertSnapshotIntact(node, "filled", "1ef71b5/tree.txt");
+      assertSnapshotIntact(node, "changed", "protocol-19/changed.txt");
+      assertIntact(node, "home", "protocol-19/live.txt");
+    }
+  }
+
+  private static void takeSnapshot(NodeRuntime node, String name) throws Exception {
+    try (TroupeVolume home = await(node.client().openVolume("home"))) {
+      assertThat(home.createSnapshot(name).name()).isEqualTo(name);
+    }
+  }
+
+  private static void assertSnapshotIntact(NodeRuntime node, String name, String listing)
+      throws Exception {
+    try (VolumeFileSystem files = await(node.client().openFileSystem("home"))) {
+      long snapshots =
+          await(files.lookup(FileId.ROOT_INODE, Name.of(".snapshots"))).orThrow().inode();
+      long root = await(files.lookup(snapshots, Name.of(name))).orThrow().inode();
+      assertThat(VolumeTreeListing.of(files, root)).isEqualTo(expectedListing(listing));
     }
   }
 
@@ -201,6 +232,9 @@ final class ReleasedDataTest {
     try {
       startThree(dir, Map.of(), running);
       assertIntact(running.getFirst());
+      takeSnapshot(running.getFirst(), "upgraded");
+      assertFilesCanBeChanged(running.getFirst());
+      assertSnapshotIntact(running.getLast(), "upgraded", "1ef71b5/tree.txt");
     } finally {
       running.forEach(NodeRuntime::close);
     }

@@ -3,6 +3,7 @@ package io.troupe.node.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.NodeId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -353,6 +354,18 @@ final class DataDirectoryTest {
     Files.delete(dir.resolve("format"));
 
     assertThat(start(dir, true, "")).isEqualTo(node);
-    assertThat(dir.resolve("format")).hasContent(DataDirectoryFormat.NEWEST + "");
+    assertThat(dir.resolve("format")).hasContent("3");
+  }
+
+  @Test
+  void getsTheFormatOfSnapshotsOnlyWithTheClusterAndKeepsIt() throws IOException {
+    start(dir, true, "");
+
+    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.RESILIENCE)).isFalse();
+    assertThat(dir.resolve("format")).hasContent("3");
+
+    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.SNAPSHOTS)).isTrue();
+    start(dir, true, "");
+    assertThat(dir.resolve("format")).hasContent("4");
   }
 }
