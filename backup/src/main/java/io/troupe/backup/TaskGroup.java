@@ -1,22 +1,30 @@
 package io.troupe.backup;
 
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs tasks on virtual threads, within a budget. After a task has failed, all further calls throw
+ * Runs tasks in the background, within a budget. After a task has failed, all further calls throw
  * that failure. Thread-safe.
  */
 public final class TaskGroup implements AutoCloseable {
   private final int capacity;
   private final Semaphore free;
+  private final Executor executor;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
-  /** Creates a group whose running tasks have at most this total weight. */
+  /** Creates a group of virtual threads, whose tasks have at most this total weight. */
   public TaskGroup(int capacity) {
+    this(capacity, Thread::startVirtualThread);
+  }
+
+  /** Creates a group whose queued and running tasks have at most this total weight. */
+  public TaskGroup(int capacity, Executor executor) {
     this.capacity = capacity;
     this.free = new Semaphore(capacity, true);
+    this.executor = executor;
   }
 
   /** Starts a task, after waiting until its weight fits into the budget. */
@@ -24,7 +32,7 @@ public final class TaskGroup implements AutoCloseable {
     int permits = Math.clamp(weight, 1, capacity);
     rethrowFailure();
     free.acquireUninterruptibly(permits);
-    Thread.startVirtualThread(
+    executor.execute(
         () -> {
           try {
             task.run();

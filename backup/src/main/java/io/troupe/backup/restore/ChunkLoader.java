@@ -8,6 +8,8 @@ import io.troupe.backup.repository.Repository;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 
 /**
  * Collects the chunks of many files, reads them from the packs in large ranges, and writes them
@@ -16,7 +18,9 @@ import java.util.List;
 final class ChunkLoader implements AutoCloseable {
   private static final int MAX_BATCH_CHUNKS = 4096;
   private static final long MAX_BATCH_BYTES = 64 << 20;
-  private static final int MAX_READS = 3;
+  private static final int MAX_READS = 2;
+  private static final int MAX_QUEUED_BATCHES = 4;
+  private static final int SMALL_FILES_PER_BATCH = 128;
 
   /** The budget of the writes: this many small files, or one ninth as many whole chunks. */
   private static final int MAX_WRITES = 128;
@@ -28,6 +32,16 @@ final class ChunkLoader implements AutoCloseable {
   private final Repository repository;
   private final TaskGroup reads = new TaskGroup(MAX_READS);
   private final TaskGroup writes = new TaskGroup(MAX_WRITES);
+
+  /**
+   * Small files are written one after the other. A buffered change takes no round trip, whereas
+   * concurrent changes keep the client from getting the delegations that write-back needs.
+   */
+  private final ExecutorService smallFileThread =
+      Executors.newSingleThreadExecutor(
+          Thread.ofPlatform().daemon().name("restore-small-files").factory());
+
+  private final TaskGroup smallFiles = new TaskGroup(MAX_QUEUED_BATCHES, smallFileThread);
   private final List<Chunk> batch = new ArrayList<>();
   private long batchBytes;
 
@@ -48,7 +62,7 @@ final class ChunkLoader implements AutoCloseable {
       }
     }
     if (file.endOfChunks()) {
-      start(file::complete);
+      (file.isBufferable() ? smallFiles : writes).start(1, file::complete);
     }
   }
 
@@ -59,19 +73,37 @@ final class ChunkLoader implements AutoCloseable {
 
   private void startBatch() {
     for (PackRange.Group<Chunk> group : PackRange.group(batch, Chunk::blob)) {
-      reads.start(
-          1,
-          () -> {
-            PackRange range = group.read(repository);
-            for (Chunk chunk : group.items()) {
-              writes.start(
-                  1 + chunk.blob().contentBytes() / BYTES_PER_WEIGHT,
-                  () -> chunk.file().write(chunk.number(), range.content(chunk.blob())));
-            }
-          });
+      reads.start(1, () -> load(group));
     }
     batch.clear();
     batchBytes = 0;
+  }
+
+  private void load(PackRange.Group<Chunk> group) {
+    PackRange range = group.read(repository);
+    List<Runnable> small = new ArrayList<>();
+    for (Chunk chunk : group.items()) {
+      if (chunk.file().isBufferable()) {
+        byte[] content = range.content(chunk.blob());
+        small.add(() -> chunk.file().write(chunk.number(), content));
+        if (small.size() == SMALL_FILES_PER_BATCH) {
+          queue(small);
+        }
+      } else {
+        writes.start(
+            1 + chunk.blob().contentBytes() / BYTES_PER_WEIGHT,
+            () -> chunk.file().write(chunk.number(), range.content(chunk.blob())));
+      }
+    }
+    queue(small);
+  }
+
+  private void queue(List<Runnable> small) {
+    List<Runnable> tasks = List.copyOf(small);
+    small.clear();
+    if (!tasks.isEmpty()) {
+      smallFiles.start(1, () -> tasks.forEach(Runnable::run));
+    }
   }
 
   /** Waits until all files and changes are complete. */
@@ -79,11 +111,14 @@ final class ChunkLoader implements AutoCloseable {
     startBatch();
     reads.awaitAll();
     writes.awaitAll();
+    smallFiles.awaitAll();
   }
 
   @Override
   public void close() {
     reads.close();
     writes.close();
+    smallFiles.close();
+    smallFileThread.shutdown();
   }
 }

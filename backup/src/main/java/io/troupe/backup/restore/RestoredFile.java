@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RestoredFile {
   private static final int BLOCK_BYTES = 4096;
+  private static final int MAX_BUFFERED_BYTES = 128 << 10;
   private static final byte[] ZERO_BLOCK = new byte[BLOCK_BYTES];
   private final InodeFileSystem fs;
   private final long parent;
@@ -51,6 +52,11 @@ final class RestoredFile {
   /** Completes with the new inode number when the file is complete. */
   CompletableFuture<Long> inode() {
     return inode;
+  }
+
+  /** Whether write-back can buffer all changes of this file, so that none waits for a server. */
+  boolean isBufferable() {
+    return saved.attributes().sizeBytes() <= MAX_BUFFERED_BYTES && saved.xattrs().isEmpty();
   }
 
   void expectChunk() {

@@ -114,6 +114,8 @@ public final class TreeRestorer {
     long savedInode = directory.saved().attributes().inode();
     int replicas = directory.saved().newFileReplicas();
     quotaDirectories.replace(savedInode, directory.inode());
+    // A create is buffered only if the client knows that the name is free.
+    Futures.await(fs.readDirectory(directory.inode(), 0, 1));
     if (replicas != directory.inheritedReplicas()) {
       target.setNewFileReplicas(
           directory.inode(), replicas == 0 ? manifest.volume().policy().replicas() : replicas);

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.backup.BackupException;
@@ -26,6 +27,7 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.time.ZoneId;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -114,7 +116,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private void createVolume(CliConnection troupe, VolumeDescription saved)
       throws InterruptedException {
     VolumePolicy old = saved.policy();
-    // Quotas and the audit log are enabled after the files are written.
+    // Write-back needs this durability. The saved one, quotas and the audit log are set after the
+    // files are written.
     VolumePolicy policy =
         new VolumePolicy(
             new StripingPolicy(
@@ -122,7 +125,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             old.rootMode(),
             old.rootUid(),
             old.rootGid(),
-            old.durability(),
+            Optional.of(MetadataDurability.INTERVAL),
             replicas != null ? replicas : old.replicas());
     OptionalInt metadata =
         metadataReplicas != null
@@ -187,6 +190,15 @@ final class BackupRestoreCommand implements Callable<Integer> {
       TreeRestorer.Outcome outcome =
           new TreeRestorer(repository, manifest, target, bar.progress()).run();
       var unused = troupe.await(fs.delegations().end());
+      Optional<MetadataDurability> durability =
+          manifest
+              .volume()
+              .policy()
+              .durability()
+              .filter(saved -> saved != MetadataDurability.INTERVAL);
+      if (durability.isPresent()) {
+        var unusedChange = troupe.await(troupe.admin().changeDurability(volume, durability.get()));
+      }
       if (manifest.volume().policy().features().contains(VolumeFeature.AUDIT)) {
         var unusedAudit = troupe.await(troupe.admin().changeAudit(volume, true));
       }
