@@ -2,6 +2,7 @@ package io.troupe.osd.migration;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.VersionId;
@@ -73,7 +74,7 @@ final class LiveMigrationCopier {
 
   private int cursorTransfers;
 
-  /** Finished transfers of the cursor that keep their slot until the rate limit frees it. */
+  /** Finished transfers of existing data that keep their slot until the rate limit frees it. */
   private int pacing;
 
   private Optional<OutgoingMigrationRequest> pendingRequest = Optional.empty();
@@ -122,7 +123,7 @@ final class LiveMigrationCopier {
   // ---- clients
 
   boolean holdsWrites() {
-    return isPaused() || (throttles() && !queue.admitsWrite());
+    return isPaused() || (throttles() && !(queue.admitsWrite() && versions.admitsWrite()));
   }
 
   boolean holdsTruncates() {
@@ -140,6 +141,7 @@ final class LiveMigrationCopier {
   }
 
   void written(long object, int offset, int length) {
+    versions.written(MigrationBlockReader.blocksOf(offset, length).cardinality());
     if (started && length > 0 && !cursor.willReach(object)) {
       queue.add(object, offset, length);
       changed();
@@ -180,7 +182,7 @@ final class LiveMigrationCopier {
         advanceCursor(); // first, or an object that changes constantly would block the cursor
         sendChanges();
         if (!versionsBackOff) {
-          versions.send(ticket, target);
+          versions.send(ticket, target, pacing < CURSOR_TRANSFERS);
         }
       }
       if (truncate.isPresent()) {
@@ -285,7 +287,8 @@ final class LiveMigrationCopier {
     cursorBacksOff = false;
     versionsBackOff = false;
     changesBackOff = false;
-    stalledMillis = queue.lag() == 0 ? 0 : stalledMillis + elapsed.toMillis();
+    stalledMillis =
+        queue.lag() == 0 && versions.admitsWrite() ? 0 : stalledMillis + elapsed.toMillis();
     if (pacing > 0) {
       owner.progressed(); // waiting for the rate limit is no failure
     }
@@ -301,14 +304,19 @@ final class LiveMigrationCopier {
   }
 
   private void copiedVersions(long bytes, Result<Long> result) {
-    versions.sent(result instanceof Result.Ok<Long>);
     if (result instanceof Result.Failed<Long> f) {
+      versions.putBack();
       versionsBackOff = true;
       failed(f);
-    } else {
-      copiedBytes += bytes;
-      owner.progressed();
+      return;
     }
+    stalledMillis = 0;
+    if (versions.acknowledge()) {
+      copiedBytes += bytes;
+      pacing++;
+      effects.pace(ticket, bytes);
+    }
+    owner.progressed();
   }
 
   void copied(long object, long bytes, Result<Long> result) {

@@ -415,6 +415,7 @@ final class PerFileRequestScheduler {
   private void receive(ReplicaRequest.PrepareTarget r) {
     try {
       objects.versions().requireKnown(r.newestSnapshot());
+      objects.versions().requireIntact();
       switch (replicaMigrationHandler.checkPrepare(r)) {
         case AGAIN -> r.answer().accept(Result.ok(Done.DONE));
         case LATE -> r.refuse(Errno.ESTALE, "a later migration of the file supersedes this one");

@@ -68,6 +68,8 @@ record BulkFileCommitter(ObjectStore store) {
     try {
       if (failure == null) {
         objects.committed();
+      } else if (ObjectStoreException.isRefusal(failure)) {
+        objects.notCommitted();
       } else {
         objects.outcomeUnknown();
       }

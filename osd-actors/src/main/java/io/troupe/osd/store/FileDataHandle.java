@@ -596,6 +596,9 @@ public final class FileDataHandle {
       BlockExtentList freed)
       throws ObjectStoreException {
     PerFileObjectIndexUpdate puts = PerFileObjectIndexUpdate.of(file, Optional.empty());
+    if (store.losses().possibleLossFrom(file, record, lastObject + 1).isPresent()) {
+      preserving.preservePossibleLoss(puts);
+    }
     for (Map.Entry<Long, BlockMap> next : changed.entrySet()) {
       preserving.preserve(
           record,

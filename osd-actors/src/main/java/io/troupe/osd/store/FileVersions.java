@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
@@ -86,6 +87,10 @@ public final class FileVersions {
   private BlockMap compose(VersionId id) throws ObjectStoreException {
     BlockMap map =
         store.index().load(file, objects.record(), id.object()).orElseGet(() -> BlockMap.create(0));
+    Optional<ObjectStoreException> possibleLoss = possibleLoss(id.snapshot());
+    if (possibleLoss.isPresent()) {
+      map.withPossibleLoss(possibleLoss);
+    }
     return store
         .index()
         .readVersions(
@@ -100,6 +105,35 @@ public final class FileVersions {
             });
   }
 
+  /** Returns an error if a truncate after the snapshot has hidden that objects may be missing. */
+  private Optional<ObjectStoreException> possibleLoss(int snapshot) throws ObjectStoreException {
+    boolean isComplete =
+        store.losses().isEmpty()
+            || store
+                .index()
+                .readVersions(
+                    file,
+                    index -> index.of(file, PreservedVersion.POSSIBLE_LOSS, snapshot, set().last()))
+                .isEmpty();
+    return isComplete
+        ? Optional.empty()
+        : Optional.of(
+            new ObjectStoreException(
+                Errno.EIO,
+                "objects of file "
+                    + file
+                    + " in snapshot "
+                    + snapshot
+                    + " may be lost; remove that snapshot"));
+  }
+
+  private void requireNoPossibleLoss(int snapshot) throws ObjectStoreException {
+    Optional<ObjectStoreException> possibleLoss = possibleLoss(snapshot);
+    if (possibleLoss.isPresent()) {
+      throw possibleLoss.get();
+    }
+  }
+
   /** A commit has changed the index. */
   void forgetCached() {
     lastRead = null;
@@ -111,6 +145,7 @@ public final class FileVersions {
     if (since != 0) {
       store.snapshotSets().requireReadable(file, since);
     }
+    requireNoPossibleLoss(since == 0 ? snapshot : since);
     int limit = store.objectsPerStep();
     List<PreservedVersion> versions =
         after(first == 0 ? Optional.empty() : Optional.of(new VersionId(first - 1, 0)), limit);
@@ -192,7 +227,12 @@ public final class FileVersions {
       obsolete.and(version.covered());
       if (!obsolete.isEmpty()) {
         BlockMap map = version.map();
-        boolean changesInline = obsolete.stream().anyMatch(map::isInline);
+        // A large inline record, which only a full disk causes, is not rewritten: the commit could
+        // outgrow a proposal, and readers ignore the surplus blocks.
+        long keptInline =
+            version.covered().stream().filter(b -> map.isInline(b) && !obsolete.get(b)).count();
+        boolean changesInline =
+            obsolete.stream().anyMatch(map::isInline) && keptInline <= InlineDataPolicy.MAX_BLOCKS;
         if (changesInline) {
           store.index().readVersions(file, index -> index.withInline(file, version));
         }
@@ -234,10 +274,23 @@ public final class FileVersions {
   // ---- migration
 
   /**
+   * Fails with EIO if the index may have lost something that a snapshot of the file needs. Such a
+   * file must not migrate, because a loss is known only to the store that has had it.
+   */
+  public void requireIntact() throws ObjectStoreException {
+    if (newestSnapshot() != 0) {
+      int oldest = set().oldestAfter(0);
+      store.snapshotSets().requireNoLoss(file, oldest);
+      requireNoPossibleLoss(oldest);
+    }
+  }
+
+  /**
    * Returns the covered blocks of some versions after the given one, in order; nothing at the end.
    */
   public SequencedMap<VersionId, BitSet> list(Optional<VersionId> last)
       throws ObjectStoreException {
+    requireIntact();
     SequencedMap<VersionId, BitSet> found = new LinkedHashMap<>();
     after(last, store.objectsPerStep())
         .forEach(version -> found.put(version.id(), version.covered()));
@@ -245,8 +298,8 @@ public final class FileVersions {
   }
 
   /**
-   * Selects for another OSD as many of the wanted blocks as fit into one transfer. No commit of the
-   * file may be in flight.
+   * Selects for another OSD as many of the wanted blocks as fit into one transfer. A sync or purge
+   * may be in flight, since it only adds blocks.
    */
   public VersionTransfer export(Map<VersionId, BitSet> wanted) throws ObjectStoreException {
     return store
@@ -273,10 +326,18 @@ public final class FileVersions {
         .orElseGet(() -> PreservedVersion.empty(id));
   }
 
-  /** Adds the blocks of a {@link VersionTransfer} that are needed and missing here. */
+  /**
+   * Adds the blocks of a {@link VersionTransfer} that are needed and missing here.
+   *
+   * @throws ObjectStoreException EBUSY for a version of an unknown snapshot, which reads would
+   *     overlook
+   */
   void receive(MemorySegment payload, VersionCommit commit, PerFileObjectIndexUpdate change)
       throws ObjectStoreException {
     for (PreservedVersion sent : VersionTransfer.decode(payload)) {
+      if (!sent.covered().isEmpty()) {
+        requireKnown(sent.id().snapshot());
+      }
       PreservedVersion own = store.index().readVersions(file, index -> find(index, sent.id()));
       BitSet blocks = sent.covered();
       blocks.andNot(own.covered());

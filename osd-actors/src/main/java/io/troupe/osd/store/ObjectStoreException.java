@@ -3,6 +3,7 @@ package io.troupe.osd.store;
 import io.troupe.actors.errors.Errno;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.disk.NoSpaceException;
+import java.util.concurrent.CompletionException;
 
 /** A failure of the object store, with the errno for the reply. */
 public final class ObjectStoreException extends Exception {
@@ -72,5 +73,12 @@ public final class ObjectStoreException extends Exception {
       case EBUSY -> new StoreException(StoreException.Kind.OVERLOADED, detail(), this);
       default -> this;
     };
+  }
+
+  /** Whether a commit that has failed with this cause certainly had no effect. */
+  static boolean isRefusal(Throwable failure) {
+    Throwable root = failure instanceof CompletionException ? failure.getCause() : failure;
+    return root instanceof StoreException e
+        && (e.kind() == StoreException.Kind.NO_SPACE || e.kind() == StoreException.Kind.OVERLOADED);
   }
 }

@@ -18,6 +18,12 @@ import java.util.stream.Stream;
 record PreservedVersion(VersionId id, BitSet covered, BlockMap map) {
   static final byte FORMAT = 5;
 
+  /**
+   * No file has this object. A version of it says that the holes of its snapshots may be objects
+   * that the index has lost.
+   */
+  static final long POSSIBLE_LOSS = Long.MAX_VALUE - 1;
+
   static PreservedVersion empty(VersionId id) {
     return new PreservedVersion(id, new BitSet(), BlockMap.create(0));
   }

@@ -358,12 +358,17 @@ public final class ReplicaBlockRepairer implements AutoCloseable {
     }
   }
 
+  /** A block that has left its object may have moved to a preserved version. */
   private BitSet stillReferenced(BlockRun run) {
-    Optional<BlockMap> now =
-        copy.index().get(run.outcome().object().key()).map(e -> BlockMap.decode(e.value()));
     BitSet referenced = new BitSet();
-    for (int k = 0; now.isPresent() && k < run.blocks(); k++) {
-      referenced.set(k, now.get().location(run.first() + k) == run.map().location(run.first() + k));
+    for (ReferencedBlockIndex.Entry record :
+        copy.index().withVersions(run.outcome().object().key())) {
+      BlockMap now = BlockMap.decode(record.value());
+      for (int k = 0; k < run.blocks(); k++) {
+        if (now.location(run.first() + k) == run.map().location(run.first() + k)) {
+          referenced.set(k);
+        }
+      }
     }
     return referenced;
   }

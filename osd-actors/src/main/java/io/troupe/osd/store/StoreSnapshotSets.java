@@ -158,11 +158,15 @@ final class StoreSnapshotSets {
    */
   void requireReadable(FileId file, int snapshot) throws ObjectStoreException {
     requireKnown(file.volume(), snapshot);
-    Volume volume = of(file.volume());
-    if (!volume.set.contains(snapshot)) {
+    if (!current(file.volume()).contains(snapshot)) {
       throw new ObjectStoreException(Errno.ESTALE, "snapshot " + snapshot + " was removed");
     }
-    if (snapshot < volume.firstAfterLoss
+    requireNoLoss(file, snapshot);
+  }
+
+  /** Fails with EIO if the index may have lost a version that the snapshot needs. */
+  void requireNoLoss(FileId file, int snapshot) throws ObjectStoreException {
+    if (snapshot < of(file.volume()).firstAfterLoss
         && losses.all().stream().anyMatch(l -> l.loss().affectsSnapshotsOf(file))) {
       throw new ObjectStoreException(
           Errno.EIO,
@@ -170,7 +174,7 @@ final class StoreSnapshotSets {
               + snapshot
               + " of file "
               + file
-              + " may need");
+              + " may need; remove that snapshot");
     }
   }
 }

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
@@ -27,8 +28,8 @@ final class VersionCommit implements AutoCloseable {
    */
   private static final int MAX_INLINE_PER_COMMIT = 32;
 
-  /** The limit of one version on a full disk, where only the index has space. */
-  private static final int MAX_INLINE_WITHOUT_SPACE = 64;
+  /** The limit of one commit on a full disk, where only the index has space. */
+  private static final int MAX_INLINE_WITHOUT_SPACE = 96;
 
   private final ObjectStore store;
   private final FileId file;
@@ -84,14 +85,15 @@ final class VersionCommit implements AutoCloseable {
     if (uncovered.isEmpty()) {
       return;
     }
-    BlockMap committed =
-        store.index().load(file, record, object).orElseGet(() -> BlockMap.create(0));
+    Optional<BlockMap> indexed = loadCommitted(record, object);
+    BlockMap committed = indexed.orElseGet(() -> BlockMap.create(0));
     if (committed.isPossiblyIncomplete()) {
       committed.resolvePossibleLoss(BlockMap.MAX_BLOCKS);
     }
     BitSet blocks = new BitSet();
     uncovered.stream().filter(b -> !next.isUnchangedFrom(committed, b)).forEach(blocks::set);
-    if (!blocks.isEmpty()) {
+    // The first step of a truncate must list the file as changed, even if it finds only holes.
+    if (!blocks.isEmpty() || (indexed.isPresent() && committed.isEmpty())) {
       // Holes cost nothing. With them covered, appends need not touch the version again.
       uncovered.stream().filter(committed::isHole).forEach(blocks::set);
       VersionId id = new VersionId(object, snapshot);
@@ -102,6 +104,34 @@ final class VersionCommit implements AutoCloseable {
               .orElseGet(() -> PreservedVersion.empty(id)),
           committed,
           blocks,
+          change);
+    }
+  }
+
+  /**
+   * An object that a truncate has removed but not purged is still subject to the losses before that
+   * truncate.
+   */
+  private Optional<BlockMap> loadCommitted(OsdFileLifecycleRecord record, long object)
+      throws ObjectStoreException {
+    Optional<BlockMap> map = store.index().load(file, record, object);
+    return map.isPresent() && record.intactFrom().isPresent()
+        ? store.index().load(file, record.withoutIntactFrom(), object)
+        : map;
+  }
+
+  /**
+   * Records that holes in the snapshots so far may be lost objects, which the live file is about to
+   * forget.
+   */
+  void preservePossibleLoss(PerFileObjectIndexUpdate change) throws ObjectStoreException {
+    if (snapshot != 0) {
+      BitSet first = new BitSet();
+      first.set(0);
+      add(
+          PreservedVersion.empty(new VersionId(PreservedVersion.POSSIBLE_LOSS, snapshot)),
+          BlockMap.create(0),
+          first,
           change);
     }
   }
@@ -125,7 +155,7 @@ final class VersionCommit implements AutoCloseable {
               + inline.size();
       changesInline =
           (total <= InlineDataPolicy.MAX_BLOCKS && inlineBlocks + total <= MAX_INLINE_PER_COMMIT)
-              || !moveToSegments(from, inline, total);
+              || !moveToSegments(from, inline, inlineBlocks + total);
       inlineBlocks += changesInline ? total : 0;
     }
     blocks.stream()
@@ -157,8 +187,8 @@ final class VersionCommit implements AutoCloseable {
             .isPresent();
   }
 
-  /** Returns false if the disk is full, and the version can hold the blocks inline. */
-  private boolean moveToSegments(BlockMap map, List<Integer> blocks, int inlineInVersion)
+  /** Returns false if the disk is full, and the commit can hold the blocks inline. */
+  private boolean moveToSegments(BlockMap map, List<Integer> blocks, int inlineInCommit)
       throws ObjectStoreException {
     beforeAllocation.run();
     try (Arena arena = Arena.ofConfined()) {
@@ -179,7 +209,7 @@ final class VersionCommit implements AutoCloseable {
       }
       return true;
     } catch (ObjectStoreException e) {
-      if (e.errno() != Errno.ENOSPC || inlineInVersion > MAX_INLINE_WITHOUT_SPACE) {
+      if (e.errno() != Errno.ENOSPC || inlineInCommit > MAX_INLINE_WITHOUT_SPACE) {
         throw e;
       }
       return false;

@@ -25,9 +25,9 @@ public final class VersionTransfer implements MigrationPayload {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
 
   /** With both limits the encoded form is below 1 MiB, and the target's commit fits a proposal. */
-  private static final int MAX_DATA_BLOCKS = 224;
+  public static final int MAX_DATA_BLOCKS = 224;
 
-  private static final int MAX_VERSIONS = 64;
+  public static final int MAX_VERSIONS = 64;
   private static final int VERSION_BYTES = 14;
   private static final int RANGE_BYTES = 5;
   private static final List<Kind> KINDS = List.of(Kind.DATA, Kind.HOLE, Kind.LOST);
