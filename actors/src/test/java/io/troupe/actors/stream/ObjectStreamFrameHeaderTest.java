@@ -197,6 +197,24 @@ final class ObjectStreamFrameHeaderTest {
         .contains(new FileTime(7, 8));
   }
 
+  @Test
+  void aReadOfASnapshotHasItsOwnKindWhichOlderOsdsReject() {
+    ObjectRequest read =
+        new ObjectRequest(ObjectRequest.Kind.READ, FILE, 3, 100, 50, 4, 5)
+            .of(2)
+            .with(
+                Optional.of(
+                    new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.MISSED, 6, 7)))
+            .inSnapshot(70_000);
+
+    UnsafeBuffer wire =
+        encoded(ObjectStreamFrameHeader.request(1, 2, read, 3, MemorySegment.NULL), 0);
+
+    assertThat(wire.getByte(KIND)).isEqualTo((byte) 12);
+    assertThat(ObjectStreamFrameHeader.decode(wire, 0, ObjectStreamFrameHeader.BYTES).toRequest())
+        .isEqualTo(read);
+  }
+
   private static UnsafeBuffer encoded(ObjectStreamFrameHeader f, int at) {
     UnsafeBuffer whole = new UnsafeBuffer(new byte[at + ObjectStreamFrameHeader.BYTES]);
     f.encode(new UnsafeBuffer(whole, at, ObjectStreamFrameHeader.BYTES));
@@ -300,7 +318,7 @@ final class ObjectStreamFrameHeaderTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0,0", "0,1", KIND + ",12", KIND + ",-1"})
+  @CsvSource({"0,0", "0,1", KIND + ",13", KIND + ",-1"})
   void refusesOtherVersionsAndKinds(int field, byte value) {
     UnsafeBuffer frame = encoded(write(), 0);
     frame.putByte(field, value);

@@ -81,6 +81,22 @@ final class SmallIoBatchCodecTest {
   }
 
   @Test
+  void readsOfSnapshotsAndOfLiveDataShareABatch() {
+    SmallIoBatchCodec.Member live = member(ObjectRequest.Kind.READ, 2, 10);
+    ObjectRequest ofSnapshot = live.request().inSnapshot(70_000);
+    SmallIoBatchCodec batch = new SmallIoBatchCodec();
+    batch.add(new SmallIoBatchCodec.Member(ofSnapshot, live.memory()));
+    batch.add(live);
+
+    SmallIoBatchCodec decoded =
+        SmallIoBatchCodec.decode(batch.request(), SmallIoBatchCodec.payloadOf(batch.encode()));
+
+    assertThat(decoded.members())
+        .map(SmallIoBatchCodec.Member::request)
+        .containsExactly(ofSnapshot, live.request());
+  }
+
+  @Test
   void aBatchNeverExceedsOneFrame() {
     for (var kind : List.of(ObjectRequest.Kind.READ, ObjectRequest.Kind.WRITE)) {
       SmallIoBatchCodec batch = new SmallIoBatchCodec();

@@ -11,6 +11,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.FileMigrationProgress;
+import io.troupe.actors.snapshot.SnapshotSet;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.osd.migration.MigrationSafetyRules;
@@ -18,10 +19,13 @@ import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.SnapshotRequests;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -29,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -44,6 +49,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class MigrationSimTest {
   private static final int RUNS = 1_500;
   private static final int BUSY_RUNS = 160;
+  private static final int SNAPSHOT_RUNS = 500;
   private static final int RUNS_WITHOUT_A_RULE = 10_000;
   private static final int STEPS = 700;
   private static final int OSDS = 3;
@@ -63,6 +69,24 @@ final class MigrationSimTest {
   void aMoveFinishesUnderLoadThatNeverPauses() {
     SeededSimulationRunner.each(
         BUSY_RUNS, seed -> MigrationUnderLoadScenario.check(seed, MigrationSafetyRules.ALL));
+  }
+
+  @Test
+  void migrationKeepsAllSnapshots() {
+    SeededSimulationRunner.each(
+        SNAPSHOT_RUNS, seed -> new Simulation(seed, MigrationSafetyRules.ALL).withSnapshots().go());
+  }
+
+  @Test
+  void aMoveWithSnapshotsFinishesUnderLoadThatNeverPauses() {
+    SeededSimulationRunner.each(
+        BUSY_RUNS,
+        seed -> MigrationUnderLoadScenario.checkWithSnapshots(seed, MigrationSafetyRules.ALL));
+  }
+
+  @Test
+  void clientsAreSlowedDownToTheRateAtWhichVersionsAreCopied() throws Exception {
+    MigrationUnderLoadScenario.checkWithSlowVersions(1);
   }
 
   @ParameterizedTest
@@ -86,6 +110,9 @@ final class MigrationSimTest {
               SYNC_AFTER_LAST_CHANGE ->
               SeededSimulationRunner.anyFails(
                   BUSY_RUNS, seed -> MigrationUnderLoadScenario.check(seed, rules));
+          case MIRROR_VERSIONS, COMMIT_BEFORE_SWITCH ->
+              SeededSimulationRunner.anyFails(
+                  BUSY_RUNS, seed -> MigrationUnderLoadScenario.checkWithSnapshots(seed, rules));
           default ->
               SeededSimulationRunner.anyFails(
                   first, RUNS_WITHOUT_A_RULE, seed -> new Simulation(seed, rules).go());
@@ -154,6 +181,11 @@ final class MigrationSimTest {
 
     private int number;
     private int crashes;
+    private boolean takesSnapshots;
+    private SnapshotSet set = SnapshotSet.NONE;
+
+    /** The objects of each snapshot. */
+    private final Map<Integer, List<byte[]>> snapshots = new TreeMap<>();
 
     Simulation(long seed, MigrationSafetyRules rules) throws Exception {
       random = new Random(seed);
@@ -170,6 +202,11 @@ final class MigrationSimTest {
       }
     }
 
+    Simulation withSnapshots() {
+      takesSnapshots = true;
+      return this;
+    }
+
     void go() throws Exception {
       for (int i = 0; i < STEPS; i++) {
         step();
@@ -179,6 +216,7 @@ final class MigrationSimTest {
       writesStopped = true;
       clients.forEach(Client::readAll);
       settle();
+      assertSnapshots();
       assertNothingIsLeftElsewhere();
       if (random.nextBoolean()) {
         ask(osd(location), new ReplicaRequest.Move(Optional.of(other(location)), r -> {}));
@@ -196,6 +234,9 @@ final class MigrationSimTest {
     }
 
     private void step() throws Exception {
+      if (takesSnapshots && random.nextInt(12) == 0) {
+        snapshotStep();
+      }
       if (truncatesOften
           && osd(location).residence() instanceof MigrationState.Outgoing
           && random.nextInt(8) == 0) {
@@ -314,6 +355,107 @@ final class MigrationSimTest {
     private OsdId other(OsdId than) {
       List<SimMigrationOsd> others = osds.stream().filter(o -> !o.id.equals(than)).toList();
       return others.get(random.nextInt(others.size())).id;
+    }
+
+    // ---- snapshots
+
+    private void snapshotStep() throws ObjectStoreException {
+      int dice = random.nextInt(8);
+      if (dice < 3) {
+        takeSnapshot();
+      } else if (dice == 3 && set.last() > 0) {
+        int snapshot = 1 + random.nextInt(set.last());
+        if (set.contains(snapshot)) {
+          remove(snapshot);
+        } else {
+          osds.get(random.nextInt(OSDS)).trim(snapshot);
+        }
+      } else if (!set.live().isEmpty()) {
+        read(
+            set.live().get(random.nextInt(set.live().size())),
+            random.nextInt(UNITS / PER_OBJECT),
+            () -> {});
+      }
+    }
+
+    private SimMigrationOsd owner() {
+      return osds.stream().filter(this::hasContent).findAny().orElseThrow();
+    }
+
+    private void takeSnapshot() throws ObjectStoreException {
+      SimMigrationOsd owner = owner();
+      if (isTruncating
+          || clients.stream().anyMatch(Client::isBusy)
+          || !owner.flush()
+          || owner != owner()) {
+        return;
+      }
+      List<byte[]> objects = new ArrayList<>();
+      for (int object = 0; object < UNITS / PER_OBJECT; object++) {
+        objects.add(owner.peek(object, 0, OBJECT));
+      }
+      set = SnapshotRequests.plusOne(set);
+      osds.forEach(o -> o.install(set));
+      snapshots.put(set.last(), objects);
+    }
+
+    private void remove(int snapshot) {
+      set = SnapshotRequests.without(set, snapshot);
+      snapshots.remove(snapshot);
+      osds.forEach(o -> o.install(set));
+    }
+
+    private void read(int snapshot, int object, Runnable succeeded) {
+      ObjectRequest request =
+          new ObjectRequest(ObjectRequest.Kind.READ, FILE, object, 0, OBJECT, 0, 1)
+              .inSnapshot(snapshot);
+      SimMigrationOsd to = osd(location);
+      inFlight.add(
+          () ->
+              to.submit(
+                  ObjectCall.of(
+                      request,
+                      MemorySegment.NULL,
+                      result -> {
+                        List<byte[]> expected = snapshots.get(snapshot);
+                        if (expected != null
+                            && result instanceof Result.Failed<ObjectCall.Reply> f) {
+                          assertThat(f.errno())
+                              .as(f.detail())
+                              .isIn(Errno.EBUSY, Errno.EAGAIN, Errno.ESTALE);
+                        } else if (expected != null) {
+                          assertThat(
+                                  Arrays.mismatch(result.orThrow().bytes(), expected.get(object)))
+                              .as(
+                                  "the first difference in object %d of snapshot %d",
+                                  object, snapshot)
+                              .isNegative();
+                          succeeded.run();
+                        }
+                      })));
+    }
+
+    /**
+     * Reads all snapshots. Half of the runs then remove them, and the others leave their versions
+     * to the deletion.
+     */
+    private void assertSnapshots() throws Exception {
+      if (!takesSnapshots) {
+        return;
+      }
+      int[] reads = {0};
+      for (int snapshot : set.live()) {
+        for (int object = 0; object < UNITS / PER_OBJECT; object++) {
+          read(snapshot, object, () -> reads[0]++);
+        }
+        settle();
+      }
+      assertThat(reads[0]).isEqualTo(set.live().size() * UNITS / PER_OBJECT);
+      if (set.last() > 0 && random.nextBoolean()) {
+        set.live().forEach(this::remove);
+        assertThat(osd(location).trim(1)).isTrue();
+        assertThat(osd(location).store.versions()).isZero();
+      }
     }
 
     // ---- the network

@@ -10,18 +10,21 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.FileMigrationProgress;
+import io.troupe.actors.snapshot.SnapshotSet;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.migration.OutgoingMigrationRequest;
+import io.troupe.osd.replica.ObjectCall.Reply;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.SnapshotRequests;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
@@ -43,6 +46,7 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
   /** The migration's timer ticks every 200 ms, and the network delivers one message per step. */
   static final int STEPS_PER_TICK = 10;
 
+  private static final int STEPS_PER_SNAPSHOT = 8 * STEPS_PER_TICK;
   private static final int MAX_WAIT_STEPS = 30 * STEPS_PER_TICK;
   private static final int MAX_STEPS = 600 * STEPS_PER_TICK;
 
@@ -51,10 +55,19 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
   private final Random random;
   private final List<Runnable> wire = new ArrayList<>();
 
+  /** The deliveries that join the wire at a later step. */
+  private final Map<Integer, Runnable> delayed = new HashMap<>();
+
   /** The byte that fills each unit that is not a hole. */
   private final NavigableMap<Integer, Byte> expected = new TreeMap<>();
 
+  /** The expected data of each snapshot. */
+  private final Map<Integer, Map<Integer, Byte>> snapshots = new TreeMap<>();
+
+  private SnapshotSet set = SnapshotSet.NONE;
+  private int nextSnapshotStep = Integer.MAX_VALUE;
   private int units;
+  private int versionDelaySteps;
   private int epoch;
   private int steps;
   private int callsPerStep;
@@ -83,6 +96,69 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
     assertThat(move.target.residence()).isEqualTo(new MigrationState.Local(1));
     assertThat(move.status().orThrow().copiedBytes()).isLessThan(32L * PER_OBJECT * UNIT);
     move.assertData(move.target);
+  }
+
+  /** The migration must finish although snapshots keep being taken, and take all of them along. */
+  static void checkWithSnapshots(long seed, MigrationSafetyRules rules) throws Exception {
+    MigrationUnderLoadScenario move = new MigrationUnderLoadScenario(seed, rules, 12);
+    move.load(2, new int[] {0, 2, 20}[Math.floorMod(seed, 3)]);
+    move.nextSnapshotStep = 0;
+    move.run(2);
+
+    move.start();
+    move.finish();
+
+    assertThat(move.target.residence()).isEqualTo(new MigrationState.Local(1));
+    move.assertData(move.target);
+    move.assertSnapshots();
+    assertThat(move.source.store.objectsInIndex()).isZero();
+  }
+
+  /**
+   * Scattered writes to a large file preserve blocks faster than the target's slow log stores them.
+   */
+  static void checkWithSlowVersions(long seed) throws Exception {
+    MigrationUnderLoadScenario move =
+        new MigrationUnderLoadScenario(seed, MigrationSafetyRules.ALL, 300);
+    move.load(2, 0);
+    move.nextSnapshotStep = 0;
+    move.versionDelaySteps = 12 * STEPS_PER_TICK;
+    move.run(1);
+
+    move.start();
+    move.finish();
+
+    move.assertData(move.target);
+  }
+
+  private void takeSnapshot() {
+    if (source.flush()) {
+      set = SnapshotRequests.plusOne(set);
+      source.install(set);
+      target.install(set);
+      snapshots.put(set.last(), new TreeMap<>(expected));
+      nextSnapshotStep = steps + STEPS_PER_SNAPSHOT;
+    }
+  }
+
+  private void assertSnapshots() {
+    snapshots.forEach(
+        (snapshot, data) -> {
+          for (int first = 0; first < units + 4 * PER_OBJECT; first += PER_OBJECT) {
+            List<Result<Reply>> replies = new ArrayList<>();
+            transfer(
+                target,
+                request(ObjectRequest.Kind.READ, first, PER_OBJECT).inSnapshot(snapshot),
+                MemorySegment.NULL,
+                replies::add);
+            while (target.step()) {}
+            for (int i = 0; i < PER_OBJECT; i++) {
+              assertThat(replies.getFirst().orThrow().bytes()[i * UNIT])
+                  .as("unit %d of snapshot %d", first + i, snapshot)
+                  .isEqualTo(data.getOrDefault(first + i, (byte) 0));
+            }
+          }
+        });
   }
 
   void load(int calls, int percentOfTruncates) {
@@ -123,9 +199,14 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
       for (int i = 0; i < callsPerStep; i++) {
         while (source.step()) {}
         if (!clientWaits && !(source.residence() instanceof MigrationState.Migrated)) {
-          call();
+          if (steps >= nextSnapshotStep) {
+            takeSnapshot();
+          } else {
+            call();
+          }
         }
       }
+      Optional.ofNullable(delayed.remove(steps)).ifPresent(wire::add);
       if (!wire.isEmpty()) { // while the last call may still be committing
         wire.remove(random.nextInt(Math.min(4, wire.size()))).run();
       }
@@ -217,34 +298,9 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
 
   // ---- the network
 
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Reply(byte[] bytes, long incarnation) {}
-
   private static void transfer(
       SimMigrationOsd to, ObjectRequest request, MemorySegment data, Consumer<Result<Reply>> then) {
-    ObjectResponder responder =
-        new ObjectResponder() {
-          @Override
-          public boolean begin() {
-            return true;
-          }
-
-          @Override
-          public void ok(MemorySegment bytes, long incarnation) {
-            then.accept(Result.ok(new Reply(bytes.toArray(ValueLayout.JAVA_BYTE), incarnation)));
-          }
-
-          @Override
-          public void appended(long end, long incarnation) {
-            throw new IllegalStateException("the client chooses all offsets");
-          }
-
-          @Override
-          public void failed(Errno errno, String detail) {
-            then.accept(Result.failed(errno, detail));
-          }
-        };
-    to.submit(new ReplicaRequest.ObjectIo(new ObjectRequestWithPayload(request, data, responder)));
+    to.submit(ObjectCall.of(request, data, then));
   }
 
   private void send(Consumer<Result<Long>> reply, Runnable delivery) {
@@ -298,6 +354,10 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
             reply.accept(Result.ok(target.incarnation()));
           }
         });
+    if (versionDelaySteps > 0
+        && objectTransfer.object() == MigrationStateMachine.MigrationEffects.VERSIONS_OBJECT) {
+      delayed.put(steps + versionDelaySteps, wire.removeLast());
+    }
   }
 
   @Override

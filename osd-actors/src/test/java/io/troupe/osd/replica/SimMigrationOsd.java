@@ -5,15 +5,22 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.StoreSnapshotRequest;
+import io.troupe.actors.snapshot.SnapshotSet;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
+import io.troupe.osd.store.SnapshotRequests;
+import io.troupe.osd.store.VersionId;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -135,7 +142,8 @@ final class SimMigrationOsd {
     Consumer<Result<Done>> done = result -> answer.accept(result.map(d -> 0L));
     return switch (migrationRequest) {
       case OutgoingMigrationRequest.PrepareTarget q ->
-          new ReplicaRequest.PrepareTarget(q.number(), q.truncateEpoch(), Optional.of(id), done);
+          new ReplicaRequest.PrepareTarget(
+              q.number(), q.truncateEpoch(), Optional.of(id), q.newestSnapshot(), done);
       case OutgoingMigrationRequest.Truncate q ->
           new ReplicaRequest.Truncate(q.epoch(), q.sizeBytes(), q.location(), done);
       case OutgoingMigrationRequest.Sync _ ->
@@ -205,6 +213,56 @@ final class SimMigrationOsd {
     public void wakeMoveAfter(Duration delay) {
       moveTimer = true;
     }
+  }
+
+  // ---- snapshots
+
+  /**
+   * Commits all writes, as the clients do before a snapshot. Returns false if the request is held
+   * up.
+   */
+  boolean flush() {
+    List<Result<DataSyncReply>> reply = new ArrayList<>();
+    submit(new ReplicaRequest.Sync(false, reply::add));
+    while (step()) {}
+    return !reply.isEmpty() && reply.getFirst() instanceof Result.Ok<DataSyncReply>;
+  }
+
+  void install(SnapshotSet set) {
+    SnapshotRequests.install(objects, store::commit, set);
+  }
+
+  /** Reads live data, bypassing the core. */
+  byte[] peek(long object, int offset, int length) throws ObjectStoreException {
+    ObjectReadPlan range = objects.content().locate(object, offset, length);
+    return range
+        .read(MemorySegment.ofArray(new byte[range.scratchBytes()]))
+        .toArray(ValueLayout.JAVA_BYTE);
+  }
+
+  /** Requests the trimming after a removal, and returns true if all of it has succeeded at once. */
+  boolean trim(int removed) {
+    List<Result<Done>> replies = new ArrayList<>();
+    int requests = 0;
+    Optional<byte[]> next = Optional.empty();
+    do {
+      Optional<byte[]> position = next;
+      if (!(SnapshotRequests.<StoreSnapshotRequest.Trimmed>ask(
+              objects, this::step, r -> new StoreSnapshotRequest.Trim(removed, position, r))
+          instanceof Result.Ok<StoreSnapshotRequest.Trimmed>(var page))) {
+        return false;
+      }
+      for (StoreSnapshotRequest.FileVersions busy : page.busy()) {
+        requests++;
+        submit(
+            new ReplicaRequest.TrimVersions(
+                busy.objects().stream().map(o -> new VersionId(o, busy.snapshot())).toList(),
+                replies::add));
+      }
+      next = page.next();
+    } while (next.isPresent());
+    while (replies.size() < requests && step()) {}
+    return replies.stream().filter(Result.ok(Done.DONE)::equals).count() == requests;
   }
 
   // ---- simulation steps

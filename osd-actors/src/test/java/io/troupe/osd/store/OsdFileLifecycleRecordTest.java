@@ -8,6 +8,7 @@ import io.troupe.actors.replica.MigrationSourceOsd;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ final class OsdFileLifecycleRecordTest {
   static Stream<OsdFileLifecycleRecord> records() {
     OsdFileLifecycleRecord truncated =
         OsdFileLifecycleRecord.NEW.truncated(3, 7, 0).truncated(4, 9, 0);
+    OsdFileLifecycleRecord afterSnapshot = OsdFileLifecycleRecord.NEW.truncated(3, 7, 70_000);
     return Stream.of(
             OsdFileLifecycleRecord.NEW,
             truncated,
@@ -25,6 +27,10 @@ final class OsdFileLifecycleRecordTest {
             truncated.missingTruncates(),
             truncated.mayMissTruncates(true),
             truncated.missingTruncates().mayMissTruncates(true),
+            afterSnapshot,
+            afterSnapshot.missingTruncates(),
+            afterSnapshot.mayMissTruncates(true),
+            afterSnapshot.missingTruncates().mayMissTruncates(true),
             truncated.deleted(1_000))
         .flatMap(
             r ->
@@ -54,6 +60,12 @@ final class OsdFileLifecycleRecordTest {
   @MethodSource("records")
   void encodingRoundTrips(OsdFileLifecycleRecord record) {
     assertThat(OsdFileLifecycleRecord.decode(record.encode())).isEqualTo(record);
+  }
+
+  @Test
+  void theRecordsCoverEveryFormat() {
+    assertThat(records().map(r -> (int) r.encode()[0]).distinct().sorted())
+        .isEqualTo(IntStream.rangeClosed(1, 17).boxed().toList());
   }
 
   /** Older releases must be able to read the records of files that never migrated. */

@@ -10,6 +10,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.snapshot.SnapshotSet;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.lsm.Durability;
@@ -35,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -91,6 +93,12 @@ class ReplicaSetSimTest {
             SeededSimulationRunner.anyFails(
                 41, 300, seed -> new Simulation(seed, Mutant.ABSENT_IS_LOST).go()))
         .isTrue();
+  }
+
+  @Test
+  void snapshotsSurviveTheLossOfAnyMember() {
+    SeededSimulationRunner.each(
+        SEEDS, seed -> new Simulation(seed, Mutant.NONE).withSnapshots().go());
   }
 
   @Test
@@ -208,6 +216,12 @@ class ReplicaSetSimTest {
     /** Two replicas, either of which syncs alone while the other is unreachable. */
     private final boolean hasWitness;
 
+    private boolean takesSnapshots;
+    private SnapshotSet set = SnapshotSet.NONE;
+
+    /** The blocks of each snapshot. */
+    private final Map<Integer, List<byte[]>> snapshots = new TreeMap<>();
+
     Simulation(long seed, Mutant mutant) throws IOException, ObjectStoreException {
       this(seed, mutant, mutant == Mutant.ABSENT_IS_LOST);
     }
@@ -232,6 +246,12 @@ class ReplicaSetSimTest {
       serve(0);
     }
 
+    Simulation withSnapshots() {
+      takesSnapshots = true;
+      Arrays.stream(nodes).forEach(node -> node.runsOldRelease = false);
+      return this;
+    }
+
     void go() throws Exception {
       for (int i = 0; i < STEPS; i++) {
         dropsMessages = random.nextInt(4) == 0;
@@ -239,6 +259,9 @@ class ReplicaSetSimTest {
           deliverDelayed();
         }
         step(random.nextInt(111));
+        if (takesSnapshots && random.nextInt(8) == 0) {
+          takeSnapshot();
+        }
         if (readers.nextInt(3) == 0) {
           redirectReader(readers.nextInt(FILES));
         }
@@ -266,6 +289,41 @@ class ReplicaSetSimTest {
       }
       serve(last);
       verify();
+      verifySnapshots();
+    }
+
+    /**
+     * Keeps three snapshots. A removed one is not trimmed, since the deletion of blocks is covered
+     * by truncates.
+     */
+    private void takeSnapshot() {
+      syncAll();
+      if (Arrays.stream(files).noneMatch(FileDataHandle::isDirty)) {
+        if (set.live().size() == 3) {
+          snapshots.remove(set.live().getFirst());
+          set = SnapshotRequests.without(set, set.live().getFirst());
+        }
+        set = SnapshotRequests.plusOne(set);
+        SnapshotRequests.install(files[0], () -> false, set);
+        snapshots.put(set.last(), blocks.stream().map(List::getLast).toList());
+      }
+    }
+
+    private void verifySnapshots() throws ObjectStoreException {
+      MemorySegment scratch = MemorySegment.ofArray(new byte[BLOCK]);
+      int perObject = OBJECT / BLOCK;
+      for (Map.Entry<Integer, List<byte[]>> snapshot : snapshots.entrySet()) {
+        for (int b = 0; b < blocks.size(); b++) {
+          MemorySegment is =
+              files[b / perObject / OBJECTS]
+                  .versions()
+                  .locate(snapshot.getKey(), b / perObject % OBJECTS, b % perObject * BLOCK, BLOCK)
+                  .read(scratch);
+          assertThat(is.mismatch(MemorySegment.ofArray(snapshot.getValue().get(b))))
+              .as("block %d of snapshot %d", b, snapshot.getKey())
+              .isNegative();
+        }
+      }
     }
 
     /** A member that counts as complete has all referenced blocks on its disk, before any scrub. */
@@ -372,7 +430,7 @@ class ReplicaSetSimTest {
       if (mutant == Mutant.NOT_SCRUBBED) {
         return;
       }
-      if (nodes[member].runsOldRelease || random.nextInt(4) == 0) {
+      if (nodes[member].runsOldRelease || (!takesSnapshots && random.nextInt(4) == 0)) {
         check();
       } else {
         isBackfilling = true;
@@ -1001,6 +1059,10 @@ class ReplicaSetSimTest {
         int i = (int) member.uuid().getLeastSignificantBits() - 1;
         boolean lost = dropsMessages && random.nextInt(3) == 0;
         writeConcurrently();
+        if (takesSnapshots && isBackfilling && self != unreachable) {
+          nodes[self].follow(
+              records, Integer.MAX_VALUE); // the block that is being fetched may move to a version
+        }
         CompletableFuture<T> answer = new CompletableFuture<>();
         try {
           if (i == unreachable || self == unreachable || (lost && random.nextBoolean())) {

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -29,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +60,8 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
   private boolean dropsSecondCopies;
   private Optional<StoreException.Kind> refusal = Optional.empty();
   private boolean isDeposed;
+  private boolean isFull;
+  private long largestBatchBytes;
   private Runnable onCommit = () -> {};
   private Optional<StoreException.Kind> readFailure = Optional.empty();
   private boolean hidesObjects;
@@ -90,6 +95,11 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
   /** Makes all further commits fail in the given way, without effect. */
   synchronized void refuse(Optional<StoreException.Kind> kind) {
     refusal = kind;
+  }
+
+  /** Accepts only the commits that a full disk accepts. */
+  synchronized void setFull(boolean is) {
+    isFull = is;
   }
 
   /** Makes commits fail as they do on a deposed master. */
@@ -326,6 +336,36 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
     return all.blocks();
   }
 
+  synchronized long largestBatchBytes() {
+    return largestBatchBytes;
+  }
+
+  synchronized boolean referencesNoBlockTwice() {
+    Set<Long> locations = new HashSet<>();
+    for (Versioned record : table("osd.object").values()) {
+      BlockExtentList stored = new BlockExtentList();
+      BlockMap.decode(value(record)).addStoredTo(stored);
+      stored.forEach(
+          (first, blocks) -> LongStream.range(first, first + blocks).forEach(locations::add));
+    }
+    return locations.size() == liveBlocks();
+  }
+
+  synchronized List<PreservedVersion> versions() {
+    return table("osd.object").entrySet().stream()
+        .filter(e -> ObjectIndexKeys.isVersion(e.getKey()))
+        .map(
+            e ->
+                PreservedVersion.decode(ObjectIndexKeys.versionIn(e.getKey()), value(e.getValue())))
+        .toList();
+  }
+
+  synchronized long versionMarkers() {
+    return table(VersionIndex.SNAPSHOTS).values().stream()
+        .filter(v -> value(v).length == 0)
+        .count();
+  }
+
   synchronized int objects() {
     return table("osd.object").size();
   }
@@ -350,7 +390,11 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
     found.addAll(table("osd.inline").keySet());
     found.removeIf(
         key ->
-            ObjectIndexKeys.objectIn(key) == ObjectIndex.COMMIT_RECORD_OBJECT && !isDeleted(key));
+            Arrays.equals(
+                    key,
+                    ObjectIndexKeys.object(
+                        ObjectIndexKeys.fileIn(key), ObjectIndex.COMMIT_RECORD_OBJECT))
+                && !isDeleted(key));
     return wanted.equals(found);
   }
 
@@ -431,6 +475,11 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
     if (batch.bytes() > 4 * mostBytes) {
       return CompletableFuture.failedFuture(new IllegalStateException("a batch is too large"));
     }
+    if (isFull && batch.grows()) {
+      return CompletableFuture.failedFuture(
+          new StoreException(StoreException.Kind.NO_SPACE, "injected"));
+    }
+    largestBatchBytes = Math.max(largestBatchBytes, batch.bytes());
     if (refusal.isPresent()) {
       return CompletableFuture.failedFuture(new StoreException(refusal.get(), "injected"));
     }

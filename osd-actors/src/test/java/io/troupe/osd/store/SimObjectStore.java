@@ -1,7 +1,10 @@
 package io.troupe.osd.store;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.tool.Loss;
@@ -12,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -191,6 +195,15 @@ public final class SimObjectStore {
     store = open(List.of(new Loss("a log", 0, -1, "", end, end, commit, commit, "injected")));
   }
 
+  /** Restarts after a repair has discarded what some commits have written to one index. */
+  public void startWithout(String index, int from, int below) throws IOException {
+    Optional<byte[]> end = Optional.empty();
+    records =
+        records.without(List.of(new SimIndexRecordStore.Table(index, KeyRange.all(), from, below)));
+    disk = disk.afterKill();
+    store = open(List.of(new Loss("a table", 0, 1, index, end, end, 0, 0, "injected")));
+  }
+
   /** Restarts after a repair has discarded all file records. */
   void startWithoutFiles() throws IOException {
     Optional<byte[]> end = Optional.empty();
@@ -336,6 +349,11 @@ public final class SimObjectStore {
     store.space().changed();
   }
 
+  /** Injects a bug until the next restart. */
+  public void disable(SnapshotSafetyRule rule) {
+    store.followOnly(EnumSet.complementOf(EnumSet.of(rule)));
+  }
+
   /** Injects a bug: the disk acknowledges forces without syncing. */
   public void syncNoSegments() {
     disk.skipSyncs();
@@ -412,6 +430,22 @@ public final class SimObjectStore {
     disk.failReads(fail);
   }
 
+  /** Counts the preserved versions, and checks that each has one marker. */
+  public int versions() {
+    List<PreservedVersion> versions = records.versions();
+    assertThat(records.versionMarkers()).as("markers").isEqualTo(versions.size());
+    return versions.size();
+  }
+
+  /** Counts the blocks of all preserved versions, without holes. */
+  public long preservedBlocks() {
+    return records.versions().stream().mapToLong(v -> v.allocated().cardinality()).sum();
+  }
+
+  public boolean referencesNoBlockTwice() {
+    return records.referencesNoBlockTwice();
+  }
+
   public int punches() {
     return disk.punches();
   }
@@ -423,6 +457,10 @@ public final class SimObjectStore {
   /** Counts the objects in the index, including unpurged ones. */
   public int objectsInIndex() {
     return records.objects();
+  }
+
+  ObjectStore objectStore() {
+    return store;
   }
 
   SimIndexRecordStore records() {
