@@ -57,6 +57,9 @@ class ReplicaSetSimTest {
   private static final int SEEDS = 350;
   private static final int STEPS = 120;
 
+  /** Preserved blocks make each check of a member slower. */
+  private static final int STEPS_WITH_SNAPSHOTS = 40;
+
   /** Three members, and a fourth during a replacement. */
   private static final int NODES = 4;
 
@@ -99,6 +102,11 @@ class ReplicaSetSimTest {
   void snapshotsSurviveTheLossOfAnyMember() {
     SeededSimulationRunner.each(
         SEEDS, seed -> new Simulation(seed, Mutant.NONE).withSnapshots().go());
+  }
+
+  @Test
+  void aMemberFetchesAMissedBlockThatIsPreservedMeanwhile() throws Exception {
+    new Simulation(1, Mutant.NONE).withSnapshots().overwriteDuringHealing();
   }
 
   @Test
@@ -217,6 +225,7 @@ class ReplicaSetSimTest {
     private final boolean hasWitness;
 
     private boolean takesSnapshots;
+    private Optional<Runnable> beforeNextFetch = Optional.empty();
     private SnapshotSet set = SnapshotSet.NONE;
 
     /** The blocks of each snapshot. */
@@ -253,13 +262,13 @@ class ReplicaSetSimTest {
     }
 
     void go() throws Exception {
-      for (int i = 0; i < STEPS; i++) {
+      for (int i = 0; i < (takesSnapshots ? STEPS_WITH_SNAPSHOTS : STEPS); i++) {
         dropsMessages = random.nextInt(4) == 0;
         if (random.nextInt(4) == 0) {
           deliverDelayed();
         }
         step(random.nextInt(111));
-        if (takesSnapshots && random.nextInt(8) == 0) {
+        if (takesSnapshots && random.nextInt(12) == 0) {
           takeSnapshot();
         }
         if (readers.nextInt(3) == 0) {
@@ -292,10 +301,35 @@ class ReplicaSetSimTest {
       verifySnapshots();
     }
 
-    /**
-     * Keeps three snapshots. A removed one is not trimmed, since the deletion of blocks is covered
-     * by truncates.
-     */
+    void overwriteDuringHealing() throws IOException {
+      unreachable = 1;
+      fillFirstObject(1);
+      takeSnapshot();
+      unreachable = -1;
+      beforeNextFetch =
+          Optional.of(
+              () -> {
+                fillFirstObject(2);
+                nodes[1].follow(records, Integer.MAX_VALUE);
+              });
+
+      converge();
+
+      assertThat(beforeNextFetch).isEmpty();
+      assertThat(records.versions()).hasSize(1);
+      assertThat(nodes[1].holdsAll(records)).isTrue();
+    }
+
+    private void fillFirstObject(int value) {
+      try {
+        FileDataHandleSteps.fill(files[0], 0, 0, OBJECT, value);
+      } catch (ObjectStoreException e) {
+        throw new AssertionError(e);
+      }
+      sync(0);
+    }
+
+    /** Keeps three snapshots, and does not trim the removed ones. */
     private void takeSnapshot() {
       syncAll();
       if (Arrays.stream(files).noneMatch(FileDataHandle::isDirty)) {
@@ -1104,6 +1138,15 @@ class ReplicaSetSimTest {
                           }
                         }));
         return answer;
+      }
+
+      @Override
+      public CompletionStage<Void> read(
+          NodeId member, int segment, long offset, MemorySegment into) {
+        Optional<Runnable> first = beforeNextFetch;
+        beforeNextFetch = Optional.empty();
+        first.ifPresent(Runnable::run);
+        return super.read(member, segment, offset, into);
       }
 
       @Override
