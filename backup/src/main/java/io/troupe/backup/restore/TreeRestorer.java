@@ -16,6 +16,7 @@ import io.troupe.backup.catalog.LeafCache;
 import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.repository.Repository;
 import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,6 +35,12 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class TreeRestorer {
   /**
+   * Replaces the name {@code .snapshots}, which old volumes may contain but no client can create. A
+   * number follows if the directory has this name too.
+   */
+  public static final String SUBSTITUTE_NAME = ".snapshots.restored";
+
+  /**
    * The entries that are sorted by inode number together, which is the order of the catalog and of
    * the packs.
    */
@@ -46,8 +53,9 @@ public final class TreeRestorer {
    * The result of a restore.
    *
    * @param skippedEntries the names whose inode is not in the backup
+   * @param renamedEntries the entries named {@code .snapshots}; see {@link #SUBSTITUTE_NAME}
    */
-  public record Outcome(long inodes, long skippedEntries) {}
+  public record Outcome(long inodes, long skippedEntries, long renamedEntries) {}
 
   private record Directory(CatalogInode saved, long inode, int inheritedReplicas) {}
 
@@ -68,6 +76,7 @@ public final class TreeRestorer {
   private final Map<Long, Long> quotaDirectories = new HashMap<>();
 
   private long skippedEntries;
+  private long renamedEntries;
 
   public TreeRestorer(
       Repository repository, Manifest manifest, RestoreTarget target, Progress progress) {
@@ -107,7 +116,7 @@ public final class TreeRestorer {
     Futures.await(fs.sync());
     restoreQuotas();
     Futures.await(fs.sync());
-    return new Outcome(progress.files(), skippedEntries);
+    return new Outcome(progress.files(), skippedEntries, renamedEntries);
   }
 
   private void fill(Directory directory, ChunkLoader loader) {
@@ -138,13 +147,14 @@ public final class TreeRestorer {
                   Futures.await(
                           fs.makeDirectory(
                               directory.inode(),
-                              link.name(),
+                              restoredName(savedInode, link.name()),
                               0700,
                               InodeMetadata.owner(saved.get())))
                       .inode(),
                   replicas));
         } else {
-          restoreFile(directory.inode(), link.name(), saved.get(), loader);
+          restoreFile(
+              directory.inode(), restoredName(savedInode, link.name()), saved.get(), loader);
         }
       }
       children.reversed().forEach(unlisted::push);
@@ -153,6 +163,18 @@ public final class TreeRestorer {
     if (listed.size() >= MAX_DEFERRED) {
       finishDeferred(loader);
     }
+  }
+
+  private Name restoredName(long savedDirectory, Name saved) {
+    if (!saved.equals(SnapshotInodeNumbers.DIRECTORY_NAME)) {
+      return saved;
+    }
+    renamedEntries++;
+    Name name = Name.of(SUBSTITUTE_NAME);
+    for (int number = 2; catalog.lookup(savedDirectory, name).isPresent(); number++) {
+      name = Name.of(SUBSTITUTE_NAME + "-" + number);
+    }
+    return name;
   }
 
   private void restoreFile(long parent, Name name, CatalogInode saved, ChunkLoader loader) {

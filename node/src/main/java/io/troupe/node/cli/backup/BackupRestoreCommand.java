@@ -207,6 +207,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
   }
 
   private void print(Manifest manifest, TreeRestorer.Outcome outcome) {
+    if (outcome.renamedEntries() > 0) {
+      System.err.printf(
+          "troupe: the name .snapshots is reserved, so %s of that name came back under another; search for '%s*' with find -name%n",
+          Pluralizer.count(outcome.renamedEntries(), "file"), TreeRestorer.SUBSTITUTE_NAME);
+    }
     if (outcome.skippedEntries() > 0) {
       System.err.printf(
           "troupe: skipped %s whose file is not in the backup%n",
@@ -224,6 +229,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     outcome.inodes(),
                     "sizeBytes",
                     manifest.fileBytes(),
+                    "renamedNames",
+                    outcome.renamedEntries(),
                     "skippedNames",
                     outcome.skippedEntries()))
             : "restored backup %s to volume %s: %s, %s"
