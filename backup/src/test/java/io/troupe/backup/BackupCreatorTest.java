@@ -15,6 +15,7 @@ import io.troupe.backup.create.BackupCreator;
 import io.troupe.backup.create.BackupOptions;
 import io.troupe.backup.destination.DestinationFullException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -188,5 +189,29 @@ final class BackupCreatorTest {
         .hasMessageContaining("no backup from before");
     assertThatThrownBy(() -> backups.find("2031-01-01T120000Z-1"))
         .hasMessageContaining("no backup named");
+  }
+
+  @Test
+  void aFullBackupDoesNotUseAShareThatWasNotFull() {
+    backups.backUp(new Share(1, 2));
+    backups.backUp(new Share(2, 2));
+    backups.backUp(new Share(1, 2));
+    destination.list("packs").forEach(pack -> destination.delete(pack.name()));
+
+    assertThat(backups.backUp(new BackupOptions(new Share(2, 2), true)).missingShares())
+        .containsExactly(new Share(1, 2));
+    backups.backUp(new BackupOptions(new Share(1, 2), true));
+
+    assertThat(backups.tree("2")).isEqualTo(volume.tree());
+  }
+
+  @Test
+  void reportsThatItHasCompletedAMuchEarlierBackup() {
+    Instant first = backups.backUp(new Share(1, 2)).snapshot().created().toInstant();
+
+    BackupCreator.Outcome outcome = backups.backUp(new Share(2, 2));
+
+    assertThat(outcome.isOutdated(first.plusSeconds(60))).isFalse();
+    assertThat(outcome.isOutdated(first.plus(Duration.ofDays(1)))).isTrue();
   }
 }

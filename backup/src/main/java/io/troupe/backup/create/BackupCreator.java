@@ -20,6 +20,8 @@ import io.troupe.backup.repository.DamagedFileException;
 import io.troupe.backup.repository.Repository;
 import io.troupe.backup.repository.RepositoryLock;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +34,9 @@ import java.util.stream.IntStream;
  * Runs one share of a repository's next backup. The share that finishes last writes the manifest.
  */
 public final class BackupCreator {
+  /** Allows for shares that start one after the other, and for differences between clocks. */
+  private static final Duration MAX_SNAPSHOT_AGE = Duration.ofHours(1);
+
   private final Repository repository;
   private final VolumeSnapshots snapshots;
   private final InstantSource clock;
@@ -52,7 +57,14 @@ public final class BackupCreator {
       SnapshotInfo snapshot,
       boolean isResumed,
       boolean isIncremental,
-      long addedBytes) {}
+      long addedBytes) {
+    /**
+     * Whether the run used the snapshot of a much earlier run, and so lacks the changes since then.
+     */
+    public boolean isOutdated(Instant started) {
+      return snapshot.created().toInstant().isBefore(started.minus(MAX_SNAPSHOT_AGE));
+    }
+  }
 
   public BackupCreator(Repository repository, VolumeSnapshots snapshots, InstantSource clock) {
     this.repository = repository;
@@ -148,6 +160,10 @@ public final class BackupCreator {
             .toList();
     Map<Share, Checkpoint> parts = checkpoints.newest(sequence, shares);
     parts.values().removeIf(c -> !c.isComplete() || c.snapshotNumber() != snapshot.number());
+    if (options.isFull()) {
+      // A share that was completed without --full may refer to the damaged packs.
+      parts.values().removeIf(c -> c.since() != base);
+    }
     // Another share may have written the manifest, and deleted the checkpoints.
     Optional<Manifest> manifest =
         manifests.list().stream()

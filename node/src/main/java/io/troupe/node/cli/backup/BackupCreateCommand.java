@@ -18,7 +18,9 @@ import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
 import java.io.IOException;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +72,7 @@ final class BackupCreateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    Instant started = Instant.now();
     Optional<String> password = options.password();
     BackupCreator.Outcome outcome;
     Progress progress;
@@ -89,6 +92,11 @@ final class BackupCreateCommand implements Callable<Integer> {
                   fs.snapshots(),
                   InstantSource.system())
               .run(description, new BackupOptions(share, full), progress);
+    }
+    if (outcome.isOutdated(started)) {
+      System.err.printf(
+          "troupe: this backup shows the volume as of %s, when an earlier run started it; make another backup to include later changes%n",
+          outcome.snapshot().created().toInstant().truncatedTo(ChronoUnit.SECONDS));
     }
     if (!outcome.snapshot().leftOut().isEmpty()) {
       System.err.println(
@@ -158,6 +166,7 @@ final class BackupCreateCommand implements Callable<Integer> {
     all.put("share", share.toString());
     all.put("missingShares", outcome.missingShares().stream().map(Share::toString).toList());
     all.put("snapshot", outcome.snapshot().name());
+    all.put("snapshotTime", outcome.snapshot().created().toInstant().toString());
     all.put("incremental", outcome.isIncremental());
     all.put("resumed", outcome.isResumed());
     all.put("scannedFiles", progress.files());
