@@ -19,6 +19,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,6 +102,18 @@ final class DestinationTest {
             .hasMessageStartingWith("cannot reach s3://backups/x at http://127.0.0.1:")
             .hasMessageContaining("Connection refused");
       }
+    }
+  }
+
+  @Test
+  void hidesPacksInAnExistingDirectoryFromOtherUsers() throws IOException {
+    Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+    new DirectoryDestination(dir).create("packs/ab/file", new byte[1]);
+
+    for (String folder : List.of("packs", "tmp")) {
+      assertThat(Files.getPosixFilePermissions(dir.resolve(folder)))
+          .isEqualTo(PosixFilePermissions.fromString("rwx------"));
     }
   }
 }

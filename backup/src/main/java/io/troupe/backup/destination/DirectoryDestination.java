@@ -99,13 +99,16 @@ public final class DirectoryDestination implements Destination {
     }
   }
 
-  /** An unencrypted backup has the files of all users, so only its owner may enter it. */
+  /**
+   * An unencrypted backup has the files of all users, so only its owner may enter its folders. The
+   * root may already exist with a wider mode.
+   */
   private void createDirectory(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       return;
     }
     createDirectory(parentOf(directory));
-    if (directory.equals(root)) {
+    if (directory.startsWith(root)) {
       Files.createDirectories(
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
