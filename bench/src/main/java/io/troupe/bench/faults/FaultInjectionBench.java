@@ -226,6 +226,10 @@ public final class FaultInjectionBench implements Callable<Integer> {
         verify(cluster, workloads, Optional.empty());
       }
       if (snapshots.isPresent()) {
+        if (round == 1) {
+          snapshots.get().takeFirst();
+          whilePaused(workloads, snapshots.get()::readFirst);
+        }
         snapshots.get().beforeFault(round);
       }
       workloads.forEach(SelfVerifyingMountWorkload::takeLongestPauseSeconds);
@@ -241,7 +245,8 @@ public final class FaultInjectionBench implements Callable<Integer> {
       }
       reportRound(round, begun, fault, workloads, faultRoundResults);
       if (snapshots.isPresent()) {
-        snapshots.get().afterFault(round);
+        int finished = round;
+        whilePaused(workloads, () -> snapshots.get().afterFault(finished));
       }
       if (round % Math.max(1, compareEvery) == 0 && round < rounds) {
         verify(cluster, workloads, snapshots);
@@ -301,14 +306,32 @@ public final class FaultInjectionBench implements Callable<Integer> {
     workloads.forEach(a -> a.failures().forEach(f -> System.out.println("    " + f)));
   }
 
-  /**
-   * Verifies each workload through each mount. All workloads pause, since on a small machine they
-   * would take most of the CPU.
-   */
+  /** Verifies each workload through each mount, and then the snapshots and backups. */
   private static void verify(
       BenchCluster cluster,
       List<SelfVerifyingMountWorkload> workloads,
       Optional<SnapshotBackupChecker> snapshots)
+      throws Exception {
+    whilePaused(
+        workloads,
+        () -> {
+          for (SelfVerifyingMountWorkload a : workloads) {
+            for (Path mount : a.mountsToVerify(cluster.mounts())) {
+              a.verify(mount);
+            }
+          }
+          if (snapshots.isPresent()) {
+            snapshots.get().verify();
+          }
+        });
+  }
+
+  private interface Check {
+    void run() throws Exception;
+  }
+
+  /** Pauses all workloads for a check, since on a small machine they would take most of the CPU. */
+  private static void whilePaused(List<SelfVerifyingMountWorkload> workloads, Check check)
       throws Exception {
     List<SelfVerifyingMountWorkload> paused = new ArrayList<>();
     try {
@@ -316,14 +339,7 @@ public final class FaultInjectionBench implements Callable<Integer> {
         a.pause(CALL_TIMEOUT_SECONDS);
         paused.add(a);
       }
-      for (SelfVerifyingMountWorkload a : workloads) {
-        for (Path mount : a.mountsToVerify(cluster.mounts())) {
-          a.verify(mount);
-        }
-      }
-      if (snapshots.isPresent()) {
-        snapshots.get().verify();
-      }
+      check.run();
     } finally {
       paused.forEach(SelfVerifyingMountWorkload::resume);
     }

@@ -64,12 +64,17 @@ final class SnapshotBackupChecker implements AutoCloseable {
     this.destination = place.resolve("backups").toString();
   }
 
+  /** Takes the snapshot that has to outlast all faults. */
+  void takeFirst() throws IOException, InterruptedException {
+    troupe("snapshot", "create", volume, FIRST);
+  }
+
+  void readFirst() throws IOException {
+    remember(FIRST);
+  }
+
   /** Starts the commands that the next fault disturbs. */
-  void beforeFault(int round) throws IOException, InterruptedException {
-    if (snapshots.isEmpty()) {
-      troupe("snapshot", "create", volume, FIRST);
-      remember(FIRST);
-    }
+  void beforeFault(int round) {
     isBackingUp = round % BACKUP_EVERY == 0;
     running =
         background.submit(

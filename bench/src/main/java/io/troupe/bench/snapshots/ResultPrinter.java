@@ -27,7 +27,7 @@ final class ResultPrinter {
         ratio >= goal);
   }
 
-  /** Prints how much faster than a peer Troupe was. @param floor 0 if there is none */
+  /** Prints how much faster than a peer Troupe was. A floor of 0 means none. */
   static void against(
       String what,
       double ourSeconds,

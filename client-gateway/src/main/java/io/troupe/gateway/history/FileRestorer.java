@@ -30,6 +30,7 @@ final class FileRestorer {
   private final InodeFileSystem fs;
   private final SnapshotReader reader;
   private final boolean isDryRun;
+  private final boolean comparesContent;
   private final FileContentRestorer content;
   private final AttributeRestorer attributes;
 
@@ -40,10 +41,11 @@ final class FileRestorer {
 
   private final Set<Long> usedLiveInodes = ConcurrentHashMap.newKeySet();
 
-  FileRestorer(InodeFileSystem fs, SnapshotReader reader, boolean isDryRun) {
+  FileRestorer(InodeFileSystem fs, SnapshotReader reader, Set<SnapshotRestore.Option> options) {
     this.fs = fs;
     this.reader = reader;
-    this.isDryRun = isDryRun;
+    this.isDryRun = options.contains(SnapshotRestore.Option.DRY_RUN);
+    this.comparesContent = options.contains(SnapshotRestore.Option.COMPARE_CONTENT);
     this.content = new FileContentRestorer(fs);
     this.attributes = new AttributeRestorer(fs);
   }
@@ -78,6 +80,7 @@ final class FileRestorer {
         return updateInPlace(wanted, live.get(), hasContent);
       }
     } else if (live.isPresent() && isIntactLink(wanted, live.get())) {
+      usedLiveInodes.add(live.get().inode());
       remember(wanted, live.get().inode());
       return Optional.empty();
     }
@@ -85,16 +88,21 @@ final class FileRestorer {
     return Optional.of(renewal);
   }
 
-  /** A change to an unrelated file with several names would show under its other names. */
+  /**
+   * A change shows under all names of a file, so it must spare unrelated files and newer hard
+   * links.
+   */
   private boolean mayChange(SnapshotInode wanted, Attributes live) {
     return live.type() == wanted.attributes().type()
         && !usedLiveInodes.contains(live.inode())
-        && (live.nlink() == 1 || live.inode() == wanted.attributes().inode());
+        && (live.nlink() == 1
+            || (live.inode() == wanted.attributes().inode()
+                && live.nlink() <= wanted.attributes().nlink()));
   }
 
-  /** Whether a live file can stand for a snapshot's file with several names, without any change. */
+  /** Whether a live file with several names can stand for a snapshot's file, without any change. */
   private boolean isIntactLink(SnapshotInode wanted, Attributes live) {
-    return wanted.attributes().nlink() > 1
+    return (wanted.attributes().nlink() > 1 || live.inode() == wanted.attributes().inode())
         && live.nlink() > 0
         && !usedLiveInodes.contains(live.inode())
         && attributes.isEqual(wanted, live)
@@ -102,7 +110,7 @@ final class FileRestorer {
   }
 
   private boolean hasContent(SnapshotInode wanted, Attributes live) {
-    return AttributeRestorer.isUntouched(wanted, live)
+    return (!comparesContent && AttributeRestorer.isUntouched(wanted, live))
         || switch (live.type()) {
           case REGULAR -> content.isEqual(new SnapshotFile(reader, wanted), live);
           case SYMLINK ->

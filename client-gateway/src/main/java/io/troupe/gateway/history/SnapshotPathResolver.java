@@ -29,7 +29,7 @@ final class SnapshotPathResolver {
   private final SnapshotReader reader;
   private final Map<Long, EntryLocation> directories = new HashMap<>();
 
-  /** An inode whose names are wanted. @param parent 0 if it is unknown */
+  /** An inode whose names are wanted. Its parent is 0 if that is unknown. */
   record Wanted(long inode, long parent, int names) {
     static Wanted of(SnapshotInode inode) {
       Attributes a = inode.attributes();

@@ -29,9 +29,9 @@ import java.util.function.Supplier;
  *
  * <p>A restore covers content, holes, symbolic links, special files, hard links within the tree,
  * extended attributes, ACLs, owners, modes and times. It does not cover quotas. A file is replaced
- * atomically, unless it has other hard links: then it is written in place, and changes under all
- * its names. The tree as a whole does not change atomically. Repeating an interrupted restore
- * completes it.
+ * atomically, unless it has other hard links and has not gained any since the snapshot: then it is
+ * written in place, and changes under all its names. The tree as a whole does not change
+ * atomically. Repeating an interrupted restore completes it.
  *
  * {@snippet :
  * VolumeFileSystem fs = client.openFileSystem("home").toCompletableFuture().join();
@@ -46,6 +46,11 @@ public final class SnapshotRestore {
   public enum Option {
     /** Also delete the files that the snapshot does not have. */
     DELETE,
+    /**
+     * Also read the files whose size and times are unchanged. This finds the writes of a client
+     * that crashed before it reported them.
+     */
+    COMPARE_CONTENT,
     /** Report the actions, but change nothing. */
     DRY_RUN
   }
@@ -86,7 +91,7 @@ public final class SnapshotRestore {
     this.deletes = options.contains(Option.DELETE);
     this.isDryRun = options.contains(Option.DRY_RUN);
     this.listener = listener;
-    this.files = new FileRestorer(fs, snapshot, isDryRun);
+    this.files = new FileRestorer(fs, snapshot, options);
     this.attributes = new AttributeRestorer(fs);
   }
 

@@ -37,6 +37,12 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
       description = "also delete the files that were created since the snapshot")
   private boolean deletes;
 
+  @Option(
+      names = "--compare-content",
+      description =
+          "also compare files whose size and times are unchanged; use this after a writing client has crashed")
+  private boolean comparesContent;
+
   @Option(names = "--dry-run", description = "print the changes without making them")
   private boolean isDryRun;
 
@@ -62,6 +68,9 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
     Set<SnapshotRestore.Option> options = EnumSet.noneOf(SnapshotRestore.Option.class);
     if (deletes) {
       options.add(SnapshotRestore.Option.DELETE);
+    }
+    if (comparesContent) {
+      options.add(SnapshotRestore.Option.COMPARE_CONTENT);
     }
     if (isDryRun) {
       options.add(SnapshotRestore.Option.DRY_RUN);
