@@ -68,6 +68,7 @@ final class MetadataOperationMeter {
       case Held(var holder, var read) -> new Held(holder, read(read));
       case Once(var attempt, var inner) -> new Once(attempt, repeatable(inner));
       case Relaxed(var maxAge, var read) -> new Relaxed(maxAge, read(read));
+      case VolumeCommand.At(var snapshot, var read) -> new VolumeCommand.At(snapshot, read(read));
       case Read read -> read(read);
       case Repeatable repeatable -> repeatable(repeatable);
       case Sync(var to) -> new Sync(timed(to, FileSystemOperationKind.SYNC_METADATA));

@@ -47,6 +47,19 @@ final class MetadataOperationMeterTest {
   }
 
   @Test
+  void measuresReadsOfSnapshots() {
+    TestInbox<Result<Attributes>> client = TestInbox.create();
+
+    var read =
+        (VolumeCommand.At)
+            meter.meter(
+                new VolumeCommand.At(3, new VolumeCommand.GetAttributes(1, client.getRef())));
+
+    assertThat(read.snapshot()).isEqualTo(3);
+    assertThat(read.replyTo()).isInstanceOf(LatencyRecordingReplyRef.class);
+  }
+
+  @Test
   void aLookupThatAnotherPartitionAnswersCountsOnce() {
     TestInbox<Result<Attributes>> client = TestInbox.create();
     var lookup =

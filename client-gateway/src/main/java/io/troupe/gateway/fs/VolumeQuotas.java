@@ -212,8 +212,11 @@ public final class VolumeQuotas {
 
   /** Returns empty if the directory was removed. */
   private Optional<DirectoryPage> page(long directory, long after) {
+    // Half the limit, because the commit also carries each inode's old version for a snapshot.
     Result<DirectoryPage> page =
-        fs.readDirectory(directory, after, VolumeCommand.MAX_ENCLOSED).toCompletableFuture().join();
+        fs.readDirectory(directory, after, VolumeCommand.MAX_ENCLOSED / 2)
+            .toCompletableFuture()
+            .join();
     return page instanceof Result.Failed<DirectoryPage> f && f.errno() == Errno.ENOENT
         ? Optional.empty()
         : Optional.of(page.orThrow());

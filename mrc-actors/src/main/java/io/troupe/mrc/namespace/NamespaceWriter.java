@@ -222,7 +222,7 @@ public final class NamespaceWriter {
         .inode(found.inode())
         .filter(r -> r.parent() == 0 && r.attributes().nlink() == found.names())
         .filter(r -> !tables.hasTransactionLock(found.inode()))
-        .ifPresent(r -> tables.putWithoutRecall(r.inDirectory(found.directorySum())));
+        .ifPresent(r -> tables.putUnversioned(r.inDirectory(found.directorySum())));
   }
 
   /** See {@link MissingParentPointerScanner#areComplete}. */

@@ -102,6 +102,11 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
     putVersioned(MetadataTableId.INODE, keys.inode(r.attributes().inode()), InodeCodec.encode(r));
   }
 
+  /** Adds something to an inode that is equally true in the snapshots that share its record. */
+  void putUnversioned(InodeRecord r) {
+    overlay.put(MetadataTableId.INODE, keys.inode(r.attributes().inode()), InodeCodec.encode(r));
+  }
+
   void put(MetadataPartitionHeader head) {
     overlay.put(MetadataTableId.HEAD, keys.head(partition), head.encode());
   }
@@ -342,7 +347,7 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
       List<byte[]> found = new ArrayList<>();
       overlay.scan(
           table,
-          keys.firstOf(partition),
+          keys.head(partition),
           keys.endOf(partition),
           (key, value) -> {
             found.add(key);

@@ -1,7 +1,9 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.snapshot.SnapshotSet;
+import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.SnapshotEntryChange;
 import io.troupe.actors.volume.SnapshotInode;
 import io.troupe.actors.volume.SnapshotInodeChange;
@@ -24,6 +26,7 @@ public final class SnapshotNamespaceReader implements AutoCloseable {
   private static final int RECORDS_PER_PAGE = 1_024;
 
   private static final int CHANGES_PER_PAGE = 256;
+  private static final int CHUNKS_PER_PAGE = 16;
 
   /** The limit of the link targets in a page, and separately of its extended attributes. */
   private static final int MAX_PAGE_BYTES = 384 << 10;
@@ -35,7 +38,7 @@ public final class SnapshotNamespaceReader implements AutoCloseable {
   private final NamespaceKeys keys;
   private final MetadataKeyValueReader.View live;
   private final SnapshotSet set;
-  private final MetadataKeyValueReader records;
+  private final SnapshotRecordView records;
   private final int snapshot;
 
   public SnapshotNamespaceReader(
@@ -61,6 +64,41 @@ public final class SnapshotNamespaceReader implements AutoCloseable {
   /** Returns the ordinary reads of the namespace. */
   public NamespaceReader namespace() {
     return new NamespaceReader(partition, records);
+  }
+
+  /**
+   * Lists a directory. The page ends early, and may be empty, if the directory has gained many
+   * entries since the snapshot.
+   */
+  public Result<DirectoryPage> readDirectory(long inode, long afterCookie, int maxEntries) {
+    List<byte[]> rest = new ArrayList<>(1);
+    MetadataKeyValueReader bounded =
+        new MetadataKeyValueReader() {
+          @Override
+          public Optional<byte[]> get(MetadataTableId table, byte[] key) {
+            return records.get(table, key);
+          }
+
+          @Override
+          public void scan(MetadataTableId table, byte[] from, byte[] to, Visitor visitor) {
+            if (table == MetadataTableId.DENTRY) {
+              records.scan(table, from, to, CHUNKS_PER_PAGE, visitor).ifPresent(rest::add);
+            } else {
+              records.scan(table, from, to, visitor);
+            }
+          }
+        };
+    return new NamespaceReader(partition, bounded)
+        .readDirectory(inode, afterCookie, maxEntries)
+        .map(
+            page ->
+                rest.isEmpty()
+                    ? page
+                    : new DirectoryPage(
+                        page.entries(),
+                        page.parent(),
+                        false,
+                        NamespaceKeys.cookieIn(rest.getFirst()) - 1));
   }
 
   /** See {@link SnapshotRequest.GetInode}. */
@@ -101,22 +139,24 @@ public final class SnapshotNamespaceReader implements AutoCloseable {
     List<InodeRecord> found = new ArrayList<>();
     long[] bytes = {0};
     boolean[] hasMore = {false};
-    records.scan(
-        MetadataTableId.INODE,
-        from,
-        keys.endOf(partition),
-        (key, value) -> {
-          found.add(InodeCodec.decode(NamespaceKeys.inodeIn(key), value));
-          bytes[0] += value.length;
-          hasMore[0] = found.size() == RECORDS_PER_PAGE || bytes[0] > MAX_PAGE_BYTES;
-          return !hasMore[0];
-        });
+    Optional<byte[]> rest =
+        records.scan(
+            MetadataTableId.INODE,
+            from,
+            keys.endOf(partition),
+            CHUNKS_PER_PAGE,
+            (key, value) -> {
+              found.add(InodeCodec.decode(NamespaceKeys.inodeIn(key), value));
+              bytes[0] += value.length;
+              hasMore[0] = found.size() == RECORDS_PER_PAGE || bytes[0] > MAX_PAGE_BYTES;
+              return !hasMore[0];
+            });
     List<SnapshotInodeChange> page = found.isEmpty() ? List.of() : withXattrs(found);
     return new SnapshotScanPage<>(
         page.stream().filter(i -> i.value().orElseThrow().attributes().nlink() > 0).toList(),
         hasMore[0] || page.size() < found.size()
             ? Optional.of(NamespaceKeys.after(keys.inode(page.getLast().inode())))
-            : Optional.empty());
+            : rest);
   }
 
   private SnapshotScanPage<SnapshotInodeChange> changedInodes(int since, byte[] from) {
@@ -199,13 +239,16 @@ public final class SnapshotNamespaceReader implements AutoCloseable {
     if (isPastEnd(from)) {
       return new SnapshotScanPage<>(page, Optional.empty());
     }
+    Optional<byte[]> rest = Optional.empty();
     if (since == 0) {
-      records.scan(
-          MetadataTableId.DENTRY,
-          from,
-          keys.endOf(partition),
-          (key, value) ->
-              page.add(entry(key, Optional.of(value))) && page.size() < RECORDS_PER_PAGE);
+      rest =
+          records.scan(
+              MetadataTableId.DENTRY,
+              from,
+              keys.endOf(partition),
+              CHUNKS_PER_PAGE,
+              (key, value) ->
+                  page.add(entry(key, Optional.of(value))) && page.size() < RECORDS_PER_PAGE);
     } else {
       changedKeys(MetadataTableId.DENTRY, since, from)
           .forEach(key -> page.add(entry(key, records.get(MetadataTableId.DENTRY, key))));
@@ -217,7 +260,7 @@ public final class SnapshotNamespaceReader implements AutoCloseable {
             ? Optional.of(
                 NamespaceKeys.after(
                     keys.dentry(page.getLast().directory(), page.getLast().cookie())))
-            : Optional.empty());
+            : rest);
   }
 
   private static SnapshotEntryChange entry(byte[] key, Optional<byte[]> value) {

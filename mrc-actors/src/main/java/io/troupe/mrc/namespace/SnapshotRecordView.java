@@ -66,8 +66,23 @@ final class SnapshotRecordView implements MetadataKeyValueReader {
       }
       return;
     }
+    var unused = scan(table, from, to, Integer.MAX_VALUE, visitor);
+  }
+
+  /**
+   * Scans a versioned table, but passes only so many chunks of changed records, which may all be
+   * newer than the snapshot.
+   *
+   * @return where to continue, if that limit has ended the scan
+   */
+  Optional<byte[]> scan(
+      MetadataTableId table, byte[] from, byte[] to, int maxChunks, Visitor visitor) {
     boolean[] continues = {true};
-    for (byte[] start = from; continues[0] && Arrays.compareUnsigned(start, to) < 0; ) {
+    byte[] start = from;
+    for (int chunks = 0; continues[0] && Arrays.compareUnsigned(start, to) < 0; chunks++) {
+      if (chunks == maxChunks) {
+        return Optional.of(start);
+      }
       UncommittedRecordOverlay chunk = new UncommittedRecordOverlay(live);
       byte[] end = loadChunk(table, start, to, chunk);
       chunk.scan(
@@ -80,6 +95,7 @@ final class SnapshotRecordView implements MetadataKeyValueReader {
           });
       start = end;
     }
+    return Optional.empty();
   }
 
   /**

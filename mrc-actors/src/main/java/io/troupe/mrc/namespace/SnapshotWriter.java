@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.snapshot.SnapshotSet;
+import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.SnapshotRequest;
 import java.util.EnumSet;
 import java.util.List;
@@ -24,6 +25,12 @@ public final class SnapshotWriter {
   private static final int VERSIONS_PER_TRIM = 256;
 
   private static final long MAX_TRIM_BYTES = 96 << 10;
+
+  /**
+   * Keeps an install within one proposal. Any further ones appear in scans as empty directories
+   * without a name.
+   */
+  private static final int MAX_HIDDEN_DIRECTORIES = 2_000;
 
   private static final Set<SnapshotSafetyRule> ALL_RULES = EnumSet.allOf(SnapshotSafetyRule.class);
 
@@ -79,10 +86,28 @@ public final class SnapshotWriter {
                                   .attributes()
                                   .nlink()
                               > 0);
-      RecordVersions.Id id = new RecordVersions.Id(table, key, snapshot);
-      overlay.put(
-          MetadataTableId.VERSION, versions.versionKey(id), RecordVersions.encode(table, old));
-      overlay.put(MetadataTableId.CHANGED, versions.changedKey(id), new byte[0]);
+      putVersion(new RecordVersions.Id(table, key, snapshot), old);
+    }
+  }
+
+  private void putVersion(RecordVersions.Id id, Optional<byte[]> value) {
+    overlay.put(
+        MetadataTableId.VERSION, versions.versionKey(id), RecordVersions.encode(id.table(), value));
+    overlay.put(MetadataTableId.CHANGED, versions.changedKey(id), new byte[0]);
+  }
+
+  /**
+   * A prepared mkdir has created its inode, but gets its name only after the snapshot, if at all.
+   */
+  private void hidePreparedDirectories() {
+    for (TransactionId id :
+        tables.preparedTransactions(Optional.empty(), MAX_HIDDEN_DIRECTORIES).keySet()) {
+      long inode = tables.prepareRecord(id).orElseThrow().createdInode();
+      if (inode != 0) {
+        putVersion(
+            new RecordVersions.Id(MetadataTableId.INODE, tables.keys.inode(inode), set().newest()),
+            Optional.empty());
+      }
     }
   }
 
@@ -125,8 +150,12 @@ public final class SnapshotWriter {
       return volumeRemoved();
     }
     if (next.set().version() > set().version()) {
+      boolean isNewSnapshot = next.set().newest() > set().last();
       installed = next;
       overlay.put(MetadataTableId.SNAPSHOT, records.setKey(), next.encode());
+      if (isNewSnapshot) {
+        hidePreparedDirectories();
+      }
     }
     return NamespaceReader.done();
   }

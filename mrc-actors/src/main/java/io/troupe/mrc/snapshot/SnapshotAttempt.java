@@ -261,6 +261,11 @@ final class SnapshotAttempt {
       fail(unsettled.getFirst());
       return;
     }
+    // The distributor would not wait for a store that is missing from this node's view.
+    if (!services.stores().containsAll(stores) && !isLastTry()) {
+      fail("the MRCs do not know the same OSDs yet");
+      return;
+    }
     enter(Phase.INSTALLING_STORES, STORE_MILLIS);
     stores.stream().filter(services::isOnline).forEach(awaitedStores::add);
     SnapshotSet set = catalog.get().set();

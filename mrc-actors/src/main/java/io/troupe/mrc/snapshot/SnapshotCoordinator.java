@@ -47,6 +47,10 @@ public final class SnapshotCoordinator {
 
   private static final int MAX_QUEUED = 16;
   private static final int MAX_REMEMBERED_FAILURES = 64;
+
+  /** At up to 3 bytes each, this keeps the list of snapshots well within one message. */
+  private static final int MAX_LISTED_LABEL_CHARS = 128 << 10;
+
   private static final DateTimeFormatter TIME_NAME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd_HH-mm-ss").withZone(ZoneOffset.UTC);
 
@@ -119,7 +123,7 @@ public final class SnapshotCoordinator {
               .tell(
                   Result.ok(
                       new SnapshotList(
-                          catalog.get().snapshots(),
+                          listed(),
                           catalog.get().removing().size(),
                           catalog.get().schedule(),
                           scheduleFailure)));
@@ -213,6 +217,21 @@ public final class SnapshotCoordinator {
   }
 
   // ---- requests
+
+  /** Returns the snapshots. If they have left out very much, the older ones lack the details. */
+  private List<SnapshotInfo> listed() {
+    List<SnapshotInfo> newestFirst = new ArrayList<>();
+    int chars = 0;
+    for (SnapshotInfo s : catalog.get().snapshots().reversed()) {
+      chars += s.leftOut().stream().mapToInt(String::length).sum();
+      newestFirst.add(
+          chars <= MAX_LISTED_LABEL_CHARS || s.leftOut().isEmpty()
+              ? s
+              : new SnapshotInfo(
+                  s.number(), s.name(), s.created(), s.origin(), List.of("some clients or files")));
+    }
+    return newestFirst.reversed();
+  }
 
   private void remove(int number, Consumer<Result<Done>> answer) {
     // Only listed snapshots: the number of a pending one is not a client's to remove.

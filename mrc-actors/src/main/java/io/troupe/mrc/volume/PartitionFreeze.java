@@ -83,8 +83,15 @@ final class PartitionFreeze {
     parts
         .batches()
         .add(
-            QueuedMetadataChange.reclaiming(
-                n -> Result.ok(Done.DONE), result -> awaitSettled(request, sizes, deadline, 0)));
+            QueuedMetadataChange.<Done>reclaiming(
+                n -> Result.ok(Done.DONE),
+                result -> {
+                  if (result instanceof Result.Failed<Done> f) {
+                    request.refuse(Errno.EAGAIN, f.detail());
+                  } else {
+                    awaitSettled(request, sizes, deadline, 0);
+                  }
+                }));
   }
 
   private boolean isFrozenFor(int attempt) {

@@ -146,7 +146,9 @@ final class PartitionSnapshotService {
       Consumer<SnapshotNamespaceReader> read) {
     try (SnapshotNamespaceReader reader =
         new SnapshotNamespaceReader(partition, records, snapshot)) {
-      if (reader.exists(snapshot) && (since == 0 || reader.exists(since))) {
+      if (since > snapshot) {
+        request.refuse(Errno.EINVAL, "a scan for changes must start from the older snapshot");
+      } else if (reader.exists(snapshot) && (since == 0 || reader.exists(since))) {
         read.accept(reader);
       } else {
         request.refuse(Errno.ESTALE, "the snapshot was removed");
@@ -168,7 +170,7 @@ final class PartitionSnapshotService {
             case VolumeCommand.Lookup c -> resolver.lookup(namespace, c, found -> false);
             case VolumeCommand.ReadDirectory c ->
                 resolver.readDirectory(
-                    namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries()),
+                    snapshot.readDirectory(c.inode(), c.afterCookie(), c.maxEntries()),
                     c.replyTo(),
                     found -> false);
             default -> MetadataReadDispatcher.answer(request.read(), namespace);

@@ -10,12 +10,14 @@ import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.MetadataTableId;
+import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.transaction.CrossPartitionChange;
 import io.troupe.testkit.SimEventLoop;
 import io.troupe.testkit.SimNetworkLink;
@@ -43,11 +45,31 @@ import org.apache.pekko.actor.typed.ActorRef;
  * and delayed messages and crashing partitions. Each applied change stores its outcome in the same
  * commit, and a {@link DirectoryTreeModel} must accept the changes in the order of those commits.
  */
-final class CrossPartitionSim {
-  private static final int OPERATIONS = 14;
+final class CrossPartitionSim implements DirectoryPlacement {
+
   private static final int CLIENTS = 4;
   private static final int REPLY_TIMEOUT_MILLIS = 60;
-  private static final int FAULTS_END = 3_000;
+
+  /**
+   * The length of a run.
+   *
+   * @param operations of each client
+   * @param maxFaultPauseMillis between two chances of a crash or a disk fault
+   */
+  record Workload(
+      int operations,
+      int faultsEnd,
+      int maxFaultPauseMillis,
+      Set<SnapshotSafetyRule> snapshotRules) {
+    Workload(int faultsEnd) {
+      this(14, faultsEnd, 500, EnumSet.allOf(SnapshotSafetyRule.class));
+    }
+  }
+
+  final Workload workload;
+
+  /** Receives the model after each applied change. */
+  Consumer<DirectoryTreeModel> observer = tree -> {};
 
   /** The time until which messages are lost, partitions crash and disks fill up. */
   private final int faultsEnd;
@@ -66,6 +88,8 @@ final class CrossPartitionSim {
 
   /** In some runs clients make a few directories, and then only move them. */
   private final boolean movesDirectories;
+
+  private final int partitionCount;
 
   final List<SimTransactionPartition> partitions = new ArrayList<>();
   final SimEventLoop events;
@@ -108,26 +132,27 @@ final class CrossPartitionSim {
   private final Map<Integer, String> waiting = new TreeMap<>();
 
   CrossPartitionSim(long seed, TwoPhaseCommitMutant mutant) {
-    this(seed, mutant, FAULTS_END);
+    this(seed, mutant, new Workload(3_000));
   }
 
   /** Creates a simulation without random faults. */
   CrossPartitionSim() {
-    this(1, TwoPhaseCommitMutant.NONE, 0);
+    this(1, TwoPhaseCommitMutant.NONE, new Workload(0));
     network.makeReliable();
   }
 
-  private CrossPartitionSim(long seed, TwoPhaseCommitMutant mutant, int faultsEnd) {
+  CrossPartitionSim(long seed, TwoPhaseCommitMutant mutant, Workload workload) {
+    this.workload = workload;
+    this.faultsEnd = workload.faultsEnd();
     this.random = new Random(seed);
     this.events = new SimEventLoop(random);
     this.network = new SimNetworkLink(events);
     network.setProfile(new SimNetworkLink.Profile(3, 5, 20, 2_500, 20));
     after(faultsEnd, network::makeReliable);
-    this.faultsEnd = faultsEnd;
     this.mutant = mutant;
     this.movesDirectories = random.nextInt(3) == 0;
-    int count = 2 + random.nextInt(3);
-    for (int i = 0; i < count; i++) {
+    this.partitionCount = 2 + random.nextInt(3);
+    for (int i = 0; i < partitionCount; i++) {
       partitions.add(new SimTransactionPartition(this, i));
     }
     partitions.forEach(p -> p.process.tick());
@@ -150,7 +175,13 @@ final class CrossPartitionSim {
     events.after(Duration.ofMillis(millis), action);
   }
 
-  int place(int depth, long parent, Name name) {
+  @Override
+  public int partitions() {
+    return partitionCount;
+  }
+
+  @Override
+  public int place(int depth, long parent, Name name) {
     return Math.floorMod(Long.hashCode(parent) * 31 + name.hashCode(), partitions.size());
   }
 
@@ -172,6 +203,7 @@ final class CrossPartitionSim {
   /** Sends a command without waiting for its reply, which may go to a third party. */
   void send(int partition, VolumeCommand.Asked command) {
     SimTransactionPartition to = partitions.get(partition);
+
     // A client's attempt never arrives twice, because it says whether it is the first.
     network.send(
         !(command instanceof VolumeCommand.Once),
@@ -212,6 +244,7 @@ final class CrossPartitionSim {
     }
     unchanged.remove(id);
     unchanged.forEach(this::updatePossibleReplies);
+    observer.accept(model);
   }
 
   /** Checks that a change is decided before its deadline. */
@@ -242,7 +275,7 @@ final class CrossPartitionSim {
   // ---- clients
 
   private void client(int slot, int number) {
-    if (number > OPERATIONS) {
+    if (number > workload.operations()) {
       busyClients--;
       return;
     }
@@ -350,7 +383,7 @@ final class CrossPartitionSim {
       } else if (random.nextInt(10) == 0) {
         p.fullUntil = now() + random.nextInt(1_000);
       }
-      after(random.nextInt(500), this::faults);
+      after(random.nextInt(workload.maxFaultPauseMillis()), this::faults);
     }
   }
 

@@ -64,6 +64,7 @@ final class SimTransactionPartition {
 
   /** Crashes the process. The batch in flight is either lost or committed, without a reply. */
   void crash() {
+
     up = false;
     process.end();
   }
@@ -95,8 +96,9 @@ final class SimTransactionPartition {
     private long written;
 
     MrcProcess(CommitOrderRecorder outcomes) {
-      super(sim.events, Setup.withoutOsds(id, 256, sim::place), outcomes);
+      super(sim.events, Setup.withoutOsds(id, 256, sim), outcomes);
       this.outcomes = outcomes;
+      server.snapshots().followOnly(sim.workload.snapshotRules());
       server.batches().recovered(0);
       server.opens().graceOver();
     }

@@ -1,0 +1,488 @@
+package io.troupe.mrc.snapshot;
+
+import static io.troupe.actors.snapshot.QuiesceStep.Action.FLUSH;
+import static io.troupe.actors.snapshot.QuiesceStep.Action.HOLD;
+import static io.troupe.actors.snapshot.QuiesceStep.Action.RUN;
+import static io.troupe.mrc.snapshot.InMemoryCoordinatorServices.OTHER_STORE;
+import static io.troupe.mrc.snapshot.InMemoryCoordinatorServices.STORE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.StoreSnapshotRequest;
+import io.troupe.actors.snapshot.InformedStores;
+import io.troupe.actors.snapshot.QuiesceStep;
+import io.troupe.actors.snapshot.RetentionPolicy;
+import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.snapshot.SnapshotList;
+import io.troupe.actors.snapshot.SnapshotSchedule;
+import io.troupe.actors.snapshot.SnapshotSet;
+import io.troupe.actors.volume.SnapshotRequest;
+import io.troupe.mrc.volume.SimActorRefs;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the creation, removal and scheduling of snapshots. */
+class SnapshotCoordinatorTest {
+  private static final OsdId NEW_STORE = new OsdId(new UUID(0, 3));
+  private final InMemoryCoordinatorServices services = new InMemoryCoordinatorServices();
+  private long tokens;
+
+  private Result<SnapshotInfo> create(String name) {
+    return create(name, ++tokens);
+  }
+
+  private Result<SnapshotInfo> create(String name, long token) {
+    Result<Optional<SnapshotInfo>> reply;
+    do {
+      reply =
+          services.ask(r -> new SnapshotRequest.Create(name, SnapshotInfo.Origin.MANUAL, token, r));
+    } while (reply.equals(Result.ok(Optional.empty())));
+    return reply.map(Optional::orElseThrow);
+  }
+
+  private void startCreating(String name, long token) {
+    services.send(
+        new SnapshotRequest.Create(
+            name, SnapshotInfo.Origin.MANUAL, token, SimActorRefs.to(reply -> {})));
+  }
+
+  private Result<Done> remove(int number) {
+    return services.ask(r -> new SnapshotRequest.Remove(number, r));
+  }
+
+  private Result<Done> schedule(Duration every, String keep) {
+    return services.ask(
+        r ->
+            new SnapshotRequest.SetSchedule(
+                Optional.of(new SnapshotSchedule(every, RetentionPolicy.parse(keep))), r));
+  }
+
+  private SnapshotList list() {
+    return services.<SnapshotList>ask(SnapshotRequest.ListAll::new).orThrow();
+  }
+
+  private void runSeconds(int seconds) {
+    services.events.runFor(Duration.ofSeconds(seconds));
+  }
+
+  private PollingClientStub client(long id, String label) {
+    PollingClientStub client = new PollingClientStub(services, id, label);
+    client.poll();
+    runSeconds(1);
+    return client;
+  }
+
+  private static Result.Failed<?> assertFails(Result<?> result, Errno errno) {
+    assertThat(result)
+        .isInstanceOfSatisfying(Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(errno));
+    return (Result.Failed<?>) result;
+  }
+
+  private void assertAllHaveOnly(Integer... numbers) {
+    runSeconds(5);
+    assertThat(list().removing()).isZero();
+    assertThat(list().snapshots()).extracting(SnapshotInfo::number).containsExactly(numbers);
+    assertThat(services.partitions.values())
+        .hasSize(InMemoryCoordinatorServices.PARTITIONS)
+        .allMatch(p -> p.set().live().equals(List.of(numbers)) && p.informed().areAll());
+    assertThat(services.stores.values()).allMatch(set -> set.live().equals(List.of(numbers)));
+  }
+
+  // ---- requests
+
+  @Test
+  void clientsHoldWhilePartitionsAndStoresInstall() {
+    PollingClientStub client = client(1, "a");
+    List<QuiesceStep.Action> atInstall = new ArrayList<>();
+    services.admits =
+        r ->
+            !(r instanceof StoreSnapshotRequest.Install || r instanceof SnapshotRequest.Install)
+                || atInstall.add(client.steps.getLast().action());
+
+    assertThat(create("first").orThrow().leftOut()).isEmpty();
+
+    assertThat(client.actions()).containsExactly(RUN, FLUSH, HOLD, RUN);
+    assertThat(atInstall).startsWith(HOLD, HOLD, HOLD, HOLD);
+    assertAllHaveOnly(1);
+  }
+
+  @Test
+  void namesAreValidAndUnique() {
+    assertThat(create("").orThrow().name()).isEqualTo("1970-01-12_13-46-40");
+    assertThat(create("").orThrow().name()).isEqualTo("1970-01-12_13-46-40.2");
+    assertFails(create("1970-01-12_13-46-40"), Errno.EEXIST);
+    for (String name : List.of(".", "..", "a/b", "a\nb", "x".repeat(256), "\ud800")) {
+      assertFails(create(name), Errno.EINVAL);
+    }
+  }
+
+  @Test
+  void aRepeatedTokenGetsTheSameSnapshotEvenAfterARestart() {
+    startCreating("a", 9);
+    SnapshotInfo first = create("a", 9).orThrow();
+    services.restart();
+
+    assertThat(create("a", 9).orThrow()).isEqualTo(first);
+    assertAllHaveOnly(1);
+  }
+
+  @Test
+  void limitsTheWaitingRequests() {
+    services.restart();
+    LongStream.range(100, 116).forEach(token -> startCreating("", token));
+
+    assertFails(create(""), Errno.EBUSY);
+    runSeconds(5);
+    assertThat(list().snapshots()).hasSize(16);
+  }
+
+  @Test
+  void aFullVolumeReusesOnlyFreeSlotsAndCanBeListed() {
+    SnapshotCatalog full = SnapshotCatalog.EMPTY;
+    List<String> leftOut = Collections.nCopies(16, "x".repeat(200));
+    for (int i = 1; i <= SnapshotInfo.MAX_PER_VOLUME; i++) {
+      full =
+          full.withPending()
+              .withCreated(
+                  new SnapshotCatalog.Entry(
+                      new SnapshotInfo(
+                          i, "s" + i, FileTime.EPOCH, SnapshotInfo.Origin.MANUAL, leftOut),
+                      -i),
+                  InformedStores.ALL);
+    }
+    services.commit(full.changesSince(SnapshotCatalog.EMPTY), done -> {});
+    services.restart();
+
+    assertFails(create(""), Errno.ENOSPC);
+    assertThat(list().snapshots().getLast().leftOut()).isEqualTo(leftOut);
+    assertThat(list().snapshots()).noneMatch(s -> s.leftOut().isEmpty());
+    assertThat(
+            list().snapshots().stream()
+                .flatMap(s -> s.leftOut().stream())
+                .mapToInt(String::length)
+                .sum())
+        .isLessThan(256 << 10);
+    for (int i = 0; i < 30; i++) {
+      remove(500 + i).orThrow();
+      create("").orThrow();
+    }
+    assertThat(list().snapshots())
+        .hasSize(SnapshotInfo.MAX_PER_VOLUME)
+        .extracting(s -> SnapshotInfo.slotOf(s.number()))
+        .doesNotHaveDuplicates();
+  }
+
+  // ---- clients
+
+  @Test
+  void aSilentClientIsLeftOutAndLaterForgotten() {
+    client(1, "lap\ntop").isSilent = true;
+
+    assertThat(create("").orThrow().leftOut()).containsExactly("lap?top (does not respond)");
+    runSeconds(11);
+    assertThat(create("").orThrow().leftOut()).isEmpty();
+  }
+
+  @Test
+  void aClientThatHasLeftIsNotAwaited() {
+    client(1, "a").isSilent = true;
+    services.<Done>ask(r -> new SnapshotRequest.Leave(1, r)).orThrow();
+
+    assertFails(
+        services.<QuiesceStep>ask(
+            r -> new SnapshotRequest.Poll(1, "delayed", 99, 0, Optional.empty(), true, r)),
+        Errno.EAGAIN);
+    assertThat(create("").orThrow().leftOut()).isEmpty();
+  }
+
+  @Test
+  void aClientThatCannotFlushIsLeftOutAtTheThirdAttempt() {
+    PollingClientStub client = client(1, "a");
+    client.outcome = step -> Optional.of(Result.failed(Errno.EIO, "OSD down"));
+
+    assertThat(create("").orThrow().leftOut()).containsExactly("a (cannot flush: OSD down)");
+    assertThat(client.actions()).filteredOn(FLUSH::equals).hasSize(3);
+  }
+
+  @Test
+  void aSlowFlushGetsALongerHold() {
+    PollingClientStub client = client(1, "a");
+    client.outcome =
+        step ->
+            Optional.of(Result.ok(Done.DONE))
+                .filter(o -> step.action() != HOLD || step.holdMillis() > 900);
+
+    assertThat(create("").orThrow().leftOut()).isEmpty();
+    assertAllHaveOnly(2);
+  }
+
+  @Test
+  void thereIsNoSnapshotIfAClientResumesEarly() {
+    client(1, "a").outcome =
+        step ->
+            Optional.of(
+                step.action() == RUN ? Result.failed(Errno.ETIMEDOUT) : Result.ok(Done.DONE));
+
+    Result<SnapshotInfo> result = create("", 9);
+
+    assertThat(assertFails(result, Errno.EBUSY).detail()).contains("client a");
+    assertThat(create("", 9)).isEqualTo(result);
+    assertAllHaveOnly();
+  }
+
+  @Test
+  void aWriterThatAppearsDuringTheFreezeCausesAnotherAttempt() {
+    PollingClientStub late = new PollingClientStub(services, 1, "late");
+    services.admits =
+        request -> {
+          if (request instanceof SnapshotRequest.Freeze f && f.attempt() == 1) {
+            late.poll();
+          }
+          return true;
+        };
+
+    assertThat(create("").orThrow().leftOut()).isEmpty();
+    assertAllHaveOnly(2);
+  }
+
+  @Test
+  void namesUnknownMountsAndUnsettledFiles() {
+    services.frozen = new SnapshotRequest.Frozen(Set.of(0xabL), List.of(5L), Set.of());
+
+    SnapshotInfo taken = create("").orThrow();
+
+    assertThat(taken.leftOut())
+        .contains("mount ab (unreachable, or of an older release)", "inode 5 (waits for an OSD)");
+    assertAllHaveOnly(3);
+  }
+
+  // ---- restarts and failures
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  void aRestartAtAnyMomentLeavesExactlyOneSnapshot(int millis) {
+    PollingClientStub client = client(1, "a");
+    startCreating("a", 9);
+    services.events.runFor(Duration.ofMillis(millis));
+
+    services.restart();
+    runSeconds(2);
+
+    assertThat(client.actions()).endsWith(RUN);
+    assertThat(services.catalog().pending()).isZero();
+    SnapshotInfo taken = create("a", 9).orThrow();
+    assertThat(taken.leftOut()).isEmpty();
+    assertAllHaveOnly(taken.number());
+  }
+
+  @Test
+  void aRestartedCoordinatorWaitsForItsPredecessorsClients() {
+    PollingClientStub client = client(1, "a");
+    services.restart();
+
+    create("").orThrow();
+
+    assertThat(client.actions()).endsWith(FLUSH, HOLD, RUN);
+  }
+
+  @Test
+  void anUnreachablePartitionFailsTheRequestAndReleasesTheClients() {
+    PollingClientStub client = client(1, "a");
+    services.admits = request -> !(request instanceof SnapshotRequest.Install);
+
+    assertThat(assertFails(create(""), Errno.EBUSY).detail()).contains("partition");
+    services.admits = request -> true;
+
+    assertAllHaveOnly();
+    assertThat(client.actions()).endsWith(RUN);
+  }
+
+  @Test
+  void aFullDiskChangesNothing() {
+    PollingClientStub client = client(1, "a");
+    create("a").orThrow();
+    services.isDiskFull = true;
+
+    assertFails(create("b"), Errno.ENOSPC);
+    assertFails(remove(1), Errno.ENOSPC);
+
+    assertAllHaveOnly(1);
+    assertThat(client.actions()).endsWith(RUN);
+  }
+
+  @Test
+  void aSnapshotThatCannotBeRecordedIsRemoved() {
+    services.admits =
+        request -> {
+          services.isDiskFull |= request instanceof SnapshotRequest.Thaw;
+          return true;
+        };
+
+    assertFails(create("a"), Errno.ENOSPC);
+    services.isDiskFull = false;
+
+    assertAllHaveOnly();
+  }
+
+  // ---- stores
+
+  @Test
+  void anOfflineStoreIsUninformedUntilItReturns() {
+    PollingClientStub client = client(1, "a");
+    services.offline.add(OTHER_STORE);
+
+    create("").orThrow();
+    services.restart();
+    services.stores.put(NEW_STORE, SnapshotSet.NONE);
+    runSeconds(3);
+
+    InformedStores informed = new InformedStores(false, Set.of(STORE, NEW_STORE));
+    assertThat(client.steps.getLast().informed()).isEqualTo(informed);
+    assertThat(services.partitions.values()).allMatch(p -> p.informed().equals(informed));
+    services.offline.clear();
+    assertAllHaveOnly(1);
+    assertThat(client.steps.getLast().informed()).isEqualTo(InformedStores.ALL);
+  }
+
+  @Test
+  void aStoreThatHangsDelaysOnlyTheWritesToIt() {
+    PollingClientStub client = client(1, "a");
+    services.admits = request -> !(request instanceof StoreSnapshotRequest);
+
+    assertThat(create("").orThrow().number()).isOne();
+
+    assertThat(client.steps.getLast().informed().contains(STORE)).isFalse();
+    services.admits = request -> true;
+    assertAllHaveOnly(1);
+  }
+
+  @Test
+  void aStoreThatOnlyAnotherPartitionKnowsDoesNotCountAsInformed() {
+    services.frozen = new SnapshotRequest.Frozen(Set.of(), List.of(), Set.of(NEW_STORE));
+    services.events.after(
+        Duration.ofSeconds(1), () -> services.stores.put(NEW_STORE, SnapshotSet.NONE));
+
+    int number = create("").orThrow().number();
+
+    assertThat(services.stores)
+        .hasEntrySatisfying(NEW_STORE, set -> assertThat(set.live()).contains(number));
+  }
+
+  @Test
+  void aNewStoreLearnsTheExistingSnapshots() {
+    create("").orThrow();
+    runSeconds(1);
+
+    services.stores.put(NEW_STORE, SnapshotSet.NONE);
+
+    assertAllHaveOnly(1);
+  }
+
+  @Test
+  void aRemovalWaitsForAnOfflineStoreAcrossARestart() {
+    create("a").orThrow();
+    create("b").orThrow();
+    services.offline.add(OTHER_STORE);
+
+    remove(1).orThrow();
+    remove(1).orThrow();
+    services.restart();
+    runSeconds(60);
+
+    assertThat(list().removing()).isOne();
+    assertThat(services.trimmed).containsOnlyKeys(0, 1, STORE);
+    services.offline.clear();
+    assertAllHaveOnly(2);
+    assertThat(services.trimmed).containsEntry(OTHER_STORE, Set.of(1));
+  }
+
+  @Test
+  void aTrimIsRepeatedWhenTheNextSnapshotIsRemovedToo() {
+    create("a").orThrow();
+    create("b").orThrow();
+    services.offline.add(OTHER_STORE);
+    remove(1).orThrow();
+    runSeconds(1);
+    services.trimmed.clear();
+
+    remove(2).orThrow();
+    services.stores.remove(OTHER_STORE);
+
+    assertAllHaveOnly();
+    assertThat(services.trimmed).containsEntry(STORE, Set.of(1));
+  }
+
+  // ---- the schedule
+
+  @Test
+  void aScheduleKeepsItsNewestSnapshotsAndSparesOthers() {
+    create("manual").orThrow();
+
+    schedule(Duration.ofMinutes(1), "3").orThrow();
+    runSeconds(150);
+    services.restart();
+    runSeconds(150);
+
+    assertAllHaveOnly(1, 5, 6, 7);
+    services.<Done>ask(r -> new SnapshotRequest.SetSchedule(Optional.empty(), r)).orThrow();
+    runSeconds(300);
+    assertAllHaveOnly(1, 5, 6, 7);
+  }
+
+  @Test
+  void aScheduleReportsItsFailureUntilItSucceeds() {
+    schedule(Duration.ofHours(1), "24h").orThrow();
+    services.isDiskFull = true;
+    runSeconds(5);
+    assertThat(list().scheduleFailure()).contains("the disk is full");
+
+    services.isDiskFull = false;
+    runSeconds(60);
+
+    assertThat(list().scheduleFailure()).isEmpty();
+    assertAllHaveOnly(1);
+  }
+
+  @Test
+  void refusesSchedulesThatCannotWork() {
+    assertFails(schedule(Duration.ofMillis(999), "1"), Errno.EINVAL);
+    assertFails(schedule(Duration.ofHours(1), "500h,500d"), Errno.EINVAL);
+  }
+
+  @Test
+  void theCatalogSurvivesARoundTrip() {
+    SnapshotInfo info =
+        new SnapshotInfo(
+            2, "größer", new FileTime(5, 6), SnapshotInfo.Origin.BACKUP, List.of("a", "b"));
+    SnapshotCatalog catalog =
+        SnapshotCatalog.EMPTY
+            .withPending()
+            .without(1)
+            .withPending()
+            .withCreated(
+                new SnapshotCatalog.Entry(info, -3),
+                new InformedStores(false, Set.of(STORE, OTHER_STORE)))
+            .withSchedule(
+                Optional.of(
+                    new SnapshotSchedule(Duration.ofHours(1), RetentionPolicy.parse("5,24h,7d"))))
+            .withPending();
+
+    services.commit(catalog.changesSince(SnapshotCatalog.EMPTY), done -> {});
+    assertThat(services.catalog()).isEqualTo(catalog);
+    services.commit(catalog.without(2).changesSince(catalog), done -> {});
+    assertThat(services.catalog()).isEqualTo(catalog.without(2));
+  }
+}
