@@ -34,8 +34,9 @@ final class SmallFileBatcher {
   }
 
   /** Sends the current batch if it contains this read. Reads must be requested in order. */
+  @SuppressWarnings("ReferenceEquality") // a future stands for one read
   void request(CompletableFuture<byte[]> content) {
-    if (!contents.isEmpty() && contents.getFirst().equals(content)) {
+    if (!contents.isEmpty() && contents.getFirst() == content) {
       send();
     }
   }
