@@ -22,6 +22,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.StoreSnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
@@ -94,6 +95,11 @@ final class ClusterSim
 
   /** The share of the clients' requests to OSDs that fail with EIO, before or after they ran. */
   int errorPercent;
+
+  /** The share of the requests to install a snapshot set that never reach their OSD. */
+  int lostInstallPercent;
+
+  int lostInstalls;
 
   /** Until then the servers count as alive, but take no request from a client. */
   long stalledUntilNanos;
@@ -226,6 +232,7 @@ final class ClusterSim
   }
 
   void repairNetwork() {
+    lostInstallPercent = 0;
     setNetwork(SimNetworkLink.Profile.RELIABLE);
     osds.forEach(osd -> osd.set().ifPresent(SimReplicaSet::healNetwork));
   }
@@ -308,7 +315,12 @@ final class ClusterSim
 
   @Override
   public void tellReplica(OsdId osd, FileId file, ReplicaCommand command) {
-    mrcLink.send(() -> deliver(osd, file, command));
+    if (command instanceof ReplicaCommand.Snapshots(StoreSnapshotRequest.Install _)
+        && events.chance(lostInstallPercent)) {
+      lostInstalls++;
+    } else {
+      mrcLink.send(() -> deliver(osd, file, command));
+    }
   }
 
   @Override

@@ -31,7 +31,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -54,6 +53,10 @@ final class SnapshotSim {
 
   private static final Duration LIMIT = Duration.ofHours(2);
   private static final Duration HOUSEKEEPING_INTERVAL = Duration.ofSeconds(1);
+
+  /** Long enough for clients to report their closes, and for deleted files to be reaped. */
+  private static final Duration SETTLE_TIME = Duration.ofSeconds(20);
+
   private static final int MAX_CLEANUP_SECONDS = 120;
   private static final List<MetadataTableId> TEMPORARY_TABLES =
       List.of(
@@ -94,19 +97,18 @@ final class SnapshotSim {
 
   private final List<Taken> snapshots = new ArrayList<>();
   private final Map<Event, Integer> counts = new EnumMap<>(Event.class);
-  private final boolean hasSlowCommits;
+  private final SnapshotSimFocus focus;
   private int names;
 
-  SnapshotSim(
-      long seed, ClusterSimSafetyRules rules, Function<SimEventLoop, ClusterSimScenario> draw)
-      throws IOException {
+  SnapshotSim(long seed, ClusterSimSafetyRules rules, SnapshotSimFocus focus) throws IOException {
+    this.focus = focus;
     cluster =
         new ClusterSim(
             seed,
             rules,
             ClusterSimSettings.withProtocol(ProtocolVersions.SNAPSHOTS)
                 .withObjectBytes(OBJECT_BYTES),
-            draw);
+            focus::draw);
     events = cluster.events;
     history = new SnapshotHistoryChecker(events);
     workload = new SnapshotSimWorkload(cluster, history);
@@ -115,33 +117,12 @@ final class SnapshotSim {
     cluster.consistencyModel.onDataAtRisk = history::markUnsyncedAtRisk;
     cluster.clusterFaultInjector.setWorkload(workload);
     cluster.osds.forEach(osd -> osd.enableSnapshots(cluster, rules.ofSnapshots()));
-    hasSlowCommits = events.oneIn(3);
-    cluster.mrc.setSlowCommitMillis(hasSlowCommits ? 1_000 : 100);
     cluster.startServers();
+    focus.disturb(cluster);
     keepHouse();
     events.runFor(QuiesceStep.SILENCE_LIMIT); // a new coordinator waits that long
     workload.speedUp();
     cluster.mounts.forEach(workload::start);
-  }
-
-  /** Draws a cluster with all kinds of client, whose stripes leave an OSD free for migrations. */
-  static ClusterSimScenario drawScenario(SimEventLoop events) {
-    ClusterSimScenario any = ClusterSimScenario.draw(events);
-    return new ClusterSimScenario(
-        any.durability(),
-        Set.of(),
-        Math.min(2, any.stripeWidth()),
-        events.oneIn(3) ? 1 + events.random.nextInt(ClusterSimScenario.OSDS) : 0,
-        any.unsyncedMemoryBytes(),
-        List.of(SimMount.Kind.values()),
-        any.defersAtOnce(),
-        true,
-        any.isNetworkReliable(),
-        any.limitsDelegations(),
-        true,
-        List.of(),
-        any.faults(),
-        3 * any.callsPerFault());
   }
 
   /** Stops idle entities, as their timeout does, and wakes those with pending work. */
@@ -189,10 +170,20 @@ final class SnapshotSim {
 
   /**
    * Checks that the removal of each snapshot frees what was reported as exclusive to it, and
-   * returns the sum.
+   * returns the sum. The programs pause for each snapshot, because an OSD attributes the blocks of
+   * an unlinked but open file to a snapshot that lacks the file.
    */
   long runAndCompareFreedBytes() {
-    administer();
+    for (int i = 0; i < 4; i++) {
+      events.runFor(Duration.ofMillis(100));
+      workload.stop();
+      events.runUntil(workload::isDone, LIMIT);
+      events.runFor(SETTLE_TIME);
+      take();
+      workload.resume();
+    }
+    events.runFor(Duration.ofMillis(100));
+    workload.stop();
     long sum = 0;
     while (!snapshots.isEmpty()) {
       long before = settledBytes();
@@ -210,7 +201,7 @@ final class SnapshotSim {
 
   private long settledBytes() {
     awaitCleanup(this::isTrimmed);
-    events.runFor(Duration.ofSeconds(20));
+    events.runFor(SETTLE_TIME);
     return cluster.osds.stream().mapToLong(osd -> osd.contents().blocks()).sum() * 4096;
   }
 
@@ -222,14 +213,13 @@ final class SnapshotSim {
 
   /** Runs random steps beside the programs and the faults, and then ends both. */
   private void administer() {
-    for (int steps = events.random.nextInt(6, 16); steps > 0; steps--) {
-      workload.speedUp();
+    for (int steps = events.random.nextInt(6, 14); steps > 0; steps--) {
       events.runFor(Duration.ofMillis(events.random.nextInt(events.oneIn(6) ? 1_500 : 60)));
-      workload.speedUp();
       int what = snapshots.isEmpty() ? 0 : events.random.nextInt(10);
       if (what < 4) {
         take();
       } else if (what < 7) {
+        workload.speedUp();
         migrate();
         migrate();
       } else if (what < 8) {
@@ -261,6 +251,8 @@ final class SnapshotSim {
   }
 
   private void take() {
+    workload.speedUp();
+    events.runFor(Duration.ofMillis(events.random.nextInt(30)));
     String name = "s" + ++names;
     long requested = events.moment();
     events.trace("SNAPSHOT", name, "is requested at", requested);
@@ -275,12 +267,9 @@ final class SnapshotSim {
         verifyUnlessUnreachable(snapshots.getLast());
       }
     } else {
-      assertThat(
-              cluster.clusterFaultInjector.count() > 0
-                  || !cluster.scenario.isNetworkReliable()
-                  || hasSlowCommits)
-          .as("a fault explains %s", result)
-          .isTrue();
+      assertThat(focus)
+          .as("the faults that explain %s", result)
+          .isNotEqualTo(SnapshotSimFocus.NO_FAULTS);
     }
   }
 

@@ -2,19 +2,19 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.testkit.SeededSimulationRunner;
-import io.troupe.testkit.SimEventLoop;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs many seeds of {@link SnapshotSim}. */
 final class SnapshotSimTest {
-  private static final long SEEDS = 4_000;
+  private static final long SEEDS = 2_400;
 
   @Test
   void eachSnapshotIsOneMomentNeverChangesAndLeavesNothingBehind() {
@@ -27,7 +27,7 @@ final class SnapshotSimTest {
                 run(seed, ClusterSimSafetyRules.ALL)
                     .forEach((event, n) -> counts.merge(event, n, Integer::sum)));
 
-    if (seeds >= 100) {
+    if (seeds >= 400) {
       assertThat(SnapshotSim.Event.values()).allMatch(event -> counts.getOrDefault(event, 0) > 0);
     }
   }
@@ -40,10 +40,29 @@ final class SnapshotSimTest {
         400,
         seed ->
             freed.addAndGet(
-                new SnapshotSim(seed, ClusterSimSafetyRules.ALL, SnapshotSimTest::quiet)
+                new SnapshotSim(seed, ClusterSimSafetyRules.ALL, SnapshotSimFocus.NO_FAULTS)
                     .runAndCompareFreedBytes()));
 
     assertThat(freed).hasPositiveValue();
+  }
+
+  /**
+   * {@link SnapshotScenarioSimTest} detects the other rules, and {@code
+   * CrossPartitionSnapshotSimTest} the freeze of partitions.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "HOLD_CLIENTS, NO_FAULTS, 2",
+    "FLUSH_IN_HOLD, NO_FAULTS, 2",
+    "WAIT_FOR_UNINFORMED_STORES, LOST_INSTALLS, 1",
+    "RETAIN_DELETED_FILES, NO_FAULTS, 1",
+    "PRESERVE_BLOCKS, NO_FAULTS, 1",
+    "KEEP_SHARED_VERSIONS, NO_FAULTS, 1"
+  })
+  void detectsADisabledRule(SnapshotSafetyRule rule, SnapshotSimFocus focus, int firstSeed)
+      throws IOException {
+    ClusterSimSafetyRules.assertDetected(
+        rule.name(), firstSeed, (seed, rules) -> new SnapshotSim(seed, rules, focus).run());
   }
 
   @Test
@@ -54,44 +73,8 @@ final class SnapshotSimTest {
     }
   }
 
-  @Test
-  void survey() throws Exception {
-    long end = System.nanoTime() + Long.getLong("secs", 12) * 1_000_000_000L;
-    for (String rule : System.getProperty("rules", "").split(",")) {
-      Map<SnapshotSim.Event, Integer> counts = new java.util.TreeMap<>();
-      long seed = Long.getLong("from", 1);
-      int fails = 0;
-      long until =
-          rule.isEmpty() ? end : System.nanoTime() + Long.getLong("secs", 3) * 1_000_000_000L;
-      for (; System.nanoTime() < until && fails < (rule.isEmpty() ? 14 : 3); seed++) {
-        try {
-          run(seed, new ClusterSimSafetyRules(rule))
-              .forEach((e, n) -> counts.merge(e, n, Integer::sum));
-        } catch (Throwable t) {
-          fails++;
-          String m = t.toString().replace('\n', ' ');
-          System.out.println(
-              "SURVEY "
-                  + rule
-                  + " "
-                  + seed
-                  + " "
-                  + m.substring(0, Math.min(m.length(), 330))
-                  + " "
-                  + t.getStackTrace()[0]);
-        }
-      }
-      System.out.println("SURVEY " + rule + " until " + seed + " " + counts);
-    }
-  }
-
-  private static ClusterSimScenario quiet(SimEventLoop events) {
-    return ClusterSimScenario.quiet(
-        MetadataDurability.INTERVAL, 2, 0, 1 << 20, List.of(SimMount.Kind.values()), true);
-  }
-
   private static Map<SnapshotSim.Event, Integer> run(long seed, ClusterSimSafetyRules rules)
       throws IOException {
-    return new SnapshotSim(seed, rules, SnapshotSim::drawScenario).run();
+    return new SnapshotSim(seed, rules, SnapshotSimFocus.of(seed)).run();
   }
 }

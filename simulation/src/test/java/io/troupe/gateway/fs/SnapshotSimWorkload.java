@@ -81,6 +81,13 @@ final class SnapshotSimWorkload implements ClusterFaultInjector.Workload {
     isStopped = true;
   }
 
+  /** Starts the programs again, after all have ended. */
+  void resume() {
+    isStopped = false;
+    speedUp();
+    cluster.mounts.forEach(this::start);
+  }
+
   boolean isDone() {
     return cluster.mounts.stream().allMatch(mount -> running.getOrDefault(mount, 1) == 0);
   }
@@ -110,7 +117,7 @@ final class SnapshotSimWorkload implements ClusterFaultInjector.Workload {
 
     void pause(Runnable then) {
       int idleMillis = (int) ((events.nanos() - busySinceNanos) / 1_000_000);
-      mount.within(isStopped || !events.oneIn(3) ? 3 : 10 + idleMillis, then);
+      mount.within(isStopped || !events.oneIn(3) ? 3 : 10 + 2 * idleMillis, then);
     }
 
     void next() {

@@ -177,21 +177,23 @@ final class TrackedFile {
     if (content.length < kept) {
       return false;
     }
-    for (int at = 0; at < kept; at++) {
-      if (!hasByte(possible, at, content[at])) {
+    for (int at = 0; at < kept; ) {
+      int end = endOfLongestMatch(possible, content, at, kept);
+      if (end == at) {
         return false;
       }
+      at = end;
     }
     return true;
   }
 
-  private static boolean hasByte(List<State> possible, int at, byte value) {
+  private static int endOfLongestMatch(List<State> possible, byte[] content, int from, int to) {
+    int end = from;
     for (State state : possible) {
-      if (state.content[at] == value) {
-        return true;
-      }
+      int mismatch = Arrays.mismatch(state.content, from, to, content, from, to);
+      end = Math.max(end, mismatch < 0 ? to : from + mismatch);
     }
-    return false;
+    return end;
   }
 
   /** Describes content as the value and the end of each run of equal bytes. */

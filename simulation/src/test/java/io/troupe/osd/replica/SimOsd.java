@@ -77,6 +77,7 @@ public final class SimOsd {
   private boolean isRestarting;
   private boolean isWorkScheduled;
   private boolean isHung;
+  private boolean stopsAfterTruncates;
 
   /**
    * Creates an OSD.
@@ -439,6 +440,11 @@ public final class SimOsd {
                     root.deleteOthers(c.inodes())
                         .thenAccept(deleted -> c.replyTo().tell(Result.ok(deleted)));
               });
+      case ReplicaCommand.Truncate _ when stopsAfterTruncates -> {
+        tellEntity(file, command);
+        replicas.computeIfAbsent(file, Replica::new).stop();
+        advance();
+      }
       default -> tellEntity(file, command);
     }
   }
@@ -549,6 +555,11 @@ public final class SimOsd {
   /** Restores free space and cancels all injected faults. */
   public void heal() {
     store.heal();
+  }
+
+  /** Stops an entity after each truncate, so that the purge is left to its successor. */
+  public void stopAfterTruncates() {
+    stopsAfterTruncates = true;
   }
 
   public void setHung(boolean hung) {
