@@ -1,0 +1,66 @@
+package io.troupe.gateway.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.SnapshotInode;
+import io.troupe.gateway.fs.InodeFileSystem;
+import java.lang.reflect.Proxy;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Plans restores in a dry run, for cases that the attributes alone decide. */
+final class FileRestorerTest {
+  private static final EntryLocation NAME = new EntryLocation(FileId.ROOT_INODE, Name.of("file"));
+  private static final long INODE = FileId.ROOT_INODE + 1;
+  private final InMemorySnapshot snapshot = new InMemorySnapshot().create("/file", "old");
+
+  /** The live volume has no extended attributes, and fails to open files. */
+  private Optional<RestoreAction.Kind> plan(InMemorySnapshot live, SnapshotRestore.Option... more) {
+    InodeFileSystem fs =
+        (InodeFileSystem)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {InodeFileSystem.class},
+                (_, method, _) ->
+                    switch (method.getName()) {
+                      case "listXattrs" -> CompletableFuture.completedFuture(Result.ok(List.of()));
+                      case "mayOpen" -> throw new FsException(Errno.EIO, "opened the live file");
+                      default -> throw new AssertionError("unexpected call of " + method.getName());
+                    });
+    return new FileRestorer(fs, snapshot, EnumSet.of(SnapshotRestore.Option.DRY_RUN, more))
+        .restore(
+            snapshot.inode(INODE).orElseThrow(),
+            NAME,
+            live.inode(INODE).map(SnapshotInode::attributes));
+  }
+
+  @Test
+  void aNewerHardLinkKeepsItsContent() {
+    assertThat(plan(snapshot.next().write("/file", "edited").link("/file", "/saved")))
+        .contains(RestoreAction.Kind.REPLACE);
+  }
+
+  @Test
+  void overwritesAFileWhoseHardLinksAreInTheSnapshot() {
+    snapshot.link("/file", "/twin");
+
+    assertThat(plan(snapshot.next().write("/file", "edited")))
+        .contains(RestoreAction.Kind.OVERWRITE);
+  }
+
+  @Test
+  void readsAFileWithUnchangedTimesOnlyOnRequest() {
+    assertThat(plan(snapshot)).isEmpty();
+    assertThatThrownBy(() -> plan(snapshot, SnapshotRestore.Option.COMPARE_CONTENT))
+        .hasMessageContaining("opened the live file");
+  }
+}
