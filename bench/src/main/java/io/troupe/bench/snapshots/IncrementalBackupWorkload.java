@@ -51,7 +51,12 @@ final class IncrementalBackupWorkload {
     change(mount);
     int changed = volume.files() / CHANGED_EVERY;
     String what = "backup after %,d of %,d files changed".formatted(changed, volume.files());
-    double ours = context.backUp(volume.name(), destination);
+    TimedProcess.Outcome backup = context.backUpWithReport(volume.name(), destination);
+    DataMismatchException.throwUnless(
+        Long.parseLong(find(backup, "\"readBytes\" *: *([0-9]+)"))
+            >= (long) changed * CHANGED_BYTES,
+        "the backup did not read all " + changed + " changed files: " + backup.output());
+    double ours = backup.seconds();
     context.log("the backup took %.2f s; running the peers".formatted(ours));
     Duration limit = context.peerLimit(ours, FLOOR);
     TimedProcess.Outcome restic =
@@ -128,10 +133,9 @@ final class IncrementalBackupWorkload {
         "a peer did not copy exactly " + expected + " files: " + peer.output());
   }
 
-  private static String find(TimedProcess.Outcome peer, String pattern) {
-    Matcher found = Pattern.compile(pattern).matcher(peer.output());
-    DataMismatchException.throwUnless(
-        found.find(), "unexpected report of a peer: " + peer.output());
+  private static String find(TimedProcess.Outcome program, String pattern) {
+    Matcher found = Pattern.compile(pattern).matcher(program.output());
+    DataMismatchException.throwUnless(found.find(), "unexpected report: " + program.output());
     return found.group(1);
   }
 }

@@ -103,19 +103,22 @@ final class SnapshotBenchContext implements AutoCloseable {
     return TimedProcess.run(root, cluster.commandLine(subcommand));
   }
 
-  /**
-   * Backups are encrypted, because those of restic always are. Returns the seconds, including the
-   * JVM's start.
-   */
-  double backUp(String volume, Path destination) throws IOException, InterruptedException {
+  /** Backups are encrypted, because those of restic always are. The report is JSON. */
+  TimedProcess.Outcome backUpWithReport(String volume, Path destination)
+      throws IOException, InterruptedException {
     return troupe(
-            "backup",
-            "create",
-            volume,
-            destination.toString(),
-            "--password-file",
-            passwordFile.toString())
-        .seconds();
+        "backup",
+        "create",
+        volume,
+        destination.toString(),
+        "--json",
+        "--password-file",
+        passwordFile.toString());
+  }
+
+  /** Returns the seconds, including the JVM's start. */
+  double backUp(String volume, Path destination) throws IOException, InterruptedException {
+    return backUpWithReport(volume, destination).seconds();
   }
 
   double restore(Path destination, String volume) throws IOException, InterruptedException {
