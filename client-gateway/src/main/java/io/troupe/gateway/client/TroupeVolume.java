@@ -1,7 +1,6 @@
 package io.troupe.gateway.client;
 
 import io.troupe.actors.access.PermissionBits;
-import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -13,6 +12,7 @@ import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
@@ -338,40 +338,32 @@ public final class TroupeVolume implements AutoCloseable {
   }
 
   /**
-   * Returns the asynchronous interface to the volume's snapshots. Their files are also visible as
-   * {@code DIR/.snapshots/NAME/}.
+   * Returns all operations on the volume's snapshots. Their files are also visible as {@code
+   * DIR/.snapshots/NAME/}.
    */
   public VolumeSnapshots snapshots() {
     return fs.snapshots();
   }
 
   /**
-   * Takes a snapshot of the whole volume, and blocks until it exists.
+   * Takes a snapshot of the whole volume. For the errors, see {@link VolumeSnapshots#create}.
    *
    * @param snapshotName empty to name the snapshot after the current time in UTC
-   * @throws FsException see {@link VolumeSnapshots#create}
    */
-  public SnapshotInfo createSnapshot(String snapshotName) {
-    return await(snapshots().create(snapshotName, SnapshotInfo.Origin.MANUAL));
+  public CompletionStage<SnapshotInfo> createSnapshot(String snapshotName) {
+    return TroupeClient.unwrap(snapshots().create(snapshotName, SnapshotInfo.Origin.MANUAL));
   }
 
-  /** Returns the volume's snapshots, oldest first. Blocks, and throws {@link FsException}. */
-  public List<SnapshotInfo> listSnapshots() {
-    return await(snapshots().list()).snapshots();
+  /** Returns the volume's snapshots, oldest first. */
+  public CompletionStage<List<SnapshotInfo>> listSnapshots() {
+    return TroupeClient.unwrap(snapshots().list()).thenApply(SnapshotList::snapshots);
   }
 
   /**
-   * Removes a snapshot, and blocks until it is gone. Its space is freed in the background.
-   *
-   * @throws FsException with ENOENT if the snapshot does not exist
+   * Removes a snapshot, whose space is then freed in the background; ENOENT if it does not exist.
    */
-  public void removeSnapshot(String snapshotName) {
-    await(snapshots().remove(snapshotName));
-  }
-
-  private static <T> T await(CompletionStage<Result<T>> stage) {
-    CallerRunsThread.beforeWaiting();
-    return stage.toCompletableFuture().join().orThrow();
+  public CompletionStage<Done> removeSnapshot(String snapshotName) {
+    return TroupeClient.unwrap(snapshots().remove(snapshotName));
   }
 
   public CompletionStage<Attributes> truncate(String path, long sizeBytes) {

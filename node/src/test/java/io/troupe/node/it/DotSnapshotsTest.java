@@ -78,7 +78,7 @@ final class DotSnapshotsTest {
         echo closed >a/closed; chmod 600 a/closed; echo shared >a/shared; chmod 600 a/shared
         setfacl -m u:1000:r,u:2001:r a/shared
         """);
-    fixture.home.createSnapshot("before");
+    ClientCalls.get(fixture.home.createSnapshot("before"));
     run(
         """
         echo new >d/f; rm -r d/sub d/link; setfattr -n user.x -v new d/f; truncate -s 0 d/sparse
@@ -206,13 +206,13 @@ final class DotSnapshotsTest {
     Path file = Files.writeString(mount.resolve("brief"), "first");
     Path past = mount.resolve(".snapshots/again/brief");
     assertThat(past).doesNotExist();
-    fixture.home.createSnapshot("again");
+    ClientCalls.get(fixture.home.createSnapshot("again"));
 
     try (FileChannel unread = FileChannel.open(past)) {
-      fixture.home.removeSnapshot("again");
+      ClientCalls.get(fixture.home.removeSnapshot("again"));
       assertThat(past).doesNotExist();
       Files.writeString(file, "second");
-      fixture.home.createSnapshot("again");
+      ClientCalls.get(fixture.home.createSnapshot("again"));
 
       assertThat(past).hasContent("second");
       assertThatThrownBy(() -> read(unread)).hasMessageContaining("Stale file handle");
@@ -282,7 +282,7 @@ final class DotSnapshotsTest {
       assertThat(ClientCalls.get(volume.listAll("/.snapshots")))
           .extracting(e -> e.name().toString())
           .contains("before");
-      assertThatThrownBy(() -> volume.removeSnapshot("before"))
+      assertThatThrownBy(() -> ClientCalls.get(volume.removeSnapshot("before")))
           .hasMessageContaining("needs an unrestricted key");
     }
     assertThat(fixture.output("snapshot=", "audit home")).containsPattern("team.*snapshot=1");
@@ -292,9 +292,10 @@ final class DotSnapshotsTest {
   void theReaderReturnsDataAndChanges() {
     long changed = ClientCalls.get(fixture.home.stat("/d/f")).inode();
     long unchanged = ClientCalls.get(fixture.home.stat("/secret")).inode();
-    SnapshotInfo before = fixture.home.listSnapshots().getFirst();
+    SnapshotInfo before = ClientCalls.get(fixture.home.listSnapshots()).getFirst();
     SnapshotReader old = fixture.home.snapshots().reader(before);
-    SnapshotReader current = fixture.home.snapshots().reader(fixture.home.createSnapshot("after"));
+    SnapshotReader current =
+        fixture.home.snapshots().reader(ClientCalls.get(fixture.home.createSnapshot("after")));
 
     List<SnapshotInode> files =
         Stream.of(changed, unchanged).map(inode -> old.inode(inode).orElseThrow()).toList();

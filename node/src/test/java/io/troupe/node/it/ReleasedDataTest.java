@@ -144,7 +144,7 @@ final class ReleasedDataTest {
 
   private static void takeSnapshot(NodeRuntime node, String name) throws Exception {
     try (TroupeVolume home = await(node.client().openVolume("home"))) {
-      assertThat(home.createSnapshot(name).name()).isEqualTo(name);
+      assertThat(await(home.createSnapshot(name)).name()).isEqualTo(name);
     }
   }
 
