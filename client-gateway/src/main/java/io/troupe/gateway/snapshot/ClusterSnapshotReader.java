@@ -3,10 +3,12 @@ package io.troupe.gateway.snapshot;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.snapshot.SnapshotInfo;
@@ -24,10 +26,9 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
-import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -52,19 +53,15 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
   public Iterator<SnapshotInodeChange> inodes(int since, long fromInode) {
     Iterator<SnapshotInodeChange> scanned =
         scan(fromInode, (partition, position) -> scanInodes(partition, since, fromInode, position));
-    // Only the stores know of writes that a client did not report before it died.
-    SortedSet<Long> written =
-        since == 0
-            ? new TreeSet<>()
-            : PrefetchingPageIterator.await(
-                new ObjectStoreScanner(rpc).changedFiles(since, info.number(), fromInode));
+    Iterator<Long> written =
+        since == 0 ? Collections.emptyIterator() : writtenFiles(since, fromInode);
     Iterator<Candidate> candidates =
         new SortedUnionIterator<>(
             List.of(
                 stream(scanned)
                     .map(change -> new Candidate(change.inode(), Optional.of(change)))
                     .iterator(),
-                written.stream().map(inode -> new Candidate(inode, Optional.empty())).iterator()),
+                stream(written).map(inode -> new Candidate(inode, Optional.empty())).iterator()),
             Candidate::inode);
     return stream(candidates)
         .map(c -> c.scanned().or(() -> getInode(c.inode())))
@@ -72,6 +69,46 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
         .map(Optional::orElseThrow)
         .map(this::withXattrs)
         .iterator();
+  }
+
+  /**
+   * Asks the stores, which alone know of the writes that a client did not report before it died.
+   */
+  private Iterator<Long> writtenFiles(int since, long fromInode) {
+    ObjectStoreScanner stores = new ObjectStoreScanner(rpc);
+    Set<OsdId> offline = stores.offlineStores();
+    if (!offline.isEmpty()) {
+      requireNoDataOn(offline, fromInode);
+    }
+    return new PrefetchingPageIterator<>(
+        stores.changedFiles(since, info.number(), fromInode, ObjectStoreScanner.FILES_PER_PAGE));
+  }
+
+  /**
+   * Scans all inodes, so that an offline store fails only the volumes that use it. Every OSD is a
+   * store of its own, even if it holds only replicated data.
+   */
+  private void requireNoDataOn(Set<OsdId> offline, long fromInode) {
+    Iterator<SnapshotInodeChange> all =
+        scan(fromInode, (partition, position) -> scanInodes(partition, 0, fromInode, position));
+    while (all.hasNext()) {
+      SnapshotInodeChange file = all.next();
+      Optional<OsdId> store =
+          file.value()
+              .filter(inode -> inode.attributes().sizeBytes() > 0)
+              .flatMap(inode -> inode.layout().xlocs())
+              .flatMap(
+                  xlocs -> xlocs.first().osds().stream().filter(offline::contains).findFirst());
+      if (store.isPresent()) {
+        throw new FsException(
+            Errno.EIO,
+            "cannot tell whether inode "
+                + file.inode()
+                + " has changed, because "
+                + (store.get().isSet() ? "replica set " + store.get().set() : "OSD " + store.get())
+                + " is offline; run 'troupe status', and start the offline nodes");
+      }
+    }
   }
 
   private static <T> Stream<T> stream(Iterator<T> items) {

@@ -2,38 +2,55 @@ package io.troupe.gateway.snapshot;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.StoreSnapshotRequest;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Collects information about a volume's snapshots from all object stores that are online. */
-record ObjectStoreScanner(SnapshotRpcClient rpc) {
-  private static final Logger LOG = LoggerFactory.getLogger(ObjectStoreScanner.class);
+/**
+ * Collects information about a volume's snapshots from the object stores that can serve requests.
+ *
+ * @param view fixes which stores are asked, and which are {@linkplain #offlineStores offline}
+ */
+record ObjectStoreScanner(SnapshotRpcClient rpc, DirectoryView view) {
+  /** Bounds the memory of a page to about 64 MiB. Each further page scans the stores again. */
+  static final int FILES_PER_PAGE = 1 << 20;
 
-  /** Returns the files from an inode number on whose data differs between two snapshots. */
-  CompletionStage<Result<SortedSet<Long>>> changedFiles(int since, int snapshot, long fromInode) {
+  ObjectStoreScanner(SnapshotRpcClient rpc) {
+    this(rpc, rpc.cluster().view());
+  }
+
+  /** Returns the stores that no scan covers. */
+  Set<OsdId> offlineStores() {
+    return view.stores().stream()
+        .filter(store -> !view.canServe(store))
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Returns, in ascending order from an inode number on, the files whose data differs between two
+   * snapshots.
+   */
+  CompletionStage<Result<PrefetchingPageIterator.Page<Long>>> changedFiles(
+      int since, int snapshot, long fromInode, int maxFiles) {
     return rpc.mrc()
         .mailbox()
         .call(
             () -> {
-              SortedSet<Long> files = new TreeSet<>();
+              NavigableSet<Long> files = new TreeSet<>();
               var scanned =
                   this.<StoreSnapshotRequest.ChangedFiles>scanAll(
                       (position, r) ->
@@ -42,9 +59,23 @@ record ObjectStoreScanner(SnapshotRpcClient rpc) {
                         page.inodes().stream()
                             .filter(inode -> inode >= fromInode)
                             .forEach(files::add);
+                        while (files.size() > maxFiles) {
+                          files.removeLast();
+                        }
                         return page.next();
                       });
-              return AsyncResultCombinators.map(scanned, done -> files);
+              return AsyncResultCombinators.map(
+                  scanned,
+                  done -> {
+                    List<Long> first = List.copyOf(files);
+                    return new PrefetchingPageIterator.Page<>(
+                        first,
+                        first.size() < maxFiles
+                            ? Optional.empty()
+                            : Optional.of(
+                                () ->
+                                    changedFiles(since, snapshot, first.getLast() + 1, maxFiles)));
+                  });
             });
   }
 
@@ -76,7 +107,10 @@ record ObjectStoreScanner(SnapshotRpcClient rpc) {
       BiFunction<Optional<byte[]>, ActorRef<Result<P>>, StoreSnapshotRequest> request,
       Function<P, Optional<byte[]>> consume) {
     return AsyncResultCombinators.allOf(
-        onlineStores().stream().map(store -> scan(store, request, consume)).toList());
+        view.stores().stream()
+            .filter(view::canServe)
+            .map(store -> scan(store, request, consume))
+            .toList());
   }
 
   private <P> CompletionStage<Result<Done>> scan(
@@ -109,27 +143,5 @@ record ObjectStoreScanner(SnapshotRpcClient rpc) {
                     done.complete(next.map(end -> Done.DONE));
                   }
                 });
-  }
-
-  private List<OsdId> onlineStores() {
-    DirectoryView view = rpc.cluster().view();
-    Map<OsdId, Boolean> isOnline = new LinkedHashMap<>();
-    view.services().stream()
-        .filter(s -> s.record().has(Role.OSD))
-        .forEach(s -> isOnline.put(OsdId.of(s.record().node()), s.online()));
-    view.sets().forEach(set -> isOnline.put(OsdId.ofSet(set.number()), view.spare(set) >= 0));
-    List<OsdId> stores = new ArrayList<>();
-    isOnline.forEach(
-        (store, online) -> {
-          if (online) {
-            stores.add(store);
-          } else {
-            LOG.warn(
-                "volume={} store={} event=store-skipped cause=\"the object store is offline\"",
-                rpc.volume(),
-                store);
-          }
-        });
-    return stores;
   }
 }

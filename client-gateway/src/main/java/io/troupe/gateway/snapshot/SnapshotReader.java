@@ -26,7 +26,8 @@ public interface SnapshotReader {
 
   /**
    * Returns the inodes from the given one on, in ascending order. Changes include those of the
-   * file's data or extended attributes.
+   * file's data or extended attributes. While an object store is offline, a scan for changes first
+   * reads all inodes, and fails with EIO if that store has data of one.
    */
   Iterator<SnapshotInodeChange> inodes(int since, long fromInode);
 

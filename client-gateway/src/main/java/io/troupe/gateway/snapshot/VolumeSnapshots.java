@@ -36,8 +36,8 @@ public interface VolumeSnapshots {
 
   /**
    * Returns for each snapshot number the bytes of file data that only this snapshot holds, without
-   * replicas. The time that this takes grows with the number of objects changed since the oldest
-   * snapshot.
+   * replicas and offline object stores. The time that this takes grows with the number of objects
+   * changed since the oldest snapshot.
    */
   CompletionStage<Result<Map<Integer, Long>>> exclusiveBytes();
 

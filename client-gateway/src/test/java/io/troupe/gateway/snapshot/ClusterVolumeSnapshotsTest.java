@@ -77,4 +77,27 @@ final class ClusterVolumeSnapshotsTest {
     assertThat(cluster.await(cluster.snapshots.exclusiveBytes()).orThrow())
         .isEqualTo(Map.of(1, 321L, 2, 0L));
   }
+
+  @Test
+  void changesAreUnknownWhileAStoreWithDataIsOffline() {
+    cluster.changedAtMrc = List.of(3L);
+    cluster.refusals.put(OSDS.get(1), Errno.ETIMEDOUT);
+
+    assertThatThrownBy(() -> reader.inodes(1, 0))
+        .hasMessageContaining(
+            "whether inode 3 has changed, because OSD " + OSDS.get(1) + " is offline");
+  }
+
+  @Test
+  void changedFilesComeInBoundedPages() {
+    cluster.changedAtOsd.putAll(
+        Map.of(OSDS.get(0), List.of(9L, 2L, 5L, 1L), OSDS.get(1), List.of(6L, 9L, 3L)));
+
+    var first = new ObjectStoreScanner(cluster.rpc).changedFiles(1, 2, 2, 2);
+
+    assertThat(cluster.await(first).orThrow().items()).containsExactly(2L, 3L);
+    assertThat(new PrefetchingPageIterator<>(first))
+        .toIterable()
+        .containsExactly(2L, 3L, 5L, 6L, 9L);
+  }
 }
