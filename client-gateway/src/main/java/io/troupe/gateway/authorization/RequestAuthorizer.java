@@ -96,6 +96,11 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
               past ->
                   AsyncResultCombinators.map(
                       past.read(c.read()), read -> new VolumeCommand.At(c.snapshot(), read)));
+      // A participant can delay or fail a snapshot, and a read-only client has nothing to flush.
+      case VolumeCommand.Snapshots(SnapshotRequest.Poll _),
+          VolumeCommand.Snapshots(SnapshotRequest.Leave _)
+          when !grant().writes() ->
+          NamespaceChangeAuthorizer.readOnly();
       case VolumeCommand.Snapshots(SnapshotRequest.Poll c) ->
           AsyncResultCombinators.ok(new VolumeCommand.Snapshots(labelled(c)));
       case VolumeCommand.Claim c when grant().isLimited() -> batches().authorize(c);
@@ -157,7 +162,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
         c.number(),
         c.step(),
         c.outcome(),
-        c.hasChanged() && grant().writes(),
+        c.hasChanged(),
         c.replyTo());
   }
 

@@ -2,9 +2,9 @@ package io.troupe.gateway.fs;
 
 import io.troupe.gateway.data.DataWriteBackSafetyRule;
 import io.troupe.gateway.delegation.DelegationClientSafetyRule;
+import java.security.SecureRandom;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * The identity and the safety rules of a client's delegation holder. Only simulators choose them,
@@ -16,7 +16,8 @@ record DelegationClientOptions(
     long id, Set<DelegationClientSafetyRule> rules, Set<DataWriteBackSafetyRule> writeBackRules) {
   static DelegationClientOptions random() {
     return new DelegationClientOptions(
-        ThreadLocalRandom.current().nextLong() | 1,
+        // Unpredictable, because a client that knew the id could act in this client's name.
+        new SecureRandom().nextLong() | 1,
         EnumSet.allOf(DelegationClientSafetyRule.class),
         EnumSet.allOf(DataWriteBackSafetyRule.class));
   }

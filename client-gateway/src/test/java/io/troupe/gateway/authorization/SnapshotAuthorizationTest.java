@@ -65,14 +65,17 @@ final class SnapshotAuthorizationTest {
     }
   }
 
-  private final RequestAuthorizer authorizer =
-      new RequestAuthorizer(
-          new AuthorizedInodeLookup(
-              CertificateSubject.newUntrustedClient("pc", GRANT),
-              VOLUME,
-              new Permissions(0),
-              new SearchPermissionCache(() -> 0),
-              true));
+  private final RequestAuthorizer authorizer = authorizerFor(GRANT);
+
+  private static RequestAuthorizer authorizerFor(ClientKeyPermissions grant) {
+    return new RequestAuthorizer(
+        new AuthorizedInodeLookup(
+            CertificateSubject.newUntrustedClient("pc", grant),
+            VOLUME,
+            new Permissions(0),
+            new SearchPermissionCache(() -> 0),
+            true));
+  }
 
   private static <T> ActorRef<T> nobody() {
     return TestInbox.<T>create().getRef();
@@ -196,5 +199,18 @@ final class SnapshotAuthorizationTest {
             Result.ok(list));
 
     assertThat(shown.toString()).contains("name=s").doesNotContain("other-host");
+  }
+
+  @Test
+  void aReadOnlyKeyTakesNoPartInASnapshot() {
+    RequestAuthorizer readOnly =
+        authorizerFor(ClientKeyPermissions.parse("ro users:1001:2001 groups:1001:2001"));
+
+    assertThat(
+            List.<SnapshotRequest>of(
+                new SnapshotRequest.Poll(7, "host", 1, 0, Optional.empty(), false, nobody()),
+                new SnapshotRequest.Leave(7, nobody())))
+        .extracting(request -> outcome(readOnly.authorize(new VolumeCommand.Snapshots(request))))
+        .containsOnly("EROFS");
   }
 }
