@@ -4,11 +4,14 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.snapshot.SnapshotSchedule;
+import io.troupe.actors.volume.SnapshotInodeChange;
 import io.troupe.actors.volume.SnapshotRequest;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -22,7 +25,10 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
   /** Covers a fail-over of the coordinator, and clients that have much to flush. */
   private static final Duration CREATE_TIMEOUT = Duration.ofMinutes(5);
 
-  private static final Duration CREATE_POLL_PAUSE = Duration.ofMillis(10);
+  private static final Duration POLL_PAUSE = Duration.ofMillis(10);
+
+  /** A removal is already durable, so it does not wait longer for an unavailable partition. */
+  private static final Duration HIDE_TIMEOUT = Duration.ofSeconds(2);
 
   private final SnapshotRpcClient rpc;
   private final SnapshotDataReader data;
@@ -64,7 +70,7 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
                     + " minutes, but may still appear; run 'troupe status' to look for offline nodes");
           }
           CompletableFuture<Done> paused = new CompletableFuture<>();
-          rpc.retry().timer().after(CREATE_POLL_PAUSE, () -> paused.complete(Done.DONE));
+          rpc.retry().timer().after(POLL_PAUSE, () -> paused.complete(Done.DONE));
           return paused.thenCompose(done -> create(name, origin, token, begunNanos));
         });
   }
@@ -80,14 +86,49 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
         list(),
         all ->
             all.named(name)
-                .map(
-                    snapshot ->
-                        rpc.<Done>askCoordinator(
-                            r -> new SnapshotRequest.Remove(snapshot.number(), r)))
+                .map(snapshot -> remove(snapshot.number()))
                 .orElseGet(
                     () ->
                         AsyncResultCombinators.failed(
                             Errno.ENOENT, "the volume has no snapshot named " + name)));
+  }
+
+  private CompletionStage<Result<Done>> remove(int number) {
+    return AsyncResultCombinators.then(
+        rpc.<Done>askCoordinator(r -> new SnapshotRequest.Remove(number, r)),
+        done -> rpc.mrc().mailbox().call(() -> whenHidden(number)));
+  }
+
+  /**
+   * The partitions learn of a removal after the coordinator's reply, and serve the snapshot until
+   * then.
+   */
+  private CompletionStage<Result<Done>> whenHidden(int number) {
+    CompletableFuture<Result<Done>> hidden = new CompletableFuture<>();
+    rpc.retry().timer().after(HIDE_TIMEOUT, () -> hidden.complete(Result.ok(Done.DONE)));
+    probe(number, rpc.partitionsFrom(0), hidden);
+    return hidden;
+  }
+
+  private void probe(
+      int number, List<PartitionId> partitions, CompletableFuture<Result<Done>> hidden) {
+    if (partitions.isEmpty() || hidden.isDone()) {
+      hidden.complete(Result.ok(Done.DONE));
+      return;
+    }
+    long inode = (long) partitions.getFirst().number() << PartitionId.INODE_BITS | 1;
+    var unused =
+        rpc.<SnapshotInodeChange>ask(
+                partitions.getFirst(), r -> new SnapshotRequest.GetInode(number, inode, r))
+            .thenAccept(
+                reply -> {
+                  if (reply instanceof Result.Failed<SnapshotInodeChange> f
+                      && f.errno() == Errno.ESTALE) {
+                    probe(number, partitions.subList(1, partitions.size()), hidden);
+                  } else {
+                    rpc.retry().timer().after(POLL_PAUSE, () -> probe(number, partitions, hidden));
+                  }
+                });
   }
 
   @Override

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.volume.SnapshotInodeChange;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -99,5 +102,19 @@ final class ClusterVolumeSnapshotsTest {
     assertThat(new PrefetchingPageIterator<>(first))
         .toIterable()
         .containsExactly(2L, 3L, 5L, 6L, 9L);
+  }
+
+  @Test
+  void aRemovalWaitsUntilThePartitionsRefuseTheSnapshot() {
+    cluster.timer.after(Duration.ofMillis(100), () -> cluster.existing = List.of(2));
+
+    cluster.await(cluster.snapshots.remove("s1")).orThrow();
+
+    assertThat(cluster.existing).containsExactly(2);
+  }
+
+  @Test
+  void aRemovalSucceedsEvenIfAPartitionLagsBehind() {
+    assertThat(cluster.await(cluster.snapshots.remove("s1"))).isEqualTo(Result.ok(Done.DONE));
   }
 }

@@ -9,6 +9,7 @@ import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -165,6 +166,10 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
         createTokens.add(c.token());
         yield reply(Optional.of(info(3)).filter(s -> createTokens.size() % 3 == 0));
       }
+      case VolumeCommand.Snapshots(SnapshotRequest.Remove _) -> reply(Done.DONE);
+      case VolumeCommand.Snapshots(SnapshotRequest.GetInode c)
+          when !existing.contains(c.snapshot()) ->
+          AsyncResultCombinators.failed(Errno.ESTALE);
       case VolumeCommand.Snapshots(SnapshotRequest.GetInode c) ->
           reply(new SnapshotInodeChange(c.inode(), Optional.of(inode(c.inode())), true));
       case VolumeCommand.Snapshots(SnapshotRequest.ScanInodes c) -> {
