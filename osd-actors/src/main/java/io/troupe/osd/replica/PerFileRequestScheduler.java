@@ -320,6 +320,10 @@ final class PerFileRequestScheduler {
           s.answer().accept(replicaCommitScheduler.syncedBy(s.former()));
       case ReplicaRequest.GetSyncedEnd g -> g.answer().accept(Result.ok(objects.syncedEnd()));
       case ReplicaRequest.Truncate t when objects.isDeleted() -> refuseDeleted(t);
+      // A target that is still receiving would preserve nothing of what the truncate removes.
+      case ReplicaRequest.Truncate t
+          when isMigrated() && objects.versions().newestSnapshot() != 0 ->
+          forwardIfTargetServes(t);
       case ReplicaRequest.Truncate t when isMigrated() -> forward(t);
       case ReplicaRequest.Truncate t ->
           replicaCommitScheduler.beginExclusive(

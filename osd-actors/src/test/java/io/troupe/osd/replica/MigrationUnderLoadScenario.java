@@ -264,8 +264,14 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
             (long) kept * UNIT,
             location,
             reply -> {
-              assertThat(reply).isEqualTo(Result.ok(Done.DONE));
               clientWaits = false;
+              if (reply instanceof Result.Failed<Done> f
+                  && f.errno() == Errno.EBUSY
+                  && source.residence() instanceof MigrationState.Migrated) {
+                epoch--; // not applied; an MRC would repeat it once the target serves the file
+                return;
+              }
+              assertThat(reply).isEqualTo(Result.ok(Done.DONE));
               expected.tailMap(kept).clear();
               units = kept;
             }));
