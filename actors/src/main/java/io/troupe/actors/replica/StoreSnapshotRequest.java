@@ -16,8 +16,12 @@ import org.apache.pekko.actor.typed.ActorRef;
 public sealed interface StoreSnapshotRequest extends RequestWithErrorReply {
   /**
    * Stores the set durably, together with all earlier commits, unless the store has a newer one.
+   *
+   * @param isBeingTaken whether the set's last snapshot is being taken right now, so that no
+   *     earlier damage to the store can concern it
    */
-  record Install(SnapshotSet set, ActorRef<Result<Done>> replyTo) implements StoreSnapshotRequest {}
+  record Install(SnapshotSet set, boolean isBeingTaken, ActorRef<Result<Done>> replyTo)
+      implements StoreSnapshotRequest {}
 
   /**
    * Frees some of the blocks that the removal of a snapshot has made obsolete.

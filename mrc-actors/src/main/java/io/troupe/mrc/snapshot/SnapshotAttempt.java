@@ -272,7 +272,7 @@ final class SnapshotAttempt {
     for (OsdId store : stores.stream().filter(awaitedStores::contains).toList()) {
       services.<Done>askStore(
           store,
-          r -> new StoreSnapshotRequest.Install(set, r),
+          r -> new StoreSnapshotRequest.Install(set, true, r),
           result -> {
             awaitedStores.remove(store);
             if (result instanceof Result.Ok<Done>) {

@@ -163,7 +163,8 @@ final class SnapshotDistributor {
 
     @Override
     void install(Installed installed, Consumer<Result<Done>> answer) {
-      services.askStore(store, r -> new StoreSnapshotRequest.Install(installed.set(), r), answer);
+      services.askStore(
+          store, r -> new StoreSnapshotRequest.Install(installed.set(), false, r), answer);
     }
 
     @Override

@@ -100,7 +100,7 @@ final class StoreSnapshotSets {
   }
 
   /** See {@link StoreSnapshotRequest.Install}. The set applies once it is durable. */
-  CompletionStage<Result<Done>> install(VolumeId id, SnapshotSet offered) {
+  CompletionStage<Result<Done>> install(VolumeId id, SnapshotSet offered, boolean isBeingTaken) {
     Volume volume = of(id);
     int lossCount = losses.all().size();
     int firstAfterLoss;
@@ -114,7 +114,8 @@ final class StoreSnapshotSets {
             Errno.EBUSY, "the OSD is still storing an earlier list of snapshots");
       }
       volume.isInstalling = true;
-      firstAfterLoss = lossCount == 0 ? 1 : Math.min(volume.firstAfterLoss, offered.last() + 1);
+      int firstSafe = isBeingTaken ? offered.last() : offered.last() + 1;
+      firstAfterLoss = lossCount == 0 ? 1 : Math.min(volume.firstAfterLoss, firstSafe);
     }
     byte[] set = offered.encode();
     byte[] record =

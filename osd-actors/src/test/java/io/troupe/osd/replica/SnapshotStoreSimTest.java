@@ -353,7 +353,7 @@ final class SnapshotStoreSimTest {
 
     private void install(SnapshotSet next) throws Exception {
       set = next;
-      osd.<Done>askStore(r -> new StoreSnapshotRequest.Install(next, r));
+      osd.<Done>askStore(r -> new StoreSnapshotRequest.Install(next, false, r));
     }
 
     private void takeSnapshot() throws Exception {

@@ -5,6 +5,7 @@ import static io.troupe.osd.store.FileDataHandleSteps.fill;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
@@ -382,5 +383,24 @@ final class PreservedVersionsTest {
     MemorySegment payload = encode(file.versions().export(file.versions().list(Optional.empty())));
 
     assertFails(Errno.EBUSY, () -> target.receiveVersions(payload));
+  }
+
+  @Test
+  void theFirstSnapshotAfterALossIsReadable() throws IOException, ObjectStoreException {
+    write(0, 0, 8, 1);
+    int commit = store.commits();
+    write(1, 0, 8, 2);
+    store.startWithout("osd.object", commit, commit + 1);
+    file = store.open(FILE);
+    truncate();
+    write(0, 0, 8, 3);
+    SnapshotSet first = new SnapshotSet(1, 1, List.of(1));
+
+    SnapshotRequests.<Done>ask(
+            file, () -> false, r -> new StoreSnapshotRequest.Install(first, true, r))
+        .orThrow();
+    write(0, 0, 8, 4);
+
+    assertThat(read(1, 0, 0)).isEqualTo((byte) 3);
   }
 }

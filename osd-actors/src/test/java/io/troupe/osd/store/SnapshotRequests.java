@@ -58,6 +58,7 @@ public final class SnapshotRequests {
   }
 
   public static void install(FileDataHandle via, BooleanSupplier step, SnapshotSet set) {
-    SnapshotRequests.<Done>ask(via, step, r -> new StoreSnapshotRequest.Install(set, r)).orThrow();
+    SnapshotRequests.<Done>ask(via, step, r -> new StoreSnapshotRequest.Install(set, false, r))
+        .orThrow();
   }
 }
