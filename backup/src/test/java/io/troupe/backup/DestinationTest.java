@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.destination.DirectoryDestination;
 import io.troupe.backup.destination.S3Destination;
+import io.troupe.backup.destination.S3Settings;
 import io.troupe.backup.repository.Repository;
 import io.troupe.testkit.RequiresTestPrerequisite;
 import io.troupe.testkit.TestPrerequisite;
@@ -115,5 +116,13 @@ final class DestinationTest {
       assertThat(Files.getPosixFilePermissions(dir.resolve(folder)))
           .isEqualTo(PosixFilePermissions.fromString("rwx------"));
     }
+  }
+
+  @Test
+  void refusesAnEndpointWithCredentialsWithoutShowingThem() {
+    assertThatThrownBy(
+            () -> S3Settings.fromEnvironment(Optional.of("http://name:hunter2@127.0.0.1:9")))
+        .hasMessageContaining("must not contain credentials")
+        .hasMessageNotContaining("hunter2");
   }
 }

@@ -51,6 +51,11 @@ public record S3Settings(
   }
 
   private static URI parseEndpoint(String text) {
+    if (text.contains("@")) {
+      // Messages show the endpoint, so it must not hold a secret.
+      throw new BackupException(
+          "the S3 endpoint must not contain credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY instead");
+    }
     if (!text.matches("https?://[^\\s/]+(/\\S*)?")) {
       throw new BackupException(
           "the S3 endpoint must be a URL such as https://s3.example.org, not " + text);

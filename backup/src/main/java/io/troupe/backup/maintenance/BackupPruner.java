@@ -101,7 +101,15 @@ public final class BackupPruner {
     // Nothing is deleted unless the catalogs of the remaining backups are readable.
     Map<PackId, Usage> usage = usageOf(kept);
     CheckpointStore checkpoints = new CheckpointStore(repository);
-    Set<PackId> unfinished = packsOf(checkpoints.after(newest));
+    Set<PackId> unfinished;
+    try {
+      unfinished = packsOf(checkpoints.after(newest));
+    } catch (DamagedFileException e) {
+      throw new BackupException(
+          "the prune has stopped, because an unfinished backup needs %s in %s, which is %s; delete the files in checkpoints/, so that this backup starts again"
+              .formatted(e.file(), repository, e.isMissing() ? "missing" : "damaged"),
+          e);
+    }
     long bytesBefore = totalBytes();
     deleteManifestsExcept(kept, lock);
     checkpoints.deleteUpTo(newest);
