@@ -157,7 +157,7 @@ final class SnapshotAuthorizationTest {
                 requiredFor(new ReplicaCommand.TrimVersions(1, List.of(), nobody())),
                 requiredFor(
                     new ReplicaCommand.Snapshots(
-                        new StoreSnapshotRequest.Install(SnapshotSet.NONE, nobody()))),
+                        new StoreSnapshotRequest.Install(SnapshotSet.NONE, false, nobody()))),
                 RequestAllowList.requiredFor(
                     toVolume(
                         new VolumeCommand.At(

@@ -78,7 +78,10 @@ final class SnapshotAttempt {
   private final Consumer<Result<Taken>> done;
   private final Map<Long, String> leftOut = new LinkedHashMap<>();
   private final List<String> unsettled = new ArrayList<>();
-  private final Set<Long> held = new HashSet<>();
+
+  /** The labels of the clients that hold their changes and have not confirmed that yet. */
+  private final Map<Long, String> held = new LinkedHashMap<>();
+
   private final Set<OsdId> stores = new LinkedHashSet<>();
   private final Set<OsdId> awaitedStores = new HashSet<>();
   private final Set<OsdId> informedStores = new HashSet<>();
@@ -232,12 +235,11 @@ final class SnapshotAttempt {
 
   private void freeze() {
     clients.statuses().stream()
-        .map(QuiesceTable.Status::id)
-        .filter(id -> !leftOut.containsKey(id))
-        .forEach(held::add);
+        .filter(client -> !leftOut.containsKey(client.id()))
+        .forEach(client -> held.put(client.id(), client.label()));
     enter(Phase.FREEZING, holdMillis);
     moment = services.now();
-    Set<Long> flushed = Set.copyOf(held);
+    Set<Long> flushed = Set.copyOf(held.keySet());
     this.<SnapshotRequest.Frozen>askAllPartitions(
         r -> new SnapshotRequest.Freeze(number, holdMillis, holdMillis / 4, flushed, r),
         this::installInStores);
@@ -298,7 +300,9 @@ final class SnapshotAttempt {
 
   private void release() {
     for (QuiesceTable.Status client : clients.statuses()) {
-      if (client.hasChanged() && !held.contains(client.id()) && !leftOut.containsKey(client.id())) {
+      if (client.hasChanged()
+          && !held.containsKey(client.id())
+          && !leftOut.containsKey(client.id())) {
         if (!isLastTry()) {
           fail("client " + client.label() + " has reconnected meanwhile");
           return;
@@ -317,20 +321,30 @@ final class SnapshotAttempt {
   }
 
   private void confirm() {
+    boolean isRequired = services.follows(SnapshotSafetyRule.CONFIRM_HOLDS);
     for (QuiesceTable.Status client : clients.statuses()) {
-      if (held.contains(client.id()) && client.outcome().isPresent()) {
-        if (client.outcome().get() instanceof Result.Failed<Done>
-            && services.follows(SnapshotSafetyRule.CONFIRM_HOLDS)) {
+      if (client.outcome().isPresent()
+          && held.remove(client.id()) != null
+          && client.outcome().get() instanceof Result.Failed<Done>
+          && isRequired) {
+        if (!isLastTry()) {
           fail("the snapshot took longer than client " + client.label() + " may wait");
           return;
         }
-        held.remove(client.id());
+        leftOut.put(client.id(), client.label() + " (has resumed too early)");
       }
     }
     // A client that has closed the volume may have resumed by itself before that, so it counts too.
-    if (hasThawed && (held.isEmpty() || !services.follows(SnapshotSafetyRule.CONFIRM_HOLDS))) {
+    boolean isOver =
+        isLate() || (!isLastTry() && held.keySet().stream().anyMatch(clients::hasLeft));
+    if (hasThawed && isOver && isLastTry()) {
+      // Otherwise a single client could prevent all snapshots and backups of its volume.
+      held.forEach((id, label) -> leftOut.put(id, label + " (has not confirmed its pause)"));
+      held.clear();
+    }
+    if (hasThawed && (held.isEmpty() || !isRequired)) {
       end(Result.ok(new Taken(number, moment, informed, leftOutLabels())));
-    } else if (isLate() || held.stream().anyMatch(clients::hasLeft)) {
+    } else if (isOver) {
       fail("a client or metadata partition did not confirm the snapshot in time");
     }
   }

@@ -230,17 +230,25 @@ class SnapshotCoordinatorTest {
   }
 
   @Test
-  void thereIsNoSnapshotIfAClientResumesEarly() {
+  void onlyTheLastAttemptLeavesOutAClientThatResumesEarly() {
     client(1, "a").outcome =
         step ->
             Optional.of(
                 step.action() == RUN ? Result.failed(Errno.ETIMEDOUT) : Result.ok(Done.DONE));
 
-    Result<SnapshotInfo> result = create("", 9);
+    assertThat(create("").orThrow().leftOut()).containsExactly("a (has resumed too early)");
 
-    assertThat(assertFails(result, Errno.EBUSY).detail()).contains("client a");
-    assertThat(create("", 9)).isEqualTo(result);
-    assertAllHaveOnly();
+    assertAllHaveOnly(SnapshotAttempt.HOLD_MILLIS.size());
+  }
+
+  @Test
+  void onlyTheLastAttemptLeavesOutAClientThatNeverConfirms() {
+    client(1, "a").outcome =
+        step -> step.action() == RUN ? Optional.empty() : Optional.of(Result.ok(Done.DONE));
+
+    assertThat(create("").orThrow().leftOut()).containsExactly("a (has not confirmed its pause)");
+
+    assertAllHaveOnly(SnapshotAttempt.HOLD_MILLIS.size());
   }
 
   @Test
