@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.airlift.compress.v3.zstd.ZstdInputStream;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.fs.Attributes;
@@ -17,12 +18,14 @@ import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -230,8 +233,15 @@ final class ReleasedDataTest {
     unpack(archive, dir);
     List<NodeRuntime> running = new ArrayList<>();
     try {
-      startThree(dir, Map.of(), running);
+      // A mount of release 0.1 is still registered, and delays the protocol upgrade for this long.
+      startThree(dir, Map.of("troupe.osd.replace-after", "10s"), running);
       assertIntact(running.getFirst());
+      for (NodeRuntime node : running) {
+        TestConditionPoller.holds(
+            "the protocol is the newest",
+            Duration.ofSeconds(LIMIT_SECONDS),
+            () -> await(node.client().status()).protocol() == ProtocolVersions.NEWEST);
+      }
       takeSnapshot(running.getFirst(), "upgraded");
       assertFilesCanBeChanged(running.getFirst());
       assertSnapshotIntact(running.getLast(), "upgraded", "1ef71b5/tree.txt");
