@@ -207,7 +207,7 @@ final class BufferedWriteCoalescer {
   /** Removes an extent that its OSD has acknowledged; the caller takes over its copy. */
   void acknowledged(Extent extent) {
     buffer.remove(extent);
-    release(extent);
+    extent.window.acknowledged(cost(extent));
     extent.window.measured(
         extent.aheadBytes + cost(extent), writeBack.nanos() - extent.acceptedNanos);
     // The next process must know of this write, too, when it looks for changes by other clients.
@@ -222,7 +222,7 @@ final class BufferedWriteCoalescer {
 
   /** Frees the extent's share of its window. */
   void release(Extent extent) {
-    extent.window.add(-cost(extent));
+    extent.window.release(cost(extent));
   }
 
   private static long cost(Extent extent) {

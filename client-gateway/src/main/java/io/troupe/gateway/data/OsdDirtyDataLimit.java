@@ -8,6 +8,10 @@ import java.util.List;
  * Limits the buffered data that one OSD has not acknowledged to the amount that it accepts in a
  * fraction of a delegation lease, at the measured rate, so that a recall can be answered in time.
  * Confined to the gateway actor; no I/O, no clock.
+ *
+ * <p>When the OSD slows down, the limit falls far below the data that is already buffered. Writers
+ * then continue at half the OSD's rate until the excess is gone, as in TCP's proportional rate
+ * reduction (RFC 6937). Stopping them instead would block one write for seconds.
  */
 final class OsdDirtyDataLimit {
   /** A request has about a second before its deadline, and a recall three. */
@@ -26,6 +30,9 @@ final class OsdDirtyDataLimit {
   private long limitBytes = INITIAL_BYTES;
   private long usedBytes;
 
+  /** What writers may add above the limit. The last write that was admitted may overdraw it. */
+  private long creditBytes;
+
   /** Whether a write of that size may be buffered at all, at the measured rate. */
   boolean admits(long bytes) {
     return bytes <= limitBytes;
@@ -35,7 +42,7 @@ final class OsdDirtyDataLimit {
    * Returns false if the window is not full; otherwise {@link #takeWaiting} will return the action.
    */
   boolean waitIfFull(Runnable action) {
-    boolean isFull = usedBytes >= limitBytes && usedBytes > 0;
+    boolean isFull = isFull() && usedBytes > 0;
     if (isFull) {
       waiting.add(action);
     }
@@ -44,7 +51,7 @@ final class OsdDirtyDataLimit {
 
   /** The writers that should try again: all of them, unless they would have to wait on. */
   List<Runnable> takeWaiting(boolean evenIfFull) {
-    if (waiting.isEmpty() || (usedBytes >= limitBytes && limitBytes > 0 && !evenIfFull)) {
+    if (waiting.isEmpty() || (isFull() && limitBytes > 0 && !evenIfFull)) {
       return List.of();
     }
     List<Runnable> waiters = List.copyOf(waiting);
@@ -52,8 +59,24 @@ final class OsdDirtyDataLimit {
     return waiters;
   }
 
+  private boolean isFull() {
+    return usedBytes >= limitBytes && creditBytes <= 0;
+  }
+
   void add(long bytes) {
+    creditBytes = usedBytes >= limitBytes ? creditBytes - bytes : 0;
     usedBytes += bytes;
+  }
+
+  /** Frees the share of a write that was discarded. */
+  void release(long bytes) {
+    usedBytes -= bytes;
+  }
+
+  /** Frees the share of a write that the OSD has acknowledged. */
+  void acknowledged(long bytes) {
+    usedBytes -= bytes;
+    creditBytes = usedBytes >= limitBytes ? creditBytes + bytes / 2 : 0;
   }
 
   long usedBytes() {
