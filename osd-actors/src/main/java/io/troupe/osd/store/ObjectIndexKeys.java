@@ -6,6 +6,7 @@ import io.troupe.lsm.KeyRange;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * The big-endian keys of the object index. Block maps and inline records use {@code | volume uuid
@@ -39,6 +40,11 @@ final class ObjectIndexKeys {
 
   static byte[] version(FileId f, VersionId id) {
     return start(f, 12).putLong(id.object() | Long.MIN_VALUE).putInt(~id.snapshot()).array();
+  }
+
+  /** Returns a lower bound of the keys of an object's versions. */
+  static byte[] firstVersion(FileId f, long object) {
+    return object(f, object | Long.MIN_VALUE);
   }
 
   /** The keys of an object's versions with numbers in a range, both inclusive, newest first. */
@@ -91,6 +97,16 @@ final class ObjectIndexKeys {
   static FileId fileIn(byte[] key) {
     ByteBuffer in = ByteBuffer.wrap(key);
     return new FileId(new VolumeId(new UUID(in.getLong(), in.getLong())), in.getLong());
+  }
+
+  /**
+   * Accepts the keys of the same file and kind as the given one, live or preserved, for objects
+   * below a limit.
+   */
+  static Predicate<byte[]> sameKindBelow(byte[] first, long below) {
+    FileId file = fileIn(first);
+    return key ->
+        fileIn(key).equals(file) && isVersion(key) == isVersion(first) && objectIn(key) < below;
   }
 
   static long objectIn(byte[] key) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Reads the objects of one replica from its disk, repairs them from peers, and finds those that all
@@ -50,7 +51,37 @@ final class ObjectScrubber {
       long bytes,
       int repaired,
       List<DamagedObject> damaged,
-      List<byte[]> undecided) {}
+      List<byte[]> undecided) {
+    BatchResult plus(BatchResult later) {
+      return new BatchResult(
+          later.next,
+          objects + later.objects,
+          bytes + later.bytes,
+          repaired + later.repaired,
+          Stream.concat(damaged.stream(), later.damaged.stream()).toList(),
+          Stream.concat(undecided.stream(), later.undecided.stream()).toList());
+    }
+  }
+
+  /**
+   * Reads either the live objects or the versions of one file, from a key on and below an object
+   * number.
+   */
+  BatchResult readObjects(byte[] from, long belowObject, long completeTo) throws IOException {
+    Predicate<byte[]> isInScope = ObjectIndexKeys.sameKindBelow(from, belowObject);
+    BatchResult all = new BatchResult(Optional.of(from), 0, 0, 0, List.of(), List.of());
+    while (all.next().isPresent() && shouldContinue.getAsBoolean()) {
+      all =
+          all.plus(
+              read(
+                  all.next().get(),
+                  FileScrubber.BYTES_PER_STEP,
+                  Long.MAX_VALUE,
+                  completeTo,
+                  isInScope));
+    }
+    return all;
+  }
 
   /** Reads some objects from a key on, and leaves the newest blocks to healing. */
   BatchResult read(byte[] from, long maxBytes, Predicate<byte[]> isInScope) throws IOException {

@@ -6,7 +6,6 @@ import io.troupe.actors.replica.ReplicaScrubResult;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -85,28 +84,20 @@ public final class ReplicaRepairContext {
     this.objects = new ObjectIndex(indexRecordStore, ObjectIndexLossHistory.NONE, faults);
   }
 
-  /** Verifies and repairs a range of a file's objects. The copy must have been complete. */
+  /**
+   * Verifies and repairs a range of a file's objects, and their preserved versions. The copy must
+   * have been complete.
+   */
   public ReplicaScrubResult check(FileId file, long from, long below) throws IOException {
     ObjectScrubber reader = new ObjectScrubber(this, () -> true);
-    long repaired = 0;
-    long unchecked = 0;
-    for (Optional<byte[]> next = Optional.of(ObjectIndexKeys.object(file, from));
-        next.isPresent(); ) {
-      ObjectScrubber.BatchResult batchResult =
-          reader.read(
-              next.get(),
-              FileScrubber.BYTES_PER_STEP,
-              Long.MAX_VALUE,
-              Long.MAX_VALUE,
-              key ->
-                  ObjectIndexKeys.fileIn(key).equals(file)
-                      && !ObjectIndexKeys.isVersion(key)
-                      && ObjectIndexKeys.objectIn(key) < below);
-      repaired += batchResult.repaired();
-      unchecked += batchResult.undecided().size() + batchResult.damaged().size();
-      next = batchResult.next();
-    }
-    return new ReplicaScrubResult(repaired, unchecked);
+    ObjectScrubber.BatchResult all =
+        reader
+            .readObjects(ObjectIndexKeys.object(file, from), below, Long.MAX_VALUE)
+            .plus(
+                reader.readObjects(
+                    ObjectIndexKeys.firstVersion(file, from), below, Long.MAX_VALUE));
+    return new ReplicaScrubResult(
+        all.repaired(), (long) all.undecided().size() + all.damaged().size());
   }
 
   public ReferencedBlockIndex index() {

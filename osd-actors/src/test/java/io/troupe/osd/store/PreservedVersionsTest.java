@@ -9,6 +9,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.StoreSnapshotRequest;
 import io.troupe.actors.replica.StoreSnapshotRequest.Trimmed;
 import io.troupe.actors.snapshot.SnapshotSet;
@@ -17,6 +18,7 @@ import io.troupe.lsm.StoreException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -275,6 +277,25 @@ final class PreservedVersionsTest {
                 .orThrow()
                 .inodes())
         .containsExactly(FILE.inode());
+  }
+
+  @Test
+  void aCheckVerifiesEachVersionAndLiveObjectOnce() throws IOException, ObjectStoreException {
+    for (int object = 0; object < 300; object++) {
+      write(object, 0, 5, object == 0 || object == 299 ? 7 : 1);
+    }
+    takeSnapshot();
+    truncate();
+    write(280, 0, 5, 2);
+    assertThat(store.corruptBlocksOf((byte) 7)).isEqualTo(10);
+
+    List<ReplicaExtents> steps = new ArrayList<>();
+    for (long next = 0; next != Long.MAX_VALUE; next = steps.getLast().nextObject()) {
+      steps.add(file.check(next));
+    }
+
+    assertThat(steps).extracting(ReplicaExtents::damaged).containsExactly(1, 1);
+    assertThat(steps.stream().mapToLong(ReplicaExtents::bytes).sum()).isEqualTo(301L * 5 * BLOCK);
   }
 
   // ---- losses of the index
