@@ -406,10 +406,11 @@ public final class NamespaceWriter {
   /**
    * Deletes some of the partition's records.
    *
-   * @return whether records may be left, apart from garbage
+   * @return where to continue; empty if no record was left from that position on, apart from
+   *     garbage
    */
-  public boolean destroyStep(int maxRecords) {
-    return lifecycle.destroyStep(maxRecords);
+  public Optional<PurgePosition> destroyStep(PurgePosition from, int maxRecords) {
+    return lifecycle.destroyStep(from, maxRecords);
   }
 
   public void removeHead() {

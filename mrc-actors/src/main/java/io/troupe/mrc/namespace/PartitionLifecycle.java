@@ -96,16 +96,17 @@ record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
   /**
    * Deletes some of the partition's records.
    *
-   * @return whether records may be left, apart from garbage
+   * @return where to continue; empty if no record was left from that position on, apart from
+   *     garbage
    */
-  boolean destroyStep(int maxRecords) {
+  Optional<PurgePosition> destroyStep(PurgePosition from, int maxRecords) {
     Optional<MetadataPartitionHeader> head = tables.head();
     if (head.isEmpty()) {
-      return false;
+      return Optional.empty();
     }
     if (!head.get().removing()) {
       tables.put(head.get().markRemoving());
     }
-    return tables.clear(maxRecords) > 0;
+    return tables.clear(from, maxRecords);
   }
 }

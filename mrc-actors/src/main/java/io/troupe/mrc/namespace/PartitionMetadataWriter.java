@@ -316,56 +316,39 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
    * Removes up to {@code max} of the partition's records, and queues the files' objects for
    * deletion.
    *
-   * @return the number of records removed
+   * @return where to continue; empty if there was no record from that position on
    */
-  int clear(int max) {
+  Optional<PurgePosition> clear(PurgePosition from, int max) {
+    PurgePosition position = from;
     int removed = 0;
-    for (MetadataTableId table :
-        new MetadataTableId[] {
-          MetadataTableId.SNAPSHOT,
-          MetadataTableId.VERSION,
-          MetadataTableId.CHANGED,
-          MetadataTableId.RETAINED,
-          MetadataTableId.HOLD,
-          MetadataTableId.INTENT,
-          MetadataTableId.DECISION,
-          MetadataTableId.DENTRY,
-          MetadataTableId.XATTR,
-          MetadataTableId.ORPHAN,
-          MetadataTableId.HANDED,
-          MetadataTableId.OUTCOME,
-          MetadataTableId.HOLDER,
-          MetadataTableId.FEED,
-          MetadataTableId.QUOTA,
-          MetadataTableId.AUDIT,
-          MetadataTableId.INODE
-        }) {
+    while (removed < max && !position.isEnd()) {
+      MetadataTableId table = position.table();
       int limit = max - removed;
-      if (limit <= 0) {
-        break;
-      }
       List<byte[]> found = new ArrayList<>();
       overlay.scan(
           table,
-          keys.head(partition),
+          position.lastKey().map(NamespaceKeys::after).orElse(keys.head(partition)),
           keys.endOf(partition),
           (key, value) -> {
             found.add(key);
             return found.size() < limit;
           });
-      for (byte[] key : found) {
-        if (table == MetadataTableId.INODE || table == MetadataTableId.RETAINED) {
-          long inode = NamespaceKeys.inodeIn(key);
-          inode(inode)
-              .or(() -> retained(inode))
-              .flatMap(InodeRecord::xlocs)
-              .ifPresent(x -> addGarbage(new DeletedFile(inode, x)));
-        }
-        overlay.delete(table, key);
-      }
+      found.forEach(key -> purge(table, key));
       removed += found.size();
+      position = found.size() < limit ? position.nextTable() : position.after(found.getLast());
     }
-    return removed;
+    return removed == 0 ? Optional.empty() : Optional.of(position);
+  }
+
+  private void purge(MetadataTableId table, byte[] key) {
+    if (table == MetadataTableId.INODE || table == MetadataTableId.RETAINED) {
+      long inode = NamespaceKeys.inodeIn(key);
+      inode(inode)
+          .or(() -> retained(inode))
+          .flatMap(InodeRecord::xlocs)
+          .ifPresent(x -> addGarbage(new DeletedFile(inode, x)));
+    }
+    overlay.delete(table, key);
   }
 
   /**

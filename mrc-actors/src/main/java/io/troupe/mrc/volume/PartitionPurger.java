@@ -4,9 +4,12 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.PartitionMetadataReader;
+import io.troupe.mrc.namespace.PurgePosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -20,6 +23,12 @@ final class PartitionPurger {
   private final PartitionRuntimeServices context;
   private final ActorRef<DeletedFileReaper.Command> reaper;
   private final List<ActorRef<Result<Done>>> requesters = new ArrayList<>();
+
+  /** Kept between requests, because the DIR asks repeatedly while the objects are deleted. */
+  private PurgePosition position = PurgePosition.START;
+
+  /** The inode up to which the reaper is known to have removed the garbage records; 0 at first. */
+  private long reapedUpTo;
 
   PartitionPurger(
       NamespaceReader namespace,
@@ -40,35 +49,49 @@ final class PartitionPurger {
   }
 
   private void step() {
+    PurgePosition from = position;
     changes.accept(
-        QueuedMetadataChange.<Boolean>reclaiming(
-            n -> Result.ok(n.destroyStep(STEP)),
-            result -> context.schedule(Duration.ZERO, () -> onStepDone(result))));
+        QueuedMetadataChange.<Optional<PurgePosition>>reclaiming(
+            n -> Result.ok(n.destroyStep(from, STEP)),
+            result -> context.schedule(Duration.ZERO, () -> onStepDone(from, result))));
   }
 
-  private void onStepDone(Result<Boolean> step) {
-    if (step instanceof Result.Ok<Boolean>(Boolean recordsLeft)) {
-      if (recordsLeft) {
-        step();
-      } else if (!namespace.garbage(0, 1).isEmpty()) {
-        // The reaper still deletes objects; the DIR asks again.
-        reaper.tell(new DeletedFileReaper.Rescan());
-        replyToAll(
-            Result.failed(
-                Errno.EAGAIN, "the volume's objects are still being deleted from the OSDs"));
-      } else {
-        changes.accept(
-            QueuedMetadataChange.<Done>reclaiming(
-                    n -> {
-                      n.removeHead();
-                      return Result.ok(Done.DONE);
-                    },
-                    this::replyToAll)
-                .synced());
-      }
-    } else if (step instanceof Result.Failed<Boolean> f) {
+  private void onStepDone(PurgePosition from, Result<Optional<PurgePosition>> step) {
+    if (step instanceof Result.Failed<Optional<PurgePosition>> f) {
       replyToAll(f.as());
+    } else if (step.orThrow().isPresent()) {
+      position = step.orThrow().get();
+      step();
+    } else if (hasGarbage()) {
+      // The reaper still deletes objects; the DIR asks again.
+      reaper.tell(new DeletedFileReaper.Rescan());
+      replyToAll(
+          Result.failed(
+              Errno.EAGAIN, "the volume's objects are still being deleted from the OSDs"));
+    } else if (!from.isStart()) {
+      // Records such as cached replies may have been written behind the position.
+      position = PurgePosition.START;
+      step();
+    } else {
+      changes.accept(
+          QueuedMetadataChange.<Done>reclaiming(
+                  n -> {
+                    n.removeHead();
+                    return Result.ok(Done.DONE);
+                  },
+                  this::replyToAll)
+              .synced());
     }
+  }
+
+  /** Scans from the start only to confirm the end, because the reaper leaves tombstones there. */
+  private boolean hasGarbage() {
+    List<PartitionMetadataReader.DeletedFile> first = namespace.garbage(reapedUpTo, 1);
+    if (first.isEmpty() && reapedUpTo != 0) {
+      first = namespace.garbage(0, 1);
+    }
+    reapedUpTo = first.isEmpty() ? 0 : first.getFirst().inode() - 1;
+    return !first.isEmpty();
   }
 
   void replyToAll(Result<Done> result) {

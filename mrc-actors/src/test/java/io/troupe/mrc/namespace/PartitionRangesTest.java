@@ -180,7 +180,7 @@ class PartitionRangesTest {
   /** Continues a removal, which excludes other changes and ends by deleting the header. */
   private static void remove(PartitionId partition, UncommittedRecordOverlay overlay, int more) {
     var n = new NamespaceWriter(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS));
-    if (!n.destroyStep(1 + more)) {
+    if (n.destroyStep(PurgePosition.START, 1 + more).isEmpty()) {
       n.removeHead();
     }
   }
@@ -220,7 +220,7 @@ class PartitionRangesTest {
             n.removeGarbage(x);
             yield x;
           }
-          case DESTROY -> n.destroyStep(op.x());
+          case DESTROY -> n.destroyStep(PurgePosition.START, op.x());
         };
     assertThat(unused).isNotNull();
   }

@@ -512,10 +512,11 @@ final class SnapshotNamespaceSim {
 
   /** Removes the volume, after which only the deletion of all files' data must be left to do. */
   void removeVolume() {
-    while (tested.writer.destroyStep(50)) {
+    Optional<PurgePosition> next = Optional.of(PurgePosition.START);
+    while (next.isPresent()) {
+      next = tested.writer.destroyStep(next.get(), 50);
       commit();
     }
-    commit();
     assertThat(tested.namespace.garbage(0, Integer.MAX_VALUE))
         .isEqualTo(
             locations.entrySet().stream()

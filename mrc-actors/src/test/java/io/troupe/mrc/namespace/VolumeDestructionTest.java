@@ -16,8 +16,13 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.actors.volume.XattrMode;
+import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -66,6 +71,43 @@ class VolumeDestructionTest {
     committed.commit(overlay);
   }
 
+  /** A scan from an earlier key would pass the tombstones of all previous steps. */
+  @Example
+  void noStepScansTheKeysThatEarlierStepsHaveDeleted() {
+    fill(partition(1), 40);
+    Map<MetadataTableId, byte[]> lastDeleted = new EnumMap<>(MetadataTableId.class);
+    MetadataKeyValueReader checked =
+        new MetadataKeyValueReader() {
+          @Override
+          public Optional<byte[]> get(MetadataTableId table, byte[] key) {
+            return committed.get(table, key);
+          }
+
+          @Override
+          public void scan(MetadataTableId table, byte[] from, byte[] to, Visitor visitor) {
+            assertThat(Arrays.compareUnsigned(from, lastDeleted.getOrDefault(table, new byte[0])))
+                .as(table.name())
+                .isPositive();
+            committed.scan(table, from, to, visitor);
+          }
+        };
+
+    Optional<PurgePosition> next = Optional.of(PurgePosition.START);
+    while (next.isPresent()) {
+      UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(checked);
+      next = change(partition(1), overlay).destroyStep(next.get(), 7);
+      overlay.forEach(
+          (table, key, value) -> {
+            if (value.isEmpty()) {
+              lastDeleted.put(table, key);
+            }
+          });
+      committed.commit(overlay);
+    }
+
+    assertThat(committed.table(MetadataTableId.INODE)).isEmpty();
+  }
+
   @Property(tries = 100)
   void leavesOnlyGarbageAndSparesOtherVolumes(
       @ForAll @IntRange(max = 40) int files, @ForAll @IntRange(min = 1, max = 30) int perStep) {
@@ -73,11 +115,11 @@ class VolumeDestructionTest {
     fill(partition(2), files);
     fill(partition(3), 2);
 
-    boolean more = true;
+    Optional<PurgePosition> next = Optional.of(PurgePosition.START);
     int steps = 0;
-    while (more) {
+    while (next.isPresent()) {
       UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
-      more = change(partition(2), overlay).destroyStep(perStep);
+      next = change(partition(2), overlay).destroyStep(next.get(), perStep);
       committed.commit(overlay);
       assertThat(new PartitionMetadataReader(partition(2), committed).isLive()).isFalse();
       assertThat(
@@ -103,7 +145,9 @@ class VolumeDestructionTest {
     assertThat(committed.table(MetadataTableId.XATTR)).hasSize(2 * 2);
     assertThat(committed.table(MetadataTableId.ORPHAN)).hasSize(2 * 1);
     assertThat(committed.table(MetadataTableId.GARBAGE)).isEmpty();
-    assertThat(change(partition(2), new UncommittedRecordOverlay(committed)).destroyStep(perStep))
-        .isFalse();
+    assertThat(
+            change(partition(2), new UncommittedRecordOverlay(committed))
+                .destroyStep(PurgePosition.START, perStep))
+        .isEmpty();
   }
 }
