@@ -28,10 +28,10 @@ import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.SuspendExcludingClock;
+import io.troupe.gateway.rpc.UpgradeRequired;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -121,10 +121,7 @@ public final class TroupeAdmin implements AutoCloseable {
             .thenCompose(
                 view ->
                     view.protocol() < ProtocolVersions.DURABILITY // an older DIR would not reply
-                        ? CompletableFuture.completedFuture(
-                            Result.failed(
-                                Errno.EAGAIN,
-                                "some of the registered nodes run an earlier version of Troupe; upgrade all nodes first"))
+                        ? UpgradeRequired.<Done>refusal(Errno.EAGAIN)
                         : cluster.askDirectory(
                             r -> new DirServiceCommand.ChangeDurability(volume, durability, r)));
     return unwrap(changed);

@@ -43,6 +43,7 @@ import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.quiesce.SnapshotParticipant;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.UpgradeRequired;
 import io.troupe.gateway.snapshot.SnapshotFileHandles;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
@@ -257,7 +258,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /** Reads a page of a partition's audit log, starting at an entry number. */
   public CompletionStage<Result<AuditPage>> audit(int partition, long from) {
     return cluster.view().protocol() < ProtocolVersions.GRANTS
-        ? VolumeFeatureSwitch.unsupportedByCluster()
+        ? UpgradeRequired.refusal()
         : parts.mrc.ask(
             new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
   }
@@ -488,7 +489,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             return done();
           }
           if (cluster.view().protocol() < ProtocolVersions.MOVES) {
-            return VolumeFeatureSwitch.unsupportedByCluster();
+            return UpgradeRequired.refusal();
           }
           int width = known.get().policy().striping().width();
           return cluster.askDirectory(r -> new DirServiceCommand.MakeSets(copies, width, r));
@@ -526,7 +527,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public CompletionStage<Result<Attributes>> setNewFileReplicas(long directory, int copies) {
     return cluster.view().protocol() < ProtocolVersions.DIRECTORY_REPLICAS
-        ? VolumeFeatureSwitch.unsupportedByCluster()
+        ? UpgradeRequired.refusal()
         : setAttributes(directory, AttributeChange.NONE.withNewFileReplicas(copies));
   }
 

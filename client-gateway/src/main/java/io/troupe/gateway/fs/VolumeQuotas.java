@@ -20,6 +20,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.UpgradeRequired;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -68,7 +69,7 @@ public final class VolumeQuotas {
 
   private VolumeRecord record() {
     if (cluster.view().protocol() < ProtocolVersions.GRANTS) {
-      await(VolumeFeatureSwitch.unsupportedByCluster());
+      await(UpgradeRequired.refusal());
     }
     return cluster
         .view()

@@ -1,6 +1,5 @@
 package io.troupe.gateway.snapshot;
 
-import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -16,6 +15,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.UpgradeRequired;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -97,10 +97,6 @@ public record SnapshotRpcClient(
   }
 
   private <T> CompletionStage<Result<T>> ifSupported(Supplier<CompletionStage<Result<T>>> request) {
-    return isSupported()
-        ? request.get()
-        : AsyncResultCombinators.failed(
-            Errno.EOPNOTSUPP,
-            "some of the registered nodes run an earlier version of Troupe; upgrade all nodes first");
+    return isSupported() ? request.get() : UpgradeRequired.refusal();
   }
 }
