@@ -50,6 +50,8 @@ public sealed interface SnapshotRequest extends RequestWithErrorReply {
    * to {@link QuiesceStep#POLL_WAIT} if the client already has the current step.
    *
    * @param client the client's delegation holder id
+   * @param keyName the name of the client's key, which the gate sets; empty for a trusted client.
+   *     It scopes the id, so that a client cannot act for a client with another key
    * @param label names the client to administrators
    * @param number increases with each poll of the client
    * @param step the id of the last step that the client has received, or 0
@@ -58,6 +60,7 @@ public sealed interface SnapshotRequest extends RequestWithErrorReply {
    */
   record Poll(
       long client,
+      String keyName,
       String label,
       long number,
       long step,
@@ -66,8 +69,9 @@ public sealed interface SnapshotRequest extends RequestWithErrorReply {
       ActorRef<Result<QuiesceStep>> replyTo)
       implements ToCoordinator {}
 
-  /** Ends a client's registration. */
-  record Leave(long client, ActorRef<Result<Done>> replyTo) implements ToCoordinator {}
+  /** Ends a client's registration. See {@link Poll} for the parameters. */
+  record Leave(long client, String keyName, ActorRef<Result<Done>> replyTo)
+      implements ToCoordinator {}
 
   // ---- reads of one partition; ESTALE if a snapshot does not exist
 

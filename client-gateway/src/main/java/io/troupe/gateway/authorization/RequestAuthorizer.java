@@ -102,7 +102,11 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
           when !grant().writes() ->
           NamespaceChangeAuthorizer.readOnly();
       case VolumeCommand.Snapshots(SnapshotRequest.Poll c) ->
-          AsyncResultCombinators.ok(new VolumeCommand.Snapshots(labelled(c)));
+          AsyncResultCombinators.ok(new VolumeCommand.Snapshots(boundToKey(c)));
+      case VolumeCommand.Snapshots(SnapshotRequest.Leave c) ->
+          AsyncResultCombinators.ok(
+              new VolumeCommand.Snapshots(
+                  new SnapshotRequest.Leave(c.client(), inodeLookup.client().name(), c.replyTo())));
       case VolumeCommand.Claim c when grant().isLimited() -> batches().authorize(c);
       case VolumeCommand.Reserve c when grant().isLimited() -> batches().authorize(c);
       case VolumeCommand.Allow c when grant().isLimited() -> batches().authorize(c);
@@ -149,15 +153,16 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   }
 
   /**
-   * Names the key to administrators. The client's id passes unchanged, as it does in a {@link
-   * VolumeCommand.RenewTerm}.
+   * Adds the key's name. The client's id passes unchanged, because partitions compare it with their
+   * delegation holders.
    */
-  private SnapshotRequest.Poll labelled(SnapshotRequest.Poll c) {
+  private SnapshotRequest.Poll boundToKey(SnapshotRequest.Poll c) {
     String own =
         TlsErrorMessages.printable(
             c.label().substring(0, Math.min(c.label().length(), MAX_LABEL_LENGTH)));
     return new SnapshotRequest.Poll(
         c.client(),
+        inodeLookup.client().name(),
         own + " (key " + inodeLookup.client().name() + ")",
         c.number(),
         c.step(),

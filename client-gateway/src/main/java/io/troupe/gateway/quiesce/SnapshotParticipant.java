@@ -175,7 +175,8 @@ public final class SnapshotParticipant {
             () ->
                 cluster.<Done>askVolume(
                     coordinator,
-                    r -> new VolumeCommand.Snapshots(new SnapshotRequest.Leave(client.id(), r))))
+                    r ->
+                        new VolumeCommand.Snapshots(new SnapshotRequest.Leave(client.id(), "", r))))
         : AsyncResultCombinators.done();
   }
 
@@ -203,6 +204,7 @@ public final class SnapshotParticipant {
                             new VolumeCommand.Snapshots(
                                 new SnapshotRequest.Poll(
                                     client.id(),
+                                    "",
                                     client.label(),
                                     number,
                                     lastStep,

@@ -166,12 +166,13 @@ final class SnapshotAuthorizationTest {
   }
 
   @Test
-  void aPollKeepsItsHolderIdAndNamesTheKey() {
+  void aPollKeepsItsHolderIdAndIsBoundToTheKey() {
     VolumeCommand passed =
         authorizer
             .authorize(
                 new VolumeCommand.Snapshots(
-                    new SnapshotRequest.Poll(7, "host", 1, 0, Optional.empty(), true, nobody())))
+                    new SnapshotRequest.Poll(
+                        7, "claimed", "host", 1, 0, Optional.empty(), true, nobody())))
             .toCompletableFuture()
             .join()
             .orThrow();
@@ -179,6 +180,21 @@ final class SnapshotAuthorizationTest {
     SnapshotRequest.Poll poll = (SnapshotRequest.Poll) ((VolumeCommand.Snapshots) passed).request();
     assertThat(poll.client()).isEqualTo(7);
     assertThat(poll.label()).isEqualTo("host (key pc)");
+    assertThat(poll.keyName()).isEqualTo("pc");
+  }
+
+  @Test
+  void aLeaveIsBoundToTheKey() {
+    VolumeCommand passed =
+        authorizer
+            .authorize(
+                new VolumeCommand.Snapshots(new SnapshotRequest.Leave(7, "claimed", nobody())))
+            .toCompletableFuture()
+            .join()
+            .orThrow();
+
+    assertThat(((SnapshotRequest.Leave) ((VolumeCommand.Snapshots) passed).request()).keyName())
+        .isEqualTo("pc");
   }
 
   @Test
@@ -208,8 +224,8 @@ final class SnapshotAuthorizationTest {
 
     assertThat(
             List.<SnapshotRequest>of(
-                new SnapshotRequest.Poll(7, "host", 1, 0, Optional.empty(), false, nobody()),
-                new SnapshotRequest.Leave(7, nobody())))
+                new SnapshotRequest.Poll(7, "", "host", 1, 0, Optional.empty(), false, nobody()),
+                new SnapshotRequest.Leave(7, "", nobody())))
         .extracting(request -> outcome(readOnly.authorize(new VolumeCommand.Snapshots(request))))
         .containsOnly("EROFS");
   }

@@ -6,10 +6,13 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.snapshot.InformedStores;
 import io.troupe.actors.snapshot.QuiesceStep;
 import io.troupe.actors.volume.SnapshotRequest;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The clients that change the volume, and how far each has come with the current {@link
@@ -24,7 +27,18 @@ final class QuiesceTable {
   private static final long FORGET_MILLIS = 10_000;
 
   private static final int MAX_CLIENTS = 50_000;
+
+  /** Keeps one key from filling the table, which would exclude all other clients from snapshots. */
+  static final int MAX_CLIENTS_PER_KEY = 10_000;
+
   private static final int MAX_TEXT_CHARS = 200;
+
+  /** Identifies a client. Clients choose their holder ids, so an id counts only within its key. */
+  record ClientId(String keyName, long holder) {
+    static ClientId of(SnapshotRequest.Poll poll) {
+      return new ClientId(poll.keyName(), poll.client());
+    }
+  }
 
   /**
    * What the coordinator knows about a client.
@@ -32,7 +46,7 @@ final class QuiesceTable {
    * @param outcome of the current step; empty until the client has finished it
    */
   record Status(
-      long id,
+      ClientId id,
       String label,
       boolean isSilent,
       boolean hasChanged,
@@ -50,7 +64,8 @@ final class QuiesceTable {
   }
 
   private final CoordinatorServices services;
-  private final Map<Long, Client> clients = new LinkedHashMap<>();
+  private final Map<ClientId, Client> clients = new LinkedHashMap<>();
+  private final Map<String, Integer> clientsPerKey = new HashMap<>();
   private QuiesceStep step;
 
   QuiesceTable(CoordinatorServices services, InformedStores informed) {
@@ -83,14 +98,13 @@ final class QuiesceTable {
   }
 
   void poll(SnapshotRequest.Poll poll) {
-    Client known = clients.get(poll.client());
-    if (known == null
-        ? clients.size() >= MAX_CLIENTS
-        : known.hasLeft || poll.number() <= known.last.number()) {
+    ClientId id = ClientId.of(poll);
+    Client known = clients.get(id);
+    if (known == null ? !hasRoomFor(id) : known.hasLeft || poll.number() <= known.last.number()) {
       poll.refuse(Errno.EAGAIN, "the poll is outdated, or the volume has too many clients");
       return;
     }
-    Client client = clients.computeIfAbsent(poll.client(), id -> new Client(poll));
+    Client client = known == null ? register(id, poll) : known;
     answer(client);
     client.last = poll;
     client.heardMillis = services.millis();
@@ -108,8 +122,25 @@ final class QuiesceTable {
     }
   }
 
+  private boolean hasRoomFor(ClientId id) {
+    return clients.size() < MAX_CLIENTS
+        && (id.keyName().isEmpty()
+            || clientsPerKey.getOrDefault(id.keyName(), 0) < MAX_CLIENTS_PER_KEY);
+  }
+
+  private Client register(ClientId id, SnapshotRequest.Poll first) {
+    Client client = new Client(first);
+    clients.put(id, client);
+    countClient(id);
+    return client;
+  }
+
+  private void countClient(ClientId id) {
+    clientsPerKey.merge(id.keyName(), 1, Integer::sum);
+  }
+
   /** Keeps the entry for a while, so that a delayed poll does not register the client again. */
-  void leave(long id) {
+  void leave(ClientId id) {
     Client client = clients.get(id);
     if (client != null) {
       client.hasLeft = true;
@@ -118,10 +149,21 @@ final class QuiesceTable {
   }
 
   void forgetSilent() {
-    clients.values().removeIf(c -> services.millis() - c.heardMillis > FORGET_MILLIS);
+    if (clients.values().removeIf(c -> services.millis() - c.heardMillis > FORGET_MILLIS)) {
+      clientsPerKey.clear();
+      clients.keySet().forEach(this::countClient);
+    }
   }
 
-  boolean hasLeft(long id) {
+  /** Returns the holder ids of the clients that have closed the volume. */
+  Set<Long> departedHolders() {
+    return clients.values().stream()
+        .filter(c -> c.hasLeft)
+        .map(c -> c.last.client())
+        .collect(Collectors.toSet());
+  }
+
+  boolean hasLeft(ClientId id) {
     Client client = clients.get(id);
     return client != null && client.hasLeft;
   }
@@ -133,7 +175,7 @@ final class QuiesceTable {
         .map(
             c ->
                 new Status(
-                    c.last.client(),
+                    ClientId.of(c.last),
                     shortened(c.last.label()),
                     now - c.heardMillis > QuiesceStep.SILENCE_LIMIT.toMillis(),
                     c.last.hasChanged(),

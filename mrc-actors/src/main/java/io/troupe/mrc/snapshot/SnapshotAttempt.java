@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -76,11 +77,15 @@ final class SnapshotAttempt {
   private final int tries;
   private final long holdMillis;
   private final Consumer<Result<Taken>> done;
-  private final Map<Long, String> leftOut = new LinkedHashMap<>();
+  private final Map<QuiesceTable.ClientId, String> leftOut = new LinkedHashMap<>();
+
+  /** The delegation holders that the partitions know, but that have never polled. */
+  private final Set<Long> unknownHolders = new LinkedHashSet<>();
+
   private final List<String> unsettled = new ArrayList<>();
 
   /** The labels of the clients that hold their changes and have not confirmed that yet. */
-  private final Map<Long, String> held = new LinkedHashMap<>();
+  private final Map<QuiesceTable.ClientId, String> held = new LinkedHashMap<>();
 
   private final Set<OsdId> stores = new LinkedHashSet<>();
   private final Set<OsdId> awaitedStores = new HashSet<>();
@@ -239,7 +244,10 @@ final class SnapshotAttempt {
         .forEach(client -> held.put(client.id(), client.label()));
     enter(Phase.FREEZING, holdMillis);
     moment = services.now();
-    Set<Long> flushed = Set.copyOf(held.keySet());
+    Set<Long> flushed =
+        held.keySet().stream()
+            .map(QuiesceTable.ClientId::holder)
+            .collect(Collectors.toUnmodifiableSet());
     this.<SnapshotRequest.Frozen>askAllPartitions(
         r -> new SnapshotRequest.Freeze(number, holdMillis, holdMillis / 4, flushed, r),
         this::installInStores);
@@ -247,16 +255,14 @@ final class SnapshotAttempt {
 
   private void installInStores(List<SnapshotRequest.Frozen> partitions) {
     stores.addAll(services.stores());
+    Set<Long> accountedFor = new HashSet<>(clients.departedHolders());
+    leftOut.keySet().forEach(id -> accountedFor.add(id.holder()));
     for (SnapshotRequest.Frozen frozen : partitions) {
       frozen.stores().stream().sorted(Comparator.comparing(OsdId::uuid)).forEach(stores::add);
       frozen.holders().stream()
           .sorted()
-          .filter(id -> !clients.hasLeft(id))
-          .forEach(
-              id ->
-                  leftOut.putIfAbsent(
-                      id,
-                      "mount " + Long.toHexString(id) + " (unreachable, or of an older release)"));
+          .filter(id -> !accountedFor.contains(id))
+          .forEach(unknownHolders::add);
       frozen.unsettled().forEach(inode -> unsettled.add("inode " + inode + " (waits for an OSD)"));
     }
     if (!unsettled.isEmpty() && tries < FIRST_LENIENT) {
@@ -321,36 +327,76 @@ final class SnapshotAttempt {
   }
 
   private void confirm() {
-    boolean isRequired = services.follows(SnapshotSafetyRule.CONFIRM_HOLDS);
-    for (QuiesceTable.Status client : clients.statuses()) {
-      if (client.outcome().isPresent()
-          && held.remove(client.id()) != null
-          && client.outcome().get() instanceof Result.Failed<Done>
-          && isRequired) {
-        if (!isLastTry()) {
-          fail("the snapshot took longer than client " + client.label() + " may wait");
-          return;
-        }
-        leftOut.put(client.id(), client.label() + " (has resumed too early)");
-      }
-    }
-    // A client that has closed the volume may have resumed by itself before that, so it counts too.
-    boolean isOver =
-        isLate() || (!isLastTry() && held.keySet().stream().anyMatch(clients::hasLeft));
-    if (hasThawed && isOver && isLastTry()) {
-      // Otherwise a single client could prevent all snapshots and backups of its volume.
-      held.forEach((id, label) -> leftOut.put(id, label + " (has not confirmed its pause)"));
+    if (!services.follows(SnapshotSafetyRule.CONFIRM_HOLDS)) {
       held.clear();
     }
-    if (hasThawed && (held.isEmpty() || !isRequired)) {
+    if (isLastTry()) {
+      leaveOutUnconfirmed();
+    } else {
+      failIfUnconfirmed();
+    }
+    if (hasThawed && held.isEmpty()) {
       end(Result.ok(new Taken(number, moment, informed, leftOutLabels())));
-    } else if (isOver) {
+    } else if (isLate()) {
       fail("a client or metadata partition did not confirm the snapshot in time");
     }
   }
 
+  /**
+   * Removes the clients that have answered from {@link #held}, and returns those that resumed too
+   * early.
+   */
+  private List<QuiesceTable.Status> takeAnswers() {
+    List<QuiesceTable.Status> early = new ArrayList<>();
+    for (QuiesceTable.Status client : clients.statuses()) {
+      if (client.outcome().isPresent()
+          && held.remove(client.id()) != null
+          && client.outcome().get() instanceof Result.Failed<Done>) {
+        early.add(client);
+      }
+    }
+    return early;
+  }
+
+  private void failIfUnconfirmed() {
+    takeAnswers().stream()
+        .findFirst()
+        .ifPresent(
+            client -> fail("the snapshot took longer than client " + client.label() + " may wait"));
+    // A client that has closed the volume may have resumed by itself before that.
+    held.keySet().stream()
+        .filter(clients::hasLeft)
+        .findFirst()
+        .ifPresent(id -> fail("client " + held.get(id) + " closed the volume during the snapshot"));
+  }
+
+  /**
+   * The last attempt fails for no client, or a single one could prevent all snapshots of its
+   * volume.
+   */
+  private void leaveOutUnconfirmed() {
+    takeAnswers()
+        .forEach(client -> leftOut.put(client.id(), client.label() + " (has resumed too early)"));
+    for (QuiesceTable.ClientId id : List.copyOf(held.keySet())) {
+      if (isLate() || clients.hasLeft(id)) {
+        leftOut.put(id, held.remove(id) + " (has not confirmed its pause)");
+      }
+    }
+  }
+
   private List<String> leftOutLabels() {
-    List<String> all = Stream.concat(leftOut.values().stream(), unsettled.stream()).toList();
+    List<String> all =
+        Stream.of(
+                leftOut.values().stream(),
+                unknownHolders.stream()
+                    .map(
+                        id ->
+                            "mount "
+                                + Long.toHexString(id)
+                                + " (unreachable, or of an older release)"),
+                unsettled.stream())
+            .flatMap(labels -> labels)
+            .toList();
     return all.size() <= MAX_LEFT_OUT
         ? all
         : Stream.concat(

@@ -135,7 +135,7 @@ public final class SnapshotCoordinator {
         scheduleTick();
       }
       case SnapshotRequest.Leave r -> {
-        clients.leave(r.client());
+        clients.leave(new QuiesceTable.ClientId(r.keyName(), r.client()));
         r.replyTo().tell(Result.ok(Done.DONE));
         attempt.ifPresent(SnapshotAttempt::check);
       }

@@ -52,6 +52,8 @@ final class SnapshotDistributor {
 
     abstract void install(Installed installed, Consumer<Result<Done>> answer);
 
+    abstract boolean isReinstallDue();
+
     /** Answers with the position of the next page. */
     abstract void trimPage(
         int removed, Optional<byte[]> position, Consumer<Result<Optional<byte[]>>> answer);
@@ -62,7 +64,7 @@ final class SnapshotDistributor {
         return;
       }
       if (acknowledged.version() < now.set().version()
-          || (now.set().newest() != 0 && services.millis() - installedMillis > REINSTALL_MILLIS)) {
+          || (now.set().newest() != 0 && isReinstallDue())) {
         isBusy = true;
         install(
             now.installed(),
@@ -139,6 +141,12 @@ final class SnapshotDistributor {
       this.number = number;
     }
 
+    /** A partition never loses its set, and a periodic request would prevent its passivation. */
+    @Override
+    boolean isReinstallDue() {
+      return false;
+    }
+
     @Override
     void install(Installed installed, Consumer<Result<Done>> answer) {
       services.askPartition(
@@ -159,6 +167,11 @@ final class SnapshotDistributor {
 
     StoreTarget(OsdId store) {
       this.store = store;
+    }
+
+    @Override
+    boolean isReinstallDue() {
+      return services.millis() - installedMillis > REINSTALL_MILLIS;
     }
 
     @Override

@@ -50,6 +50,7 @@ final class PollingClientStub {
     services.send(
         new SnapshotRequest.Poll(
             id,
+            "",
             label,
             number,
             last.map(QuiesceStep::id).orElse(0L),

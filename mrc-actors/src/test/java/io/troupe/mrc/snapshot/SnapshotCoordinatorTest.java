@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -199,13 +200,51 @@ class SnapshotCoordinatorTest {
   @Test
   void aClientThatHasLeftIsNotAwaited() {
     client(1, "a").isSilent = true;
-    services.<Done>ask(r -> new SnapshotRequest.Leave(1, r)).orThrow();
+    services.<Done>ask(r -> new SnapshotRequest.Leave(1, "", r)).orThrow();
 
     assertFails(
         services.<QuiesceStep>ask(
-            r -> new SnapshotRequest.Poll(1, "delayed", 99, 0, Optional.empty(), true, r)),
+            r -> new SnapshotRequest.Poll(1, "", "delayed", 99, 0, Optional.empty(), true, r)),
         Errno.EAGAIN);
     assertThat(create("").orThrow().leftOut()).isEmpty();
+  }
+
+  private void pollOnce(long id, String keyName, long number) {
+    services.send(
+        new SnapshotRequest.Poll(
+            id,
+            keyName,
+            keyName,
+            number,
+            0,
+            Optional.empty(),
+            false,
+            SimActorRefs.to(reply -> {})));
+  }
+
+  @Test
+  void aClientWithAnotherKeyCannotOutdateOrEndTheRegistrationOfTheSameId() {
+    PollingClientStub client = client(1, "a");
+    pollOnce(1, "other", Long.MAX_VALUE);
+    services.<Done>ask(r -> new SnapshotRequest.Leave(1, "other", r)).orThrow();
+
+    assertThat(create("").orThrow().leftOut()).isEmpty();
+    assertThat(client.actions()).containsExactly(RUN, FLUSH, HOLD, RUN);
+  }
+
+  @Test
+  void oneKeyCannotFillTheTableOfClients() {
+    LongStream.rangeClosed(1, QuiesceTable.MAX_CLIENTS_PER_KEY)
+        .forEach(id -> pollOnce(id, "full", 1));
+    Function<String, Result<QuiesceStep>> register =
+        key ->
+            services.ask(
+                r -> new SnapshotRequest.Poll(-1, key, key, 1, 0, Optional.empty(), false, r));
+
+    assertFails(register.apply("full"), Errno.EAGAIN);
+    assertThat(register.apply("other")).isInstanceOf(Result.Ok.class);
+    runSeconds(11);
+    assertThat(register.apply("full")).isInstanceOf(Result.Ok.class);
   }
 
   @Test
@@ -387,6 +426,18 @@ class SnapshotCoordinatorTest {
 
     assertThat(services.stores)
         .hasEntrySatisfying(NEW_STORE, set -> assertThat(set.live()).contains(number));
+  }
+
+  @Test
+  void anIdleVolumeRefreshesItsStoresButLetsItsPartitionsPassivate() {
+    create("").orThrow();
+    runSeconds(5);
+    List<Object> sent = new ArrayList<>();
+    services.admits = sent::add;
+
+    runSeconds(300);
+
+    assertThat(sent).isNotEmpty().hasOnlyElementsOfType(StoreSnapshotRequest.Install.class);
   }
 
   @Test
