@@ -383,6 +383,8 @@ final class ReplicaCommitScheduler {
   private void succeeded(Commit done) {
     switch (done) {
       case Commit.Sync s -> ReplicaRequest.answer(s.asked(), Result.ok(synced()));
+      case Commit.Exclusive c when objects.mustRepeat() ->
+          replicaRequestQueue.addFirst(c.withResult());
       case Commit.Exclusive c -> {
         if (c.withResult() instanceof ReplicaRequest.Delete) {
           replicaMigrationHandler.deleted();

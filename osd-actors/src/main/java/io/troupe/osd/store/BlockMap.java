@@ -647,9 +647,10 @@ final class BlockMap {
     int[] blocks = {0};
     int epoch = visit(ByteBuffer.wrap(value), (first, n, s, b, checksums) -> blocks[0] = first + n);
     BlockMap map = create(epoch);
-    map.staged = value[0] == FORMAT_STAGED;
-    map.growTo(blocks[0]);
     ByteBuffer in = ByteBuffer.wrap(value);
+    PreservedVersion.skipHeader(in);
+    map.staged = in.get(in.position()) == FORMAT_STAGED;
+    map.growTo(blocks[0]);
     int ignored = visit(in, map::add);
     map.zeroBlockBitmap = ZeroBlockBitmap.decode(in);
     return map;

@@ -73,7 +73,7 @@ record BulkFileCommitter(ObjectStore store) {
       } else {
         objects.outcomeUnknown();
       }
-      return failure == null && !objects.needsPurge();
+      return failure == null && !objects.needsPurge() && !objects.mustRepeat();
     } finally {
       objects.release();
     }

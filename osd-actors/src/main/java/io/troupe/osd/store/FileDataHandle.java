@@ -55,6 +55,12 @@ public final class FileDataHandle {
 
     record UpdateMigrationState(OsdFileLifecycleRecord after) implements Commit {}
 
+    /**
+     * Replaces a truncate or purge that a full disk has no room for; see {@link
+     * VersionCommit#preserveAhead}.
+     */
+    record PreserveAhead() implements Commit {}
+
     /** Changes only preserved versions. */
     record Versions(BlockExtentList freed) implements Commit {}
   }
@@ -91,6 +97,7 @@ public final class FileDataHandle {
   private @Nullable VersionCommit versionCommit;
 
   private Map<VersionId, BitSet> lastPreserved = Map.of();
+  private boolean mustRepeat;
   private boolean isClosed;
   private final ObjectIndex.LastCommit lastCommit;
   private boolean hasCommitRecord;
@@ -495,7 +502,7 @@ public final class FileDataHandle {
 
   /**
    * Starts a truncate, which also syncs the remaining data. It has no effect unless the epoch is
-   * newer.
+   * newer. See also {@link #mustRepeat}.
    *
    * @param sizeBytes the new size of the whole file; for an extending truncate the old size,
    *     because data beyond it was never part of the file
@@ -528,10 +535,39 @@ public final class FileDataHandle {
           Math.min(
               lastSnapshot == 0 ? preserving.set().newest() : lastSnapshot, record.lastSnapshot());
       preserving.limitTo(last);
-      return truncateAt(preserving, epoch, sizeBytes, objectSize, last);
+      return startRemoval(
+          preserving, () -> truncateAt(preserving, epoch, sizeBytes, objectSize, last));
     } finally {
       unpinIfClean();
     }
+  }
+
+  private interface Removal {
+    CompletionStage<Void> start() throws ObjectStoreException;
+  }
+
+  /** Starts a removal, or a step towards it if one commit cannot preserve its inline blocks. */
+  private CompletionStage<Void> startRemoval(VersionCommit preserving, Removal removal)
+      throws ObjectStoreException {
+    try {
+      return removal.start();
+    } catch (ObjectStoreException e) {
+      VersionCommit.Overflow overflow = preserving.overflow().orElseThrow(() -> e);
+      try (VersionCommit ahead = beginVersionCommit(record)) {
+        PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.empty());
+        ahead.preserveAhead(record, overflow, change);
+        inFlight = new Commit.PreserveAhead();
+        return submit(ahead, Set.of(), change, true, Durability.SYNC);
+      }
+    }
+  }
+
+  /**
+   * Whether the last successful commit has only prepared its truncate or purge, which the owner
+   * must start again. This happens only on a full disk.
+   */
+  public boolean mustRepeat() {
+    return mustRepeat;
   }
 
   private CompletionStage<Void> truncateAt(
@@ -679,7 +715,7 @@ public final class FileDataHandle {
   public CompletionStage<Void> purge() throws ObjectStoreException {
     requireNoCommit();
     try (VersionCommit preserving = beginVersionCommit(record)) {
-      return purge(preserving);
+      return startRemoval(preserving, () -> purge(preserving));
     } finally {
       unpinIfClean();
     }
@@ -829,7 +865,9 @@ public final class FileDataHandle {
   public void committed() {
     lastPreserved = versionCommit == null ? Map.of() : versionCommit.added();
     versions.forgetCached();
+    mustRepeat = inFlight instanceof Commit.PreserveAhead;
     switch (takeCommit()) {
+      case Commit.PreserveAhead() -> {}
       case Commit.NoOp() -> {}
       case Commit.Versions(BlockExtentList freed) -> store.segments().free(freed);
       case Commit.Sync() -> {
@@ -894,6 +932,7 @@ public final class FileDataHandle {
     switch (takeCommit()) {
       case Commit.NoOp n -> {}
       case Commit.Versions v -> {}
+      case Commit.PreserveAhead p -> {}
       case Commit.Truncate c -> {}
       case Commit.UpdateMigrationState r -> {}
       case Commit.Sync s -> unsaved();

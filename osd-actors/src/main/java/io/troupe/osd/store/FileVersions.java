@@ -227,13 +227,8 @@ public final class FileVersions {
       obsolete.and(version.covered());
       if (!obsolete.isEmpty()) {
         BlockMap map = version.map();
-        // A large inline record, which only a full disk causes, is not rewritten: the commit could
-        // outgrow a proposal, and readers ignore the surplus blocks.
-        long keptInline =
-            version.covered().stream().filter(b -> map.isInline(b) && !obsolete.get(b)).count();
-        boolean changesInline =
-            obsolete.stream().anyMatch(map::isInline) && keptInline <= InlineDataPolicy.MAX_BLOCKS;
-        if (changesInline) {
+        boolean changesInline = obsolete.stream().anyMatch(map::isInline);
+        if (changesInline && !map.isStaged()) {
           store.index().readVersions(file, index -> index.withInline(file, version));
         }
         obsolete.stream()
@@ -313,17 +308,11 @@ public final class FileVersions {
                 Map.Entry<VersionId, BitSet> next = i.next();
                 transfer.add(
                     objects.blocks(),
-                    index.withInline(file, find(index, next.getKey())),
+                    index.withInline(file, index.find(file, next.getKey())),
                     next.getValue());
               }
               return transfer;
             });
-  }
-
-  private PreservedVersion find(VersionIndex index, VersionId id) {
-    return index.of(file, id.object(), id.snapshot(), id.snapshot()).stream()
-        .findAny()
-        .orElseGet(() -> PreservedVersion.empty(id));
   }
 
   /**
@@ -338,7 +327,7 @@ public final class FileVersions {
       if (!sent.covered().isEmpty()) {
         requireKnown(sent.id().snapshot());
       }
-      PreservedVersion own = store.index().readVersions(file, index -> find(index, sent.id()));
+      PreservedVersion own = store.index().readVersions(file, index -> index.find(file, sent.id()));
       BitSet blocks = sent.covered();
       blocks.andNot(own.covered());
       blocks.andNot(obsolete(commit.set(), sent.id()));

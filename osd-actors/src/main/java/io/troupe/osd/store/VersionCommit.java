@@ -31,6 +31,9 @@ final class VersionCommit implements AutoCloseable {
   /** The limit of one commit on a full disk, where only the index has space. */
   private static final int MAX_INLINE_WITHOUT_SPACE = 96;
 
+  /** Inline blocks of a version that fit neither on the disk nor into the commit. */
+  record Overflow(VersionId id, List<Integer> blocks) {}
+
   private final ObjectStore store;
   private final FileId file;
   private final SnapshotSet set;
@@ -43,6 +46,7 @@ final class VersionCommit implements AutoCloseable {
   private int inlineBlocks;
   private long bytes;
   private boolean isSubmitted;
+  private Optional<Overflow> overflow = Optional.empty();
 
   /**
    * Starts a commit that preserves blocks for the newest snapshot.
@@ -145,18 +149,18 @@ final class VersionCommit implements AutoCloseable {
     List<Integer> inline = blocks.stream().filter(b -> isIntactInline(from, b)).boxed().toList();
     boolean changesInline = false;
     if (!inline.isEmpty()) {
-      int total =
-          store
-                  .index()
-                  .readVersions(file, v -> v.withInline(file, version))
-                  .map()
-                  .inlineBlocks()
-                  .size()
-              + inline.size();
+      BlockMap own = store.index().readVersions(file, v -> v.withInline(file, version)).map();
+      int written = inline.size() + (own.isStaged() ? 0 : own.inlineBlocks().size());
       changesInline =
-          (total <= InlineDataPolicy.MAX_BLOCKS && inlineBlocks + total <= MAX_INLINE_PER_COMMIT)
-              || !moveToSegments(from, inline, inlineBlocks + total);
-      inlineBlocks += changesInline ? total : 0;
+          (written <= InlineDataPolicy.MAX_BLOCKS
+                  && !own.isStaged()
+                  && inlineBlocks + written <= MAX_INLINE_PER_COMMIT)
+              || !moveToSegments(from, inline);
+      inlineBlocks += changesInline ? written : 0;
+      if (inlineBlocks > MAX_INLINE_WITHOUT_SPACE) {
+        overflow = Optional.of(new Overflow(version.id(), inline));
+        throw new ObjectStoreException(Errno.ENOSPC, "the OSD's disk is full");
+      }
     }
     blocks.stream()
         .forEach(
@@ -168,11 +172,39 @@ final class VersionCommit implements AutoCloseable {
                 version.map().markLost(b);
               }
             });
+    if (version.map().inlineBlocks().size() > InlineDataPolicy.MAX_BLOCKS) {
+      version.map().stage(); // one shared record could outgrow a proposal
+    }
     version.covered().or(blocks);
     VersionIndex.Update update = VersionIndex.Update.of(version, changesInline);
     change.versions().add(update);
     bytes += update.bytes();
     added.put(version.id(), blocks);
+  }
+
+  /** Returns the blocks because of which the commit has failed with ENOSPC, if any. */
+  Optional<Overflow> overflow() {
+    return overflow;
+  }
+
+  /**
+   * Copies as many blocks of another commit's overflow to their version as fit. The live object
+   * keeps them, so this changes no read, and the other commit has less to preserve when it is
+   * repeated.
+   */
+  void preserveAhead(
+      OsdFileLifecycleRecord record, Overflow excess, PerFileObjectIndexUpdate change)
+      throws ObjectStoreException {
+    VersionId id = excess.id();
+    BitSet blocks = new BitSet();
+    excess.blocks().stream()
+        .limit(MAX_INLINE_WITHOUT_SPACE - InlineDataPolicy.MAX_BLOCKS)
+        .forEach(blocks::set);
+    add(
+        store.index().readVersions(file, v -> v.find(file, id)),
+        loadCommitted(record, id.object()).orElseThrow(),
+        blocks,
+        change);
   }
 
   /** Whether further objects should be left to the next commit. */
@@ -187,9 +219,8 @@ final class VersionCommit implements AutoCloseable {
             .isPresent();
   }
 
-  /** Returns false if the disk is full, and the commit can hold the blocks inline. */
-  private boolean moveToSegments(BlockMap map, List<Integer> blocks, int inlineInCommit)
-      throws ObjectStoreException {
+  /** Returns false if the disk is full. */
+  private boolean moveToSegments(BlockMap map, List<Integer> blocks) throws ObjectStoreException {
     beforeAllocation.run();
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment all = arena.allocate((long) blocks.size() * BLOCK, BLOCK);
@@ -209,7 +240,7 @@ final class VersionCommit implements AutoCloseable {
       }
       return true;
     } catch (ObjectStoreException e) {
-      if (e.errno() != Errno.ENOSPC || inlineInCommit > MAX_INLINE_WITHOUT_SPACE) {
+      if (e.errno() != Errno.ENOSPC) {
         throw e;
       }
       return false;

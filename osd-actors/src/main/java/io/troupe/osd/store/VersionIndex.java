@@ -11,9 +11,11 @@ import io.troupe.lsm.WriteBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -43,30 +45,50 @@ public final class VersionIndex {
    *
    * @param value empty to delete the version
    * @param inline the new record of its inline blocks, if that changes; an empty array deletes it
+   * @param staged the changed records of single inline blocks; an empty array deletes one
    */
-  record Update(VersionId id, Optional<byte[]> value, Optional<byte[]> inline) {
+  record Update(
+      VersionId id, Optional<byte[]> value, Optional<byte[]> inline, Map<Integer, byte[]> staged) {
     /** The approximate size of the keys and the marker. */
     private static final int OVERHEAD_BYTES = 192;
 
+    private static final int STAGED_KEY_BYTES = 64;
+    private static final byte[] DELETED = new byte[0];
+
     /** Stores a version, or deletes it if it covers nothing. */
     static Update of(PreservedVersion version, boolean changesInline) {
-      Map<Integer, byte[]> blocks = version.map().inlineBlocks();
+      BlockMap map = version.map();
+      Map<Integer, byte[]> shared = map.isStaged() ? Map.of() : map.inlineBlocks();
+      Map<Integer, byte[]> staged = new TreeMap<>();
+      map.changedStagedRecords().stream()
+          .forEach(
+              b ->
+                  staged.put(
+                      b,
+                      map.inlineBytes(b)
+                          .map(bytes -> InlineBlockCodec.encode(Map.of(b, bytes)))
+                          .orElse(DELETED)));
       return new Update(
           version.id(),
           version.covered().isEmpty() ? Optional.empty() : Optional.of(version.encode()),
           changesInline
-              ? Optional.of(blocks.isEmpty() ? new byte[0] : InlineBlockCodec.encode(blocks))
-              : Optional.empty());
+              ? Optional.of(shared.isEmpty() ? DELETED : InlineBlockCodec.encode(shared))
+              : Optional.empty(),
+          staged);
     }
 
     static Update deleting(PreservedVersion version) {
-      return of(PreservedVersion.empty(version.id()), version.map().mayHaveInlineRecord());
+      BlockMap empty = version.map().copy();
+      empty.truncate(0);
+      return of(
+          new PreservedVersion(version.id(), new BitSet(), empty), empty.mayHaveInlineRecord());
     }
 
     long bytes() {
       return (long) OVERHEAD_BYTES
           + value.map(v -> v.length).orElse(0)
-          + inline.map(v -> v.length).orElse(0);
+          + inline.map(v -> v.length).orElse(0)
+          + staged.values().stream().mapToLong(v -> STAGED_KEY_BYTES + v.length).sum();
     }
   }
 
@@ -100,6 +122,13 @@ public final class VersionIndex {
         : scan(ObjectIndexKeys.versions(file, object, from, through), Integer.MAX_VALUE);
   }
 
+  /** Returns a version without its inline bytes. It covers nothing if the index lacks it. */
+  PreservedVersion find(FileId file, VersionId id) {
+    return of(file, id.object(), id.snapshot(), id.snapshot()).stream()
+        .findAny()
+        .orElseGet(() -> PreservedVersion.empty(id));
+  }
+
   /** Returns a file's versions in key order, after the given one and without inline bytes. */
   List<PreservedVersion> after(FileId file, Optional<VersionId> last, int limit) {
     byte[] from =
@@ -120,10 +149,13 @@ public final class VersionIndex {
 
   /** Adds the bytes of the version's inline blocks to its map, and returns the version. */
   PreservedVersion withInline(FileId file, PreservedVersion version) {
-    if (version.map().mayHaveInlineRecord()) {
-      records
-          .get(inline, ObjectIndexKeys.version(file, version.id()))
-          .ifPresent(version.map()::with);
+    byte[] key = ObjectIndexKeys.version(file, version.id());
+    BlockMap map = version.map();
+    if (map.isStaged()) {
+      map.stagedRecords().stream()
+          .forEach(b -> records.get(inline, ObjectIndexKeys.block(key, b)).ifPresent(map::with));
+    } else if (map.mayHaveInlineRecord()) {
+      records.get(inline, key).ifPresent(map::with);
     }
     return version;
   }
@@ -168,16 +200,18 @@ public final class VersionIndex {
         .ifPresentOrElse(
             value -> batch.put(objects, key, value).put(snapshots, marker, new byte[0]),
             () -> batch.delete(objects, key).delete(snapshots, marker));
+    update.inline().ifPresent(value -> putInline(batch, key, value));
     update
-        .inline()
-        .ifPresent(
-            value -> {
-              if (value.length == 0) {
-                batch.delete(inline, key);
-              } else {
-                batch.put(inline, key, value);
-              }
-            });
+        .staged()
+        .forEach((block, value) -> putInline(batch, ObjectIndexKeys.block(key, block), value));
+  }
+
+  private void putInline(WriteBatch batch, byte[] key, byte[] value) {
+    if (value.length == 0) {
+      batch.delete(inline, key);
+    } else {
+      batch.put(inline, key, value);
+    }
   }
 
   Optional<byte[]> volumeRecord(VolumeId volume) {

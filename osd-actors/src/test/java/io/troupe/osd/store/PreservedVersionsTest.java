@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -93,10 +94,14 @@ final class PreservedVersionsTest {
 
   /** Writes 60 blocks to each object, which all stay in the index. */
   private void stage(int objects) throws ObjectStoreException {
+    stage(objects, 60);
+  }
+
+  private void stage(int objects, int blocks) throws ObjectStoreException {
     store.stage(4, 17, 512);
     file.allowStaging();
     for (int object = 0; object < objects; object++) {
-      for (int block = 0; block < 60; block += 15) {
+      for (int block = 0; block < blocks; block += 15) {
         write(object, block, 15, 1);
       }
     }
@@ -104,7 +109,14 @@ final class PreservedVersionsTest {
   }
 
   private void truncate() throws ObjectStoreException {
-    done(file, file.truncate(file.truncateEpoch() + 1, 0, OBJECT, 0));
+    truncate(0);
+  }
+
+  private void truncate(long sizeBytes) throws ObjectStoreException {
+    int epoch = file.truncateEpoch() + 1;
+    do {
+      done(file, file.truncate(epoch, sizeBytes, OBJECT, 0));
+    } while (file.mustRepeat());
     purge();
   }
 
@@ -180,6 +192,51 @@ final class PreservedVersionsTest {
     remove(1);
     assertThat(store.objectsInIndex()).isZero();
     assertThat(store.allocatedBlocks()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, false", "0, true", "5000, false", "5000, true"})
+  void truncatesWhollyStagedObjectsOnAFullDisk(long sizeBytes, boolean isDirty)
+      throws IOException, ObjectStoreException {
+    stage(2, 255);
+    takeSnapshot();
+    write(1, 1, 1, 2);
+    if (isDirty) {
+      fill(file, 0, 0, BLOCK, 3);
+    }
+    fillDisk();
+
+    truncate(sizeBytes);
+
+    assertThat(store.records().largestBatchBytes()).isLessThan(PROPOSAL_BYTES / 2);
+    assertThat(store.hasNoStrayInlineBlocks()).isTrue();
+    assertThat(file.check(0).damaged()).isZero();
+    store.losePower();
+    reopen();
+    for (int block = 0; block < 255; block++) {
+      assertThat(read(1, 0, block)).isOne();
+      assertThat(read(1, 1, block)).isOne();
+    }
+    remove(1);
+    assertThat(store.versions()).isZero();
+    assertThat(store.leaksNothing()).isTrue();
+  }
+
+  @Test
+  void aBulkRetainThatNeedsSeveralCommitsIsNotReportedAsDone() throws ObjectStoreException {
+    stage(1, 150);
+    takeSnapshot();
+    fillDisk();
+
+    assertThat(retain()).isEmpty();
+    assertThat(file.truncateEpoch()).isZero();
+    truncate();
+    assertThat(read(1, 0, 149)).isOne();
+
+    done(file, file.delete());
+    purge();
+    assertThat(store.objectsInIndex()).isZero();
+    assertThat(store.leaksNothing()).isTrue();
   }
 
   @Test
