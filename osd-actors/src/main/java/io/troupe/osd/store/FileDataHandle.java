@@ -535,8 +535,12 @@ public final class FileDataHandle {
           Math.min(
               lastSnapshot == 0 ? preserving.set().newest() : lastSnapshot, record.lastSnapshot());
       preserving.limitTo(last);
+      PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.empty());
+      if (lastSnapshot != 0) {
+        preserving.preserveLastSnapshot(change);
+      }
       return startRemoval(
-          preserving, () -> truncateAt(preserving, epoch, sizeBytes, objectSize, last));
+          preserving, () -> truncateAt(preserving, change, epoch, sizeBytes, objectSize, last));
     } finally {
       unpinIfClean();
     }
@@ -571,7 +575,12 @@ public final class FileDataHandle {
   }
 
   private CompletionStage<Void> truncateAt(
-      VersionCommit preserving, int epoch, long sizeBytes, int objectSize, int lastSnapshot)
+      VersionCommit preserving,
+      PerFileObjectIndexUpdate change,
+      int epoch,
+      long sizeBytes,
+      int objectSize,
+      int lastSnapshot)
       throws ObjectStoreException {
     long lastObject = sizeBytes == 0 ? -1 : (sizeBytes - 1) / objectSize;
     int keptInLast = sizeBytes == 0 ? 0 : (int) (sizeBytes - lastObject * objectSize);
@@ -594,7 +603,7 @@ public final class FileDataHandle {
         changed.put(lastObject, writer.truncate(lastObject, whole, keptInLast, freed));
       }
     }
-    return commitRemoval(preserving, after, lastObject, changed, freed);
+    return commitRemoval(preserving, change, after, lastObject, changed, freed);
   }
 
   /**
@@ -613,7 +622,12 @@ public final class FileDataHandle {
       throws ObjectStoreException {
     try (VersionCommit preserving = beginVersionCommit(after)) {
       return commitRemoval(
-          preserving, after, -1, new HashMap<>(maps.dirty()), maps.replacedBlocks());
+          preserving,
+          PerFileObjectIndexUpdate.of(file, Optional.empty()),
+          after,
+          -1,
+          new HashMap<>(maps.dirty()),
+          maps.replacedBlocks());
     }
   }
 
@@ -626,12 +640,13 @@ public final class FileDataHandle {
    */
   private CompletionStage<Void> commitRemoval(
       VersionCommit preserving,
+      PerFileObjectIndexUpdate puts,
       OsdFileLifecycleRecord after,
       long lastObject,
       Map<Long, BlockMap> changed,
       BlockExtentList freed)
       throws ObjectStoreException {
-    PerFileObjectIndexUpdate puts = PerFileObjectIndexUpdate.of(file, Optional.empty());
+
     if (store.losses().possibleLossFrom(file, record, lastObject + 1).isPresent()) {
       preserving.preservePossibleLoss(puts);
     }

@@ -162,6 +162,7 @@ public final class FileVersions {
     if (next != Long.MAX_VALUE) {
       candidates.add(next - 1); // the page may lack some of its versions
     }
+    candidates.remove(PreservedVersion.LAST_SNAPSHOT);
     if (since != 0) {
       return new ReplicaExtents(
           candidates.stream()

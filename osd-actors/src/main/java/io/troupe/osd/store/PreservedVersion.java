@@ -24,6 +24,12 @@ record PreservedVersion(VersionId id, BitSet covered, BlockMap map) {
    */
   static final long POSSIBLE_LOSS = Long.MAX_VALUE - 1;
 
+  /**
+   * No file has this object either. A version of it says that the file was deleted before all later
+   * snapshots.
+   */
+  static final long LAST_SNAPSHOT = Long.MAX_VALUE - 2;
+
   static PreservedVersion empty(VersionId id) {
     return new PreservedVersion(id, new BitSet(), BlockMap.create(0));
   }

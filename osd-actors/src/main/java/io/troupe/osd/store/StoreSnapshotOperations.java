@@ -8,6 +8,7 @@ import io.troupe.actors.replica.StoreSnapshotRequest;
 import io.troupe.actors.snapshot.SnapshotSet;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -163,11 +164,16 @@ public record StoreSnapshotOperations(ObjectStore store, VolumeId volume) {
           List<VersionIndex.Marker> page =
               index.markers(volume, set.oldestAfter(0), Integer.MAX_VALUE, position, limit);
           Map<Integer, Long> bytes = new TreeMap<>();
+          Map<Long, Integer> lastSnapshots = new HashMap<>();
           for (VersionIndex.Marker marker : page) {
-            bytes.merge(
-                set.newestUpTo(marker.id().snapshot()),
-                (long) exclusiveBlocks(index, set, marker) * BlockMap.BLOCK_BYTES,
-                Long::sum);
+            int reader = set.newestUpTo(marker.id().snapshot());
+            bytes.merge(reader, exclusiveBytes(index, set, marker, reader), Long::sum);
+            int last =
+                lastSnapshots.computeIfAbsent(
+                    marker.inode(), inode -> lastSnapshotWith(index, set, inode));
+            if (last != 0 && last < reader) {
+              bytes.merge(last, exclusiveBytes(index, set, marker, last), Long::sum);
+            }
           }
           return new StoreSnapshotRequest.Measured(
               bytes.entrySet().stream()
@@ -177,13 +183,17 @@ public record StoreSnapshotOperations(ObjectStore store, VolumeId volume) {
         });
   }
 
-  /**
-   * Counts the blocks of a version that exactly one snapshot reads: the newest one that it can
-   * serve.
-   */
-  private int exclusiveBlocks(VersionIndex index, SnapshotSet set, VersionIndex.Marker marker) {
+  /** Returns the newest snapshot that may have a file, or 0. */
+  private int lastSnapshotWith(VersionIndex index, SnapshotSet set, long inode) {
+    List<PreservedVersion> flags =
+        index.of(file(inode), PreservedVersion.LAST_SNAPSHOT, 1, set.last());
+    return flags.isEmpty() ? set.newest() : set.newestUpTo(flags.getLast().id().snapshot());
+  }
+
+  /** Returns the size of those blocks of a version that a snapshot reads, and no older one. */
+  private long exclusiveBytes(
+      VersionIndex index, SnapshotSet set, VersionIndex.Marker marker, int reader) {
     int number = marker.id().snapshot();
-    int reader = set.newestUpTo(number);
     int previous = set.newestUpTo(reader - 1);
     List<PreservedVersion> versions =
         index.of(
@@ -199,6 +209,6 @@ public record StoreSnapshotOperations(ObjectStore store, VolumeId volume) {
       blocks.and(
           PreservedVersion.coveredBy(versions.stream().filter(v -> v.id().snapshot() < reader)));
     }
-    return blocks.cardinality();
+    return (long) blocks.cardinality() * BlockMap.BLOCK_BYTES;
   }
 }

@@ -129,11 +129,25 @@ final class VersionCommit implements AutoCloseable {
    * forget.
    */
   void preservePossibleLoss(PerFileObjectIndexUpdate change) throws ObjectStoreException {
+    addFlag(PreservedVersion.POSSIBLE_LOSS, change);
+  }
+
+  /**
+   * Records that the snapshots beyond this commit's {@linkplain #limitTo limit} lack the file. If
+   * it was still open, they may have versions of it, which only earlier snapshots read.
+   */
+  void preserveLastSnapshot(PerFileObjectIndexUpdate change) throws ObjectStoreException {
+    if (snapshot < set.last()) {
+      addFlag(PreservedVersion.LAST_SNAPSHOT, change);
+    }
+  }
+
+  private void addFlag(long object, PerFileObjectIndexUpdate change) throws ObjectStoreException {
     if (snapshot != 0) {
       BitSet first = new BitSet();
       first.set(0);
       add(
-          PreservedVersion.empty(new VersionId(PreservedVersion.POSSIBLE_LOSS, snapshot)),
+          PreservedVersion.empty(new VersionId(object, snapshot)),
           BlockMap.create(0),
           first,
           change);

@@ -88,6 +88,9 @@ final class SnapshotStoreSimTest {
 
     boolean isRetained;
 
+    /** Whether snapshots were taken between the unlink and the retention. */
+    boolean wasRetainedLate;
+
     FileModel(long inode) {
       this.inode = inode;
     }
@@ -289,6 +292,7 @@ final class SnapshotStoreSimTest {
             .orThrow();
       }
       file.isRetained = true;
+      file.wasRetainedLate = last < set.last();
       truncated(file, 0);
     }
 
@@ -419,9 +423,21 @@ final class SnapshotStoreSimTest {
       remove(snapshot);
       trimAll();
 
-      assertThat((before - osd.store.preservedBlocks()) * 4096)
-          .as("freed by snapshot %d", snapshot)
-          .isEqualTo(measured);
+      // The versions that later snapshots have made of an unlinked file are freed with the file.
+      long freedWithFiles =
+          files.stream()
+                  .filter(
+                      f ->
+                          f.wasRetainedLate
+                              && f.lastSnapshot.getAsInt() >= snapshot
+                              && set.newestUpTo(f.lastSnapshot.getAsInt()) < snapshot)
+                  .count()
+              * OBJECTS
+              * OBJECT;
+      long freed = (before - osd.store.preservedBlocks()) * 4096;
+      assertThat(measured)
+          .as("exclusive to snapshot %d", snapshot)
+          .isBetween(freed, freed + freedWithFiles);
     }
 
     // ---- checks

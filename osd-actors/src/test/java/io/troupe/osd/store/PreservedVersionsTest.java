@@ -355,6 +355,28 @@ final class PreservedVersionsTest {
     assertThat(steps.stream().mapToLong(ReplicaExtents::bytes).sum()).isEqualTo(301L * 5 * BLOCK);
   }
 
+  @Test
+  void aFileDeletedWhileOpenCountsForTheLastSnapshotThatHasIt() throws ObjectStoreException {
+    write(0, 0, 25, 1);
+    takeSnapshot();
+    takeSnapshot(); // the file has no name any more
+    write(0, 0, 20, 2);
+    done(file, file.truncate(1, 0, OBJECT, 1));
+
+    var measured =
+        SnapshotRequests.<StoreSnapshotRequest.Measured>ask(
+                root, () -> false, r -> new StoreSnapshotRequest.Measure(Optional.empty(), r))
+            .orThrow();
+
+    assertThat(measured.sizes())
+        .containsExactly(
+            new StoreSnapshotRequest.ExclusiveBytes(1, 25L * BLOCK),
+            new StoreSnapshotRequest.ExclusiveBytes(2, 0));
+    remove(1);
+    remove(2);
+    assertThat(store.versions()).isZero();
+  }
+
   // ---- losses of the index
 
   @ParameterizedTest
