@@ -291,6 +291,26 @@ class SnapshotCoordinatorTest {
   }
 
   @Test
+  void theLastAttemptDoesNotWaitForTheConfirmationOfAClientThatHasLeft() {
+    client(1, "a").outcome =
+        step -> step.action() == RUN ? Optional.empty() : Optional.of(Result.ok(Done.DONE));
+    int last = SnapshotAttempt.HOLD_MILLIS.size();
+    List<Long> thawMillis = new ArrayList<>();
+    services.admits =
+        request -> {
+          if (request instanceof SnapshotRequest.Thaw thaw && thaw.attempt() == last) {
+            thawMillis.add(services.millis());
+            services.send(new SnapshotRequest.Leave(1, "", SimActorRefs.to(reply -> {})));
+          }
+          return true;
+        };
+
+    assertThat(create("").orThrow().leftOut()).containsExactly("a (has not confirmed its pause)");
+    assertThat(services.millis() - thawMillis.getFirst())
+        .isLessThan(SnapshotAttempt.HOLD_MILLIS.getLast() / 2);
+  }
+
+  @Test
   void aWriterThatAppearsDuringTheFreezeCausesAnotherAttempt() {
     PollingClientStub late = new PollingClientStub(services, 1, "late");
     services.admits =
