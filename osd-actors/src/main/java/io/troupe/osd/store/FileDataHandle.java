@@ -9,10 +9,9 @@ import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.lsm.Durability;
+import io.troupe.osd.store.FileRemovalBuilder.PurgeProgress;
 import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,17 +64,6 @@ public final class FileDataHandle {
     record Versions(BlockExtentList freed) implements Commit {}
   }
 
-  /**
-   * The result of one purge step.
-   *
-   * @param freed the blocks of the purged objects
-   * @param below objects from this one on have been examined
-   * @param lastVersion preserved versions up to this one have been deleted
-   * @param isLast no truncated object remains
-   */
-  private record PurgeProgress(
-      BlockExtentList freed, long below, Optional<VersionId> lastVersion, boolean isLast) {}
-
   private final ObjectStore store;
   private final FileId file;
   private final ChecksummedBlockIo checksummedBlockIo;
@@ -126,24 +114,16 @@ public final class FileDataHandle {
     this.file = file;
     this.checksummedBlockIo = new ChecksummedBlockIo(store, file);
     this.maps =
-        new DirtyBlockMapTracker(file, store.blockMaps(), object -> load(this.record, object));
+        new DirtyBlockMapTracker(
+            file,
+            store.blockMaps(),
+            object -> store.index().loadVisible(file, this.record, object));
     this.inlineDataPolicy = new InlineDataPolicy(store.inlineBudget());
     this.writer = new ObjectBlockWriter(store, checksummedBlockIo, maps, inlineDataPolicy);
     this.fileDataReader = new FileDataReader(this, store, file, maps);
     this.versions = new FileVersions(this, store, file);
     this.record = record;
     this.incarnation = store.incarnations().of(file);
-  }
-
-  private BlockMap load(OsdFileLifecycleRecord fileRecord, long object)
-      throws ObjectStoreException {
-    Optional<BlockMap> found = store.index().load(file, fileRecord, object);
-    if (found.isEmpty()) {
-      return BlockMap.create(fileRecord.truncateEpoch());
-    }
-    return fileRecord.pendingTruncates().isTruncated(object, found.get().creationEpoch())
-        ? BlockMap.createReplacing(found.get(), fileRecord.truncateEpoch())
-        : found.get();
   }
 
   public int truncateEpoch() {
@@ -535,23 +515,26 @@ public final class FileDataHandle {
           Math.min(
               lastSnapshot == 0 ? preserving.set().newest() : lastSnapshot, record.lastSnapshot());
       preserving.limitTo(last);
-      PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.empty());
+      FileRemovalBuilder builder = removalBuilder(preserving);
       if (lastSnapshot != 0) {
-        preserving.preserveLastSnapshot(change);
+        builder.markRetained();
       }
       return startRemoval(
-          preserving, () -> truncateAt(preserving, change, epoch, sizeBytes, objectSize, last));
+          preserving,
+          () ->
+              submitRemoval(
+                  preserving, builder.truncate(writer, epoch, sizeBytes, objectSize, last)));
     } finally {
       unpinIfClean();
     }
   }
 
-  private interface Removal {
+  private interface CommitStart {
     CompletionStage<Void> start() throws ObjectStoreException;
   }
 
   /** Starts a removal, or a step towards it if one commit cannot preserve its inline blocks. */
-  private CompletionStage<Void> startRemoval(VersionCommit preserving, Removal removal)
+  private CompletionStage<Void> startRemoval(VersionCommit preserving, CommitStart removal)
       throws ObjectStoreException {
     try {
       return removal.start();
@@ -574,38 +557,6 @@ public final class FileDataHandle {
     return mustRepeat;
   }
 
-  private CompletionStage<Void> truncateAt(
-      VersionCommit preserving,
-      PerFileObjectIndexUpdate change,
-      int epoch,
-      long sizeBytes,
-      int objectSize,
-      int lastSnapshot)
-      throws ObjectStoreException {
-    long lastObject = sizeBytes == 0 ? -1 : (sizeBytes - 1) / objectSize;
-    int keptInLast = sizeBytes == 0 ? 0 : (int) (sizeBytes - lastObject * objectSize);
-    OsdFileLifecycleRecord before =
-        record.mayMissTruncates() && epoch - 1 > record.truncateEpoch()
-            ? record.missingTruncates()
-            : record;
-    OsdFileLifecycleRecord after =
-        store
-            .losses()
-            .truncated(before.truncated(epoch, lastObject + 1, lastSnapshot), lastObject + 1);
-    BlockExtentList freed = maps.replacedBlocks();
-    Map<Long, BlockMap> changed = new HashMap<>(maps.dirty());
-    if (lastObject >= 0 && keptInLast < objectSize) {
-      BlockMap whole =
-          before.equals(record) || maps.dirty().containsKey(lastObject)
-              ? maps.peek(lastObject)
-              : load(before, lastObject);
-      if (!whole.isEmpty() || whole.isPossiblyIncomplete()) {
-        changed.put(lastObject, writer.truncate(lastObject, whole, keptInLast, freed));
-      }
-    }
-    return commitRemoval(preserving, change, after, lastObject, changed, freed);
-  }
-
   /**
    * Starts to delete the file. A tombstone then rejects writes for {@link
    * ObjectStore#TOMBSTONE_RETENTION}.
@@ -621,101 +572,19 @@ public final class FileDataHandle {
   private CompletionStage<Void> removeAll(OsdFileLifecycleRecord after)
       throws ObjectStoreException {
     try (VersionCommit preserving = beginVersionCommit(after)) {
-      return commitRemoval(
-          preserving,
-          PerFileObjectIndexUpdate.of(file, Optional.empty()),
-          after,
-          -1,
-          new HashMap<>(maps.dirty()),
-          maps.replacedBlocks());
+      return submitRemoval(preserving, removalBuilder(preserving).removeAll(after));
     }
   }
 
-  /**
-   * Starts the commit of a truncate or delete.
-   *
-   * @param lastObject the last object to keep
-   * @param changed the objects that differ from the index
-   * @param freed the blocks that these objects no longer use
-   */
-  private CompletionStage<Void> commitRemoval(
-      VersionCommit preserving,
-      PerFileObjectIndexUpdate puts,
-      OsdFileLifecycleRecord after,
-      long lastObject,
-      Map<Long, BlockMap> changed,
-      BlockExtentList freed)
-      throws ObjectStoreException {
-
-    if (store.losses().possibleLossFrom(file, record, lastObject + 1).isPresent()) {
-      preserving.preservePossibleLoss(puts);
-    }
-    for (Map.Entry<Long, BlockMap> next : changed.entrySet()) {
-      preserving.preserve(
-          record,
-          next.getKey(),
-          next.getKey() > lastObject ? BlockMap.create(0) : next.getValue(),
-          puts);
-    }
-    PurgeProgress purgeProgress =
-        collectTruncated(
-            preserving, after, Long.MAX_VALUE, Optional.empty(), changed.keySet(), puts, freed);
-    OsdFileLifecycleRecord last = purgeProgress.isLast() ? after.purged() : after;
-    PerFileObjectIndexUpdate change = puts.with(record, last);
-    Set<Integer> segments = new HashSet<>();
-    changed.forEach(
-        (object, map) -> {
-          if (object > lastObject) {
-            map.addStoredTo(freed);
-          }
-          if (object > lastObject || map.isEmpty()) {
-            change.delete(object, map);
-          } else {
-            map.segmentsToForce(maps.unforced(), segments);
-            change.put(object, map, last.storesCreationEpochs());
-          }
-        });
-    commitRecord(change, last);
-    inFlight = new Commit.Truncate(purgeProgress, last);
-    // The tombstone of a file without data need not be durable at once.
-    boolean isIdle = last.isDeleted() && change.deletes().isEmpty() && freed.isEmpty();
-    return submit(
-        preserving, segments, change, true, isIdle ? Durability.INTERVAL : Durability.SYNC);
+  private FileRemovalBuilder removalBuilder(VersionCommit preserving) {
+    return new FileRemovalBuilder(store, file, record, maps, versions, preserving);
   }
 
-  /** Adds the deletion of one batch of truncated objects to a change. */
-  private PurgeProgress collectTruncated(
-      VersionCommit preserving,
-      OsdFileLifecycleRecord truncated,
-      long below,
-      Optional<VersionId> lastVersion,
-      Set<Long> unsaved,
-      PerFileObjectIndexUpdate change,
-      BlockExtentList freed)
-      throws ObjectStoreException {
-    List<ObjectIndex.IndexedObject> found =
-        store
-            .index()
-            .last(file, truncated.pendingTruncates().first(), below, store.objectsPerStep());
-    for (ObjectIndex.IndexedObject s : found) {
-      if (!unsaved.contains(s.object())
-          && truncated.pendingTruncates().isTruncated(s.object(), s.map().creationEpoch())) {
-        preserving.preserve(record, s.object(), BlockMap.create(0), change);
-        change.delete(s.object(), s.map());
-        s.map().addStoredTo(freed);
-        if (preserving.isFull()) {
-          return new PurgeProgress(freed, s.object(), lastVersion, false);
-        }
-      }
-    }
-    if (found.size() == store.objectsPerStep()) {
-      return new PurgeProgress(freed, found.getLast().object(), lastVersion, false);
-    }
-    Optional<VersionId> unfinished =
-        truncated.pendingTruncates().removesFile()
-            ? versions.purge(lastVersion, change, freed)
-            : Optional.empty();
-    return new PurgeProgress(freed, below, unfinished, unfinished.isEmpty());
+  private CompletionStage<Void> submitRemoval(
+      VersionCommit preserving, FileRemovalBuilder.Removal removal) {
+    commitRecord(removal.change(), removal.after());
+    inFlight = new Commit.Truncate(removal.progress(), removal.after());
+    return submit(preserving, removal.segments(), removal.change(), true, removal.durability());
   }
 
   /** Whether truncated or deleted objects are still in the index. */
@@ -737,11 +606,9 @@ public final class FileDataHandle {
   }
 
   private CompletionStage<Void> purge(VersionCommit preserving) throws ObjectStoreException {
-    BlockExtentList freed = new BlockExtentList();
-    PerFileObjectIndexUpdate deletes = PerFileObjectIndexUpdate.of(file, Optional.empty());
-    PurgeProgress purgeProgress =
-        collectTruncated(
-            preserving, record, purgeCursor, purgedVersion, maps.dirty().keySet(), deletes, freed);
+    FileRemovalBuilder builder = removalBuilder(preserving);
+    PurgeProgress purgeProgress = builder.purge(purgeCursor, purgedVersion);
+    PerFileObjectIndexUpdate deletes = builder.change();
     if (!purgeProgress.isLast()) {
       inFlight = new Commit.Purge(purgeProgress);
       return submit(preserving, Set.of(), deletes, true, Durability.SYNC);

@@ -195,6 +195,18 @@ final class ObjectIndex {
     }
   }
 
+  /** As {@link #load}, but a missing or truncated object yields the map of a new one. */
+  BlockMap loadVisible(FileId file, OsdFileLifecycleRecord fileRecord, long object)
+      throws ObjectStoreException {
+    Optional<BlockMap> found = load(file, fileRecord, object);
+    if (found.isEmpty()) {
+      return BlockMap.create(fileRecord.truncateEpoch());
+    }
+    return fileRecord.pendingTruncates().isTruncated(object, found.get().creationEpoch())
+        ? BlockMap.createReplacing(found.get(), fileRecord.truncateEpoch())
+        : found.get();
+  }
+
   private void loadInline(byte[] key, BlockMap map) {
     if (map.isStaged()) {
       map.stagedRecords().stream()
