@@ -24,14 +24,14 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** A SeaweedFS process with an S3 server on loopback. */
-final class SeaweedFsServer implements AutoCloseable {
+public final class SeaweedFsServer implements AutoCloseable {
   static final String SECRET = "secret";
   private static final String ACCESS_KEY = "tester";
   private static final List<String> SERVERS = List.of("s3", "master", "volume", "filer");
   private final Process process;
   private final int port;
 
-  SeaweedFsServer(Path dir) throws IOException {
+  public SeaweedFsServer(Path dir) throws IOException {
     Files.writeString(
         dir.resolve("s3.json"),
 """
@@ -99,8 +99,18 @@ final class SeaweedFsServer implements AutoCloseable {
     return settings(port, secret);
   }
 
+  /** Returns the variables, as {@code NAME=value}, that direct a process to this server. */
+  public List<String> environment() {
+    String endpoint = "http://127.0.0.1:" + port;
+    return List.of(
+        "AWS_ENDPOINT_URL_S3=" + endpoint,
+        "AWS_REGION=us-east-1",
+        "AWS_ACCESS_KEY_ID=" + ACCESS_KEY,
+        "AWS_SECRET_ACCESS_KEY=" + SECRET);
+  }
+
   /** Creates a bucket, and waits until it accepts data. */
-  void createBucket(String bucket) {
+  public void createBucket(String bucket) {
     S3Settings settings = settings(SECRET);
     try (S3Client client =
             S3Client.builder()

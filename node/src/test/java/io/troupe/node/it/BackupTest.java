@@ -1,13 +1,23 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.ClientCalls.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.backup.SeaweedFsServer;
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.client.TroupeVolume;
+import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.RequiresTestPrerequisite;
 import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -54,12 +64,14 @@ stat -c '%t:%T' device && dd if=sparse bs=1 skip=699999998 count=12 status=none 
 """;
   @TempDir Path dir;
 
+  private final List<String> environment = new ArrayList<>();
+
   private ShellRunner.Outcome attempt(String arguments) {
+    List<String> words = new ArrayList<>(List.of("env"));
+    words.addAll(environment);
+    words.addAll(TroupeProcess.command(List.of(arguments.split(" ", -1))));
     return ShellRunner.attempt(
-        dir,
-        TroupeProcess.command(List.of(arguments.split(" ", -1))).stream()
-            .map(word -> "'" + word + "'")
-            .collect(Collectors.joining(" ")));
+        dir, words.stream().map(word -> "'" + word + "'").collect(Collectors.joining(" ")));
   }
 
   private String troupe(String arguments) {
@@ -127,6 +139,79 @@ stat -c '%t:%T' device && dd if=sparse bs=1 skip=699999998 count=12 status=none 
       assertThat(attempt("backup restore " + destination + " broken" + node).output())
           .hasLineCount(1)
           .contains("is missing", "troupe rmvol broken");
+    }
+  }
+
+  @Test
+  void aRestoreKeepsTheSettingsAndTakesAReplicaCount() throws Exception {
+    try (OsdClusterFixture cluster = new OsdClusterFixture(dir)) {
+      for (int i = 1; i <= 3; i++) {
+        cluster.osd(NodeLaunchMode.TEST_JVM, i);
+      }
+      String node = " --node " + cluster.address();
+      cluster.runCommand(
+          "volume data", "mkvol", "data", "--replicas", "1", "--durability", "interval");
+      try (TroupeClient client = cluster.connect();
+          TroupeVolume data = get(client.openVolume("data"))) {
+        get(data.makeDirectory("/single"));
+        get(data.setNewFileReplicas("/single", 1));
+        MultiTenantClusterFixture.write(data, "/single/file", "text".repeat(500_000));
+        cluster.runCommand("audit log", "chvol", "data", "--durability", "always", "--audit", "on");
+        troupe("backup create data dest" + node);
+
+        troupe("backup restore dest copy --replicas 3" + node);
+
+        VolumePolicy policy =
+            get(client.volumes()).stream()
+                .filter(v -> v.name().equals("copy"))
+                .findAny()
+                .orElseThrow()
+                .policy();
+        assertThat(policy.replicas()).isEqualTo(3);
+        assertThat(policy.durability()).contains(MetadataDurability.ALWAYS);
+        assertThat(policy.features()).contains(VolumeFeature.AUDIT);
+        assertThat(listing(client, "copy")).isEqualTo(listing(client, "data"));
+        try (TroupeVolume copy = get(client.openVolume("copy"));
+            VolumeFileSystem fs = get(client.openFileSystem("copy"))) {
+          assertThat(get(fs.describe(get(copy.stat("/single/file")).inode())).orThrow())
+              .contains("of OSDs");
+        }
+        assertThat(get(client.status()).sets())
+            .isNotEmpty()
+            .allSatisfy(set -> assertThat(set.keepers().members()).hasSize(3));
+      }
+    }
+  }
+
+  @Test
+  @RequiresTestPrerequisite(TestPrerequisite.SEAWEEDFS)
+  void aBackupInS3IsListedAndRestored() throws Exception {
+    try (SeaweedFsServer s3 = new SeaweedFsServer(Files.createDirectory(dir.resolve("s3")));
+        OsdClusterFixture cluster = new OsdClusterFixture(dir)) {
+      cluster.osd(NodeLaunchMode.TEST_JVM, 1);
+      String node = " --node " + cluster.address();
+      cluster.runCommand("volume data", "mkvol", "data");
+      s3.createBucket("backups");
+      environment.addAll(s3.environment());
+      try (TroupeClient client = cluster.connect();
+          TroupeVolume data = get(client.openVolume("data"))) {
+        MultiTenantClusterFixture.write(data, "/small", "text");
+        MultiTenantClusterFixture.write(data, "/large", "text".repeat(500_000));
+
+        assertThat(troupe("backup create data s3://backups/data" + node))
+            .contains("Z-1 of volume data is complete");
+        assertThat(troupe("backup list s3://backups/data")).contains("Z-1");
+        assertThat(troupe("backup restore s3://backups/data copy" + node))
+            .contains("Z-1 to volume copy");
+
+        assertThat(listing(client, "copy")).hasSize(2).isEqualTo(listing(client, "data"));
+      }
+    }
+  }
+
+  private static List<String> listing(TroupeClient client, String volume) throws Exception {
+    try (VolumeFileSystem fs = get(client.openFileSystem(volume))) {
+      return VolumeTreeListing.of(fs, FileId.ROOT_INODE);
     }
   }
 }

@@ -58,6 +58,10 @@ final class LegacyVolumeReplicationTest {
             Duration.ofSeconds(60),
             () -> await(troupe.status()).protocol() == ProtocolVersions.NEWEST);
 
+        var unusedSnapshot = await(home.createSnapshot("before"));
+        long snapshot = await(home.stat("/.snapshots/before")).inode();
+        List<String> inSnapshot = VolumeTreeListing.of(fs, snapshot);
+
         String output = setReplicas(await(troupe.status()));
 
         application.await(20);
@@ -73,6 +77,11 @@ final class LegacyVolumeReplicationTest {
         }
         assertThat(VolumeTreeListing.of(fs, FileId.ROOT_INODE))
             .isEqualTo(ReleasedDataTest.expectedListing("1ef71b5/tree.txt"));
+        try (VolumeFileSystem uncached = await(troupe.openFileSystem("home"))) {
+          assertThat(VolumeTreeListing.of(uncached, snapshot))
+              .as("the snapshot, which alone has the deleted files")
+              .isEqualTo(inSnapshot);
+        }
       }
     } finally {
       running.forEach(NodeRuntime::close);

@@ -139,7 +139,7 @@ final class LiveFileMigrationTest {
   }
 
   @Test
-  void continuouslyWrittenFileIsDrainedAndReplicated() throws Exception {
+  void continuouslyWrittenFileIsDrainedAndReplicatedWithItsSnapshot() throws Exception {
     try (OsdClusterFixture cluster = new OsdClusterFixture(dir)) {
       String first = OsdClusterFixture.uuid(cluster.osd(TEST_JVM, 1));
       cluster.runCommand("volume plain", "mkvol", "plain");
@@ -149,6 +149,8 @@ final class LiveFileMigrationTest {
         byte[] expected = new byte[32 * MIB];
         new Random(4).nextBytes(expected);
         get(file.write(ByteBuffer.wrap(expected), 0));
+        byte[] inSnapshot = expected.clone();
+        get(volume.createSnapshot("before"));
         for (int i = 2; i <= 4; i++) {
           cluster.osd(TEST_JVM, i);
         }
@@ -159,7 +161,15 @@ final class LiveFileMigrationTest {
 
         try {
           cluster.runCommand("is empty", "osd", "drain", first);
-          volume.setReplicas("/busy", 3, _ -> {}).toCompletableFuture().get(180, TimeUnit.SECONDS);
+          var migration =
+              volume
+                  .setReplicas("/busy", 3, _ -> {})
+                  .toCompletableFuture()
+                  .orTimeout(180, TimeUnit.SECONDS);
+          do {
+            assertContent(volume, "/.snapshots/before/busy", inSnapshot);
+          } while (!migration.isDone());
+          migration.join();
         } finally {
           stop.set(true);
         }
@@ -168,6 +178,10 @@ final class LiveFileMigrationTest {
         ByteBuffer found = ByteBuffer.allocate(expected.length);
         get(file.read(found, 0));
         assertThat(Arrays.mismatch(found.array(), expected)).isEqualTo(-1);
+        try (TroupeClient other = cluster.connect();
+            TroupeVolume uncached = get(other.openVolume("plain"))) {
+          assertContent(uncached, "/.snapshots/before/busy", inSnapshot);
+        }
       }
     }
   }
@@ -196,6 +210,15 @@ final class LiveFileMigrationTest {
         assertThatThrownBy(() -> get(file.read(ByteBuffer.allocate(BLOCK), 0)))
             .hasMessageContaining("was lost");
       }
+    }
+  }
+
+  private static void assertContent(TroupeVolume volume, String path, byte[] expected)
+      throws IOException {
+    try (TroupeFile file = get(volume.open(path))) {
+      assertThat(Arrays.mismatch(file.inputStream(0).readAllBytes(), expected))
+          .as("the first wrong byte of %s", path)
+          .isEqualTo(-1);
     }
   }
 

@@ -47,6 +47,10 @@ final class OsdClusterFixture implements AutoCloseable {
         host, "osd" + number, List.of("--roles", "osd", "--port", "0", "--seed", head), more);
   }
 
+  String address() {
+    return head;
+  }
+
   static String uuid(TroupeProcess node) {
     return node.readyLine().split(" ", -1)[1];
   }
