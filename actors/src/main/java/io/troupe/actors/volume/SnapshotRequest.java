@@ -4,6 +4,7 @@ import io.troupe.actors.ask.RequestWithErrorReply;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.snapshot.InformedStores;
 import io.troupe.actors.snapshot.QuiesceStep;
 import io.troupe.actors.snapshot.SnapshotInfo;
@@ -60,17 +61,17 @@ public sealed interface SnapshotRequest extends RequestWithErrorReply {
    */
   record Poll(
       long client,
-      String keyName,
       String label,
       long number,
       long step,
       Optional<Result<Done>> outcome,
       boolean hasChanged,
-      ActorRef<Result<QuiesceStep>> replyTo)
+      ActorRef<Result<QuiesceStep>> replyTo,
+      @AddedInLaterRelease String keyName)
       implements ToCoordinator {}
 
   /** Ends a client's registration. See {@link Poll} for the parameters. */
-  record Leave(long client, String keyName, ActorRef<Result<Done>> replyTo)
+  record Leave(long client, ActorRef<Result<Done>> replyTo, @AddedInLaterRelease String keyName)
       implements ToCoordinator {}
 
   // ---- reads of one partition; ESTALE if a snapshot does not exist

@@ -106,7 +106,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
       case VolumeCommand.Snapshots(SnapshotRequest.Leave c) ->
           AsyncResultCombinators.ok(
               new VolumeCommand.Snapshots(
-                  new SnapshotRequest.Leave(c.client(), inodeLookup.client().name(), c.replyTo())));
+                  new SnapshotRequest.Leave(c.client(), c.replyTo(), inodeLookup.client().name())));
       case VolumeCommand.Claim c when grant().isLimited() -> batches().authorize(c);
       case VolumeCommand.Reserve c when grant().isLimited() -> batches().authorize(c);
       case VolumeCommand.Allow c when grant().isLimited() -> batches().authorize(c);
@@ -162,13 +162,13 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
             c.label().substring(0, Math.min(c.label().length(), MAX_LABEL_LENGTH)));
     return new SnapshotRequest.Poll(
         c.client(),
-        inodeLookup.client().name(),
         own + " (key " + inodeLookup.client().name() + ")",
         c.number(),
         c.step(),
         c.outcome(),
         c.hasChanged(),
-        c.replyTo());
+        c.replyTo(),
+        inodeLookup.client().name());
   }
 
   /**

@@ -176,7 +176,7 @@ public final class SnapshotParticipant {
                 cluster.<Done>askVolume(
                     coordinator,
                     r ->
-                        new VolumeCommand.Snapshots(new SnapshotRequest.Leave(client.id(), "", r))))
+                        new VolumeCommand.Snapshots(new SnapshotRequest.Leave(client.id(), r, ""))))
         : AsyncResultCombinators.done();
   }
 
@@ -204,13 +204,13 @@ public final class SnapshotParticipant {
                             new VolumeCommand.Snapshots(
                                 new SnapshotRequest.Poll(
                                     client.id(),
-                                    "",
                                     client.label(),
                                     number,
                                     lastStep,
                                     lastOutcome,
                                     changed,
-                                    r))))
+                                    r,
+                                    ""))))
             .thenAccept(
                 reply -> {
                   if (number == polls

@@ -172,7 +172,7 @@ final class SnapshotAuthorizationTest {
             .authorize(
                 new VolumeCommand.Snapshots(
                     new SnapshotRequest.Poll(
-                        7, "claimed", "host", 1, 0, Optional.empty(), true, nobody())))
+                        7, "host", 1, 0, Optional.empty(), true, nobody(), "claimed")))
             .toCompletableFuture()
             .join()
             .orThrow();
@@ -188,7 +188,7 @@ final class SnapshotAuthorizationTest {
     VolumeCommand passed =
         authorizer
             .authorize(
-                new VolumeCommand.Snapshots(new SnapshotRequest.Leave(7, "claimed", nobody())))
+                new VolumeCommand.Snapshots(new SnapshotRequest.Leave(7, nobody(), "claimed")))
             .toCompletableFuture()
             .join()
             .orThrow();
@@ -224,8 +224,8 @@ final class SnapshotAuthorizationTest {
 
     assertThat(
             List.<SnapshotRequest>of(
-                new SnapshotRequest.Poll(7, "", "host", 1, 0, Optional.empty(), false, nobody()),
-                new SnapshotRequest.Leave(7, "", nobody())))
+                new SnapshotRequest.Poll(7, "host", 1, 0, Optional.empty(), false, nobody(), ""),
+                new SnapshotRequest.Leave(7, nobody(), "")))
         .extracting(request -> outcome(readOnly.authorize(new VolumeCommand.Snapshots(request))))
         .containsOnly("EROFS");
   }

@@ -50,7 +50,6 @@ final class PollingClientStub {
     services.send(
         new SnapshotRequest.Poll(
             id,
-            "",
             label,
             number,
             last.map(QuiesceStep::id).orElse(0L),
@@ -65,6 +64,7 @@ final class PollingClientStub {
                     }
                     poll();
                   }
-                })));
+                }),
+            ""));
   }
 }

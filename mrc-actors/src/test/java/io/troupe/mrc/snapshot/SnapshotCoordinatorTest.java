@@ -200,11 +200,11 @@ class SnapshotCoordinatorTest {
   @Test
   void aClientThatHasLeftIsNotAwaited() {
     client(1, "a").isSilent = true;
-    services.<Done>ask(r -> new SnapshotRequest.Leave(1, "", r)).orThrow();
+    services.<Done>ask(r -> new SnapshotRequest.Leave(1, r, "")).orThrow();
 
     assertFails(
         services.<QuiesceStep>ask(
-            r -> new SnapshotRequest.Poll(1, "", "delayed", 99, 0, Optional.empty(), true, r)),
+            r -> new SnapshotRequest.Poll(1, "delayed", 99, 0, Optional.empty(), true, r, "")),
         Errno.EAGAIN);
     assertThat(create("").orThrow().leftOut()).isEmpty();
   }
@@ -214,19 +214,19 @@ class SnapshotCoordinatorTest {
         new SnapshotRequest.Poll(
             id,
             keyName,
-            keyName,
             number,
             0,
             Optional.empty(),
             false,
-            SimActorRefs.to(reply -> {})));
+            SimActorRefs.to(reply -> {}),
+            keyName));
   }
 
   @Test
   void aClientWithAnotherKeyCannotOutdateOrEndTheRegistrationOfTheSameId() {
     PollingClientStub client = client(1, "a");
     pollOnce(1, "other", Long.MAX_VALUE);
-    services.<Done>ask(r -> new SnapshotRequest.Leave(1, "other", r)).orThrow();
+    services.<Done>ask(r -> new SnapshotRequest.Leave(1, r, "other")).orThrow();
 
     assertThat(create("").orThrow().leftOut()).isEmpty();
     assertThat(client.actions()).containsExactly(RUN, FLUSH, HOLD, RUN);
@@ -239,7 +239,7 @@ class SnapshotCoordinatorTest {
     Function<String, Result<QuiesceStep>> register =
         key ->
             services.ask(
-                r -> new SnapshotRequest.Poll(-1, key, key, 1, 0, Optional.empty(), false, r));
+                r -> new SnapshotRequest.Poll(-1, key, 1, 0, Optional.empty(), false, r, key));
 
     assertFails(register.apply("full"), Errno.EAGAIN);
     assertThat(register.apply("other")).isInstanceOf(Result.Ok.class);
@@ -300,7 +300,7 @@ class SnapshotCoordinatorTest {
         request -> {
           if (request instanceof SnapshotRequest.Thaw thaw && thaw.attempt() == last) {
             thawMillis.add(services.millis());
-            services.send(new SnapshotRequest.Leave(1, "", SimActorRefs.to(reply -> {})));
+            services.send(new SnapshotRequest.Leave(1, SimActorRefs.to(reply -> {}), ""));
           }
           return true;
         };
