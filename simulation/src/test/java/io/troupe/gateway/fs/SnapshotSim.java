@@ -44,7 +44,7 @@ import java.util.function.Function;
  *   <li>each snapshot is one moment between its request and the reply ({@link
  *       SnapshotHistoryChecker}),
  *   <li>each snapshot reads the same every time, also after a power loss of all machines,
- *   <li>nothing is left over after all snapshots are removed.
+ *   <li>nothing is left over after all snapshots, and then all files, are removed.
  * </ul>
  */
 final class SnapshotSim {
@@ -69,6 +69,8 @@ final class SnapshotSim {
   enum Event {
     SNAPSHOT,
     FILE_COMPARED,
+    FILE_COMPARED_AFTER_FAULT,
+    SNAPSHOT_READ_AGAIN,
     PARTICIPANT_LEFT_OUT,
     MIGRATION,
     MIGRATION_OF_DELETED_FILE,
@@ -79,9 +81,11 @@ final class SnapshotSim {
   private static final class Taken {
     final SnapshotInfo info;
     final TrackedFile.Period period;
+    final boolean followsFault;
     Optional<String> firstRead = Optional.empty();
 
-    Taken(SnapshotInfo info, TrackedFile.Period period) {
+    Taken(SnapshotInfo info, TrackedFile.Period period, boolean followsFault) {
+      this.followsFault = followsFault;
       this.info = info;
       this.period = period;
     }
@@ -144,6 +148,11 @@ final class SnapshotSim {
 
   Map<Event, Integer> run() {
     administer();
+    if (focus == SnapshotSimFocus.NO_FAULTS) {
+      assertThat(history.files)
+          .as("files that are not compared exactly")
+          .noneMatch(TrackedFile::isAtRisk);
+    }
     snapshots.forEach(this::verify);
     if (events.oneIn(2)) {
       cluster.clusterFaultInjector.blackout();
@@ -159,7 +168,11 @@ final class SnapshotSim {
     }
     awaitCleanup(() -> isTrimmed() && leftovers().isEmpty());
     TrackedFile.Period now = new TrackedFile.Period(events.moment(), events.moment());
-    history.checkSyncedData("the volume", readDirectory(cluster.directory), now);
+    List<TrackedFile.Found> live = readDirectory(cluster.directory);
+    history.checkSyncedData("the volume", live, now);
+    var unused = history.checkOneMoment("the volume", live, now);
+
+    checkThatUnlinkingFreesAllBlocks(live);
     cluster.osds.forEach(
         osd ->
             osd.set()
@@ -199,10 +212,39 @@ final class SnapshotSim {
     return sum;
   }
 
+  /**
+   * Finds the blocks that a deleted or migrated file has left on an OSD, which are not preserved
+   * versions. An unlinked file may remain on the MRC, with its blocks, while the session of a dead
+   * client has it open.
+   */
+  private void checkThatUnlinkingFreesAllBlocks(List<TrackedFile.Found> live) {
+    live.forEach(file -> call(fs -> fs.unlink(cluster.directory, file.name())));
+    awaitCleanup(
+        () ->
+            leftovers().isEmpty()
+                && storedInodes().stream()
+                    .allMatch(inode -> cluster.mrc.exists(inode) || mayBeRolledBack(inode)));
+  }
+
+  /** A fault may undo an unsynced create, after the file's data has reached an OSD. */
+  private boolean mayBeRolledBack(long inode) {
+    return history.files.stream()
+        .filter(file -> file.inode == inode)
+        .allMatch(file -> file.isAtRisk() && !file.isCreationSynced());
+  }
+
+  private List<Long> storedInodes() {
+    return cluster.osds.stream().flatMap(osd -> osd.contents().inodes().stream()).toList();
+  }
+
+  private long storedBlocks() {
+    return cluster.osds.stream().mapToLong(osd -> osd.contents().blocks()).sum();
+  }
+
   private long settledBytes() {
     awaitCleanup(this::isTrimmed);
     events.runFor(SETTLE_TIME);
-    return cluster.osds.stream().mapToLong(osd -> osd.contents().blocks()).sum() * 4096;
+    return storedBlocks() * 4096;
   }
 
   private void count(Event event, int more) {
@@ -260,24 +302,38 @@ final class SnapshotSim {
         tryCall(fs -> fs.snapshots().create(name, SnapshotInfo.Origin.MANUAL));
     events.trace("SNAPSHOT", name, result);
     if (result instanceof Result.Ok<SnapshotInfo>(SnapshotInfo info)) {
-      snapshots.add(new Taken(info, new TrackedFile.Period(requested, events.moment())));
+      snapshots.add(
+          new Taken(
+              info,
+              new TrackedFile.Period(requested, events.moment()),
+              cluster.clusterFaultInjector.count() > 0));
       count(Event.SNAPSHOT, 1);
       count(Event.PARTICIPANT_LEFT_OUT, info.leftOut().size());
+      if (!info.leftOut().isEmpty()) {
+        requireFaults(info);
+      }
       if (events.oneIn(3)) {
         verifyUnlessUnreachable(snapshots.getLast());
       }
     } else {
-      assertThat(focus)
-          .as("the faults that explain %s", result)
-          .isNotEqualTo(SnapshotSimFocus.NO_FAULTS);
+      requireFaults(result);
     }
+  }
+
+  private void requireFaults(Object outcome) {
+    assertThat(focus)
+        .as("the faults that explain %s", outcome)
+        .isNotEqualTo(SnapshotSimFocus.NO_FAULTS);
   }
 
   /** A removal that fails is repeated when all snapshots are removed. */
   private void remove(Taken snapshot) {
     events.trace("SNAPSHOT", snapshot.info.name(), "is removed");
     snapshots.remove(snapshot);
-    var unused = tryCall(fs -> fs.snapshots().remove(snapshot.info.name()));
+    if (tryCall(fs -> fs.snapshots().remove(snapshot.info.name()))
+        instanceof Result.Failed<?> failed) {
+      requireFaults(failed);
+    }
   }
 
   /** Starts to migrate a stripe of any file, which may be deleted. */
@@ -327,12 +383,15 @@ final class SnapshotSim {
       assertThat(tree.toString())
           .as("%s at a later read", what)
           .isEqualTo(snapshot.firstRead.get());
+      count(Event.SNAPSHOT_READ_AGAIN, 1);
       return;
     }
     snapshot.firstRead = Optional.of(tree.toString());
     history.checkSyncedData(what, tree, snapshot.period);
     if (snapshot.info.leftOut().isEmpty()) {
-      count(Event.FILE_COMPARED, history.checkOneMoment(what, tree, snapshot.period));
+      count(
+          snapshot.followsFault ? Event.FILE_COMPARED_AFTER_FAULT : Event.FILE_COMPARED,
+          history.checkOneMoment(what, tree, snapshot.period));
     }
   }
 
@@ -354,6 +413,14 @@ final class SnapshotSim {
     Result<Integer> length =
         tryCall(fs -> fs.read(opened.handle(), 0, MemorySegment.ofArray(content)));
     var unused = tryCall(fs -> fs.release(opened.handle()));
+    if (inode != SnapshotInodeNumbers.inVolume(inode)) {
+      assertThat(length.orThrow())
+          .as("the bytes read from %s", entry.name())
+          .isEqualTo(content.length);
+      assertThat(entry.attributes().sizeBytes())
+          .as("the listed size of %s", entry.name())
+          .isEqualTo(content.length);
+    }
     return new TrackedFile.Found(
         SnapshotInodeNumbers.inVolume(inode),
         entry.name(),
@@ -378,7 +445,13 @@ final class SnapshotSim {
     for (int seconds = 0; !isDone.getAsBoolean(); seconds++) {
       if (seconds == MAX_CLEANUP_SECONDS) {
         throw new AssertionError(
-            "the cleanup does not end: " + leftovers() + " " + call(fs -> fs.snapshots().list()));
+            "the cleanup does not end: "
+                + "inodes "
+                + storedInodes()
+                + " have blocks, "
+                + leftovers()
+                + " "
+                + call(fs -> fs.snapshots().list()));
       }
       events.runFor(Duration.ofSeconds(1));
     }

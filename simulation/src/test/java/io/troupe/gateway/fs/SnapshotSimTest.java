@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,6 +28,15 @@ final class SnapshotSimTest {
                 run(seed, ClusterSimSafetyRules.ALL)
                     .forEach((event, n) -> counts.merge(event, n, Integer::sum)));
 
+    if (seeds >= 60) {
+      assertThat(
+              List.of(
+                  SnapshotSim.Event.FILE_COMPARED,
+                  SnapshotSim.Event.FILE_COMPARED_AFTER_FAULT,
+                  SnapshotSim.Event.SNAPSHOT_READ_AGAIN,
+                  SnapshotSim.Event.MIGRATION))
+          .allMatch(event -> counts.getOrDefault(event, 0) > 0);
+    }
     if (seeds >= 400) {
       assertThat(SnapshotSim.Event.values()).allMatch(event -> counts.getOrDefault(event, 0) > 0);
     }

@@ -115,6 +115,10 @@ final class TrackedFile {
     }
   }
 
+  boolean isCreationSynced() {
+    return states.get(1).synced != NEVER;
+  }
+
   boolean isSynced() {
     return states.stream().allMatch(state -> state.synced != NEVER);
   }
