@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
+import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.stream.ObjectRequest;
@@ -44,6 +45,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -217,7 +219,7 @@ public final class OsdRole implements AutoCloseable {
       return ReplicaEntity.refusing(Errno.EREMCHG, "the OSD is still starting; try again", end);
     }
     if (isSegment) {
-      return all.segment(id.file(), disk);
+      return id.osd().isSet() ? all.coding(id.osd().set()) : all.segment(id.file(), disk);
     }
     int set = id.osd().set();
     return all.servedStore(set)
@@ -422,6 +424,11 @@ public final class OsdRole implements AutoCloseable {
   /** Returns the scrub results for all data on this OSD. */
   public BackgroundDataScrubber.ScrubStats scrubResults() {
     return scrubber.stats();
+  }
+
+  /** Returns the status of the coded sets that this OSD is master of, by set. */
+  public Map<Integer, CodingStatus> codingStatus() {
+    return Optional.ofNullable(sets).map(ReplicaSetHost::codingStatus).orElse(Map.of());
   }
 
   /** Why this OSD cannot keep its replicas, with the remedy; empty while it can. */

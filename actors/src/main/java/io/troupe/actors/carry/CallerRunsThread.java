@@ -1,6 +1,8 @@
 package io.troupe.actors.carry;
 
 import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -31,6 +33,7 @@ public final class CallerRunsThread extends Thread {
   private final boolean mayBlock;
   private boolean runsDiskActors = true;
   private boolean isDiskPoolThread;
+  private Optional<SpareThreads> spareThreads = Optional.empty();
   private @Nullable BlockingStep blockingStep;
   private boolean runningInline;
 
@@ -67,9 +70,10 @@ public final class CallerRunsThread extends Thread {
    * Creates a thread of a disk dispatcher's pool. Only such a thread runs disk reads inline. It
    * runs no actors of other dispatchers, because a hung disk would stop them too.
    */
-  static CallerRunsThread forDiskPool(Runnable run, String name) {
+  static CallerRunsThread forDiskPool(Runnable run, String name, SpareThreads spare) {
     CallerRunsThread thread = new CallerRunsThread(run, name);
     thread.isDiskPoolThread = true;
+    thread.spareThreads = Optional.of(spare);
     return thread;
   }
 
@@ -140,6 +144,30 @@ public final class CallerRunsThread extends Thread {
     if (Thread.currentThread() instanceof CallerRunsThread t && t.runningInline) {
       t.offloadToPools();
     }
+  }
+
+  /**
+   * Runs an action that waits for another node, whose answer may need a thread of this one's disk
+   * pool.
+   */
+  public static void whileWaitingForPeer(Runnable waiting) {
+    Optional<SpareThreads> spare =
+        Thread.currentThread() instanceof CallerRunsThread t ? t.spareThreads : Optional.empty();
+    spare.ifPresent(threads -> threads.add(1));
+    try {
+      beforeWaiting();
+      waiting.run();
+    } finally {
+      spare.ifPresent(threads -> threads.add(-1));
+    }
+  }
+
+  /** Joins a reply of another node; see {@link #whileWaitingForPeer}. */
+  public static <T> T awaitPeer(CompletableFuture<T> reply) {
+    if (!reply.isDone()) {
+      whileWaitingForPeer(reply::join);
+    }
+    return reply.join();
   }
 
   private void offloadToPools() {

@@ -50,19 +50,27 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
 
   @Override
   public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
+    SpareThreads spare = new SpareThreads();
     ExecutorServiceFactory factory =
         pool.createExecutorServiceFactory(
-            id, actorsOnly ? callerRunsFactory(id, threads) : threads);
-    return () -> new CallerRunsExecutorService(factory.createExecutorService(), actorsOnly);
+            id, actorsOnly ? callerRunsFactory(id, threads, spare) : threads);
+    return () -> {
+      ExecutorService executor = factory.createExecutorService();
+      if (actorsOnly) {
+        spare.attach(executor);
+      }
+      return new CallerRunsExecutorService(executor, actorsOnly);
+    };
   }
 
   /** Returns a factory of caller-runs threads that are configured like those of Pekko's factory. */
-  private static ThreadFactory callerRunsFactory(String id, ThreadFactory threads) {
+  private static ThreadFactory callerRunsFactory(
+      String id, ThreadFactory threads, SpareThreads spare) {
     ThreadFactory named =
         threads instanceof MonitorableThreadFactory m ? m.withName(m.name() + "-" + id) : threads;
     return run -> {
       Thread model = named.newThread(run);
-      Thread thread = CallerRunsThread.forDiskPool(run, model.getName());
+      Thread thread = CallerRunsThread.forDiskPool(run, model.getName(), spare);
       thread.setDaemon(model.isDaemon());
       thread.setContextClassLoader(model.getContextClassLoader());
       thread.setUncaughtExceptionHandler(model.getUncaughtExceptionHandler());

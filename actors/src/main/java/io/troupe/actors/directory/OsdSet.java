@@ -1,5 +1,7 @@
 package io.troupe.actors.directory;
 
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -7,6 +9,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +33,14 @@ public record OsdSet(
   public static final String INDICES = "set-";
 
   private static final int OSDS_PER_RECOVERY = 4;
+
+  /**
+   * A coded set's number is 20,000 M + 1,000 K + its rank: 24003 is the third set with the code
+   * 4+1.
+   */
+  private static final int NUMBERS_PER_PARITY = 20_000;
+
+  private static final int NUMBERS_PER_CODE = 1_000;
 
   /** The volume id in the partition ids of set logs. No real volume has it. */
   private static final VolumeId PSEUDO_VOLUME = new VolumeId(OsdId.ofSet(0).uuid());
@@ -56,6 +67,40 @@ public record OsdSet(
    */
   public static int healedAtOnce(int osds) {
     return Math.max(2, osds / OSDS_PER_RECOVERY);
+  }
+
+  /** Returns the erasure code of the set with that number, or empty if it keeps copies only. */
+  public static Optional<ErasureCode> codeOf(int number) {
+    int data = number % NUMBERS_PER_PARITY / NUMBERS_PER_CODE;
+    int parity = number / NUMBERS_PER_PARITY;
+    return ErasureCode.isValid(data, parity)
+        ? Optional.of(new ErasureCode(data, parity))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns the number for a new set with a code, or without one; empty if all such numbers are
+   * taken.
+   */
+  public static OptionalInt nextNumber(List<OsdSet> known, Optional<ErasureCode> code) {
+    int base =
+        code.map(c -> c.parityShards() * NUMBERS_PER_PARITY + c.dataShards() * NUMBERS_PER_CODE)
+            .orElse(0);
+    int next =
+        1
+            + known.stream()
+                .filter(s -> codeOf(s.number).equals(code))
+                .mapToInt(OsdSet::number)
+                .max()
+                .orElse(base);
+    return next - base < (code.isPresent() ? NUMBERS_PER_CODE : NUMBERS_PER_PARITY)
+        ? OptionalInt.of(next)
+        : OptionalInt.empty();
+  }
+
+  /** Returns how the set protects its data. */
+  public Redundancy redundancy() {
+    return codeOf(number).map(Redundancy::of).orElseGet(() -> new Redundancy(replicas().size()));
   }
 
   public OsdId osd() {

@@ -72,7 +72,10 @@ public final class ProtocolVersions {
   /** Adds snapshots. */
   public static final int SNAPSHOTS = 19;
 
-  public static final int NEWEST = SNAPSHOTS;
+  /** Adds erasure codes, node labels and the policies of volumes. */
+  public static final int CODES = 20;
+
+  public static final int NEWEST = CODES;
 
   private ProtocolVersions() {}
 }

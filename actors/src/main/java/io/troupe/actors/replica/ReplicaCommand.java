@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import java.time.Duration;
@@ -242,6 +243,21 @@ public sealed interface ReplicaCommand {
   record FindSnapshotExtents(
       int snapshot, int since, long fromObject, ActorRef<Result<ReplicaExtents>> replyTo)
       implements ReplicaCommand {}
+
+  /**
+   * Asks the master of a coded set for its status. Address it to {@link #file} in that set. EAGAIN
+   * while a new master is loading its stripes. Since protocol 20.
+   *
+   * @param codeBelow 0, or a request to code all segments with lower numbers now. To code all data
+   *     so far, pass one more than {@link CodingStatus#openSegment}, and repeat the request until
+   *     {@link CodingStatus#codedBelow} has reached that number
+   */
+  record Coding(int codeBelow, ActorRef<Result<CodingStatus>> replyTo) implements ReplicaCommand {
+    /** Returns the pseudo-file whose entity answers for a set. */
+    public static FileId file(int set) {
+      return new FileId(new VolumeId(OsdId.ofSet(set).uuid()), 0);
+    }
+  }
 
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}

@@ -68,6 +68,7 @@ import io.troupe.actors.quota.QuotaGrantReply;
 import io.troupe.actors.quota.QuotaReclaimReply;
 import io.troupe.actors.quota.WriteQuotaVoucher;
 import io.troupe.actors.replica.ByteRange;
+import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.MigrationSourceOsd;
@@ -473,6 +474,9 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         StoreSnapshotRequest.ChangedFiles.class,
         StoreSnapshotRequest.Measure.class,
         StoreSnapshotRequest.Measured.class,
-        StoreSnapshotRequest.ExclusiveBytes.class);
+        StoreSnapshotRequest.ExclusiveBytes.class,
+        ReplicaCommand.Coding.class,
+        CodingStatus.class,
+        CodingStatus.ShardUsage.class);
   }
 }

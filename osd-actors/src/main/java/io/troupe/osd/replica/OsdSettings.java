@@ -17,6 +17,7 @@ import java.time.Duration;
  * @param sharesReads whether a master may redirect reads to other replicas
  * @param healBytesPerSecond rate limit of recovery
  * @param healSharePercent share of the time that recovery may take while clients use the OSD
+ * @param codeAfter the age at which the data of a coded set is coded
  */
 public record OsdSettings(
     long segmentBytes,
@@ -30,7 +31,8 @@ public record OsdSettings(
     Duration scrubInterval,
     boolean sharesReads,
     long healBytesPerSecond,
-    int healSharePercent) {
+    int healSharePercent,
+    Duration codeAfter) {
   private static final Duration MIN_SCRUB_INTERVAL = Duration.ofSeconds(10);
   private static final long MIN_HEAL_BYTES = 1 << 20;
   private static final long MIN_SEGMENT_BYTES = 1 << 20;
@@ -40,6 +42,10 @@ public record OsdSettings(
     if (healBytesPerSecond < MIN_HEAL_BYTES) {
       throw new IllegalArgumentException(
           "troupe.osd.heal-speed must be at least 1MiB, not " + healBytesPerSecond + " bytes");
+    }
+    if (codeAfter.isNegative()) {
+      throw new IllegalArgumentException(
+          "troupe.osd.code-after must not be negative, but is " + codeAfter);
     }
     if (healSharePercent < 1 || healSharePercent > 100) {
       throw new IllegalArgumentException(
@@ -86,7 +92,8 @@ public record OsdSettings(
         Duration.ZERO,
         true,
         Long.MAX_VALUE,
-        100);
+        100,
+        Duration.ZERO);
   }
 
   /** Reads {@code troupe.osd}. */
@@ -103,7 +110,8 @@ public record OsdSettings(
         c.getDuration("scrub-interval"),
         c.getBoolean("balance-reads"),
         c.getBytes("heal-speed"),
-        c.getInt("heal-time-percent"));
+        c.getInt("heal-time-percent"),
+        c.getDuration("code-after"));
   }
 
   /** Returns a copy whose limit of dirty objects is at most the given number. */
@@ -120,6 +128,7 @@ public record OsdSettings(
         scrubInterval,
         sharesReads,
         healBytesPerSecond,
-        healSharePercent);
+        healSharePercent,
+        codeAfter);
   }
 }

@@ -239,6 +239,8 @@ public final class ReplicaEntity {
       case ReplicaCommand.Snapshots s ->
           disk.execute(() -> objects.versions().ofStore().execute(s.request()));
       case ReplicaCommand.TrimVersions t -> core.submit(ReplicaRequest.TrimVersions.of(t));
+      case ReplicaCommand.Coding c ->
+          refuse(c, Errno.EINVAL, "a request about coding was sent to a regular file");
       case ReplicaCommand.FindSnapshotExtents f ->
           core.submit(
               new ReplicaRequest.FindSnapshotExtents(
@@ -355,6 +357,7 @@ public final class ReplicaEntity {
       case ReplicaCommand.CheckCopy c -> c.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Snapshots s -> s.request().refuse(errno, detail);
       case ReplicaCommand.TrimVersions t -> t.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.Coding c -> c.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.FindSnapshotExtents f -> f.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Free f -> {}
       case ReplicaCommand.Local other -> {}

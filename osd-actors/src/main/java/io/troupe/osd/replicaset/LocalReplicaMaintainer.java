@@ -1,5 +1,6 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.lsm.Index;
@@ -59,6 +60,7 @@ public final class LocalReplicaMaintainer {
   private final RecentlyChangedObjects recent;
   private final ReplicaHealer healer;
   private final UnreferencedBlockReclaimer reclaimer;
+  private final CodedCopyRemover codedCopies;
   private final AtomicReference<@Nullable Leadership> leadership = new AtomicReference<>();
 
   /**
@@ -92,6 +94,7 @@ public final class LocalReplicaMaintainer {
             new MemberRole());
     this.recent = new RecentlyChangedObjects(limits.recentObjects());
     this.healer = new ReplicaHealer(local, stored, recent, id.membership());
+    this.codedCopies = new CodedCopyRemover(local, stored.index());
     this.reclaimer =
         new UnreferencedBlockReclaimer(
             id.node(), local, stored, bytes -> leadership().ifPresent(t -> t.counted(bytes)));
@@ -146,8 +149,14 @@ public final class LocalReplicaMaintainer {
     return Optional.of(pace.pauseAfter(burst.bytes(), startedAt, now()));
   }
 
-  /** See {@link UnreferencedBlockReclaimer#step}. */
+  /**
+   * Deletes the copies of coded segments, and frees unreferenced blocks; see {@link
+   * UnreferencedBlockReclaimer#step}.
+   */
   public boolean reclaim() throws IOException {
+    if (OsdSet.codeOf(id.set().set()).isPresent()) {
+      codedCopies.step(now());
+    }
     return reclaimer.step(now());
   }
 

@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.Behavior;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -107,6 +108,7 @@ final class LocalReplicaRegistry {
   private final BackgroundDataScrubber scrubber;
   private final ReadLoadBalancer readBalancer;
   private final RecoveryThrottle pace;
+  private final LocalShardStore shards;
   private final Map<Integer, LocalReplicaDisk> copies = new ConcurrentHashMap<>();
   private final Map<Integer, SetMembership> joined = new ConcurrentHashMap<>();
   private volatile boolean isClosed;
@@ -130,6 +132,8 @@ final class LocalReplicaRegistry {
     this.scrubber = scrubber;
     this.readBalancer = readBalancer;
     this.pace = pace;
+    this.shards =
+        new LocalShardStore(directory.resolveSibling("shards"), settings.reserveBytes(), scrubber);
   }
 
   private boolean storesBlocks(int set) {
@@ -202,7 +206,8 @@ final class LocalReplicaRegistry {
     if (now - faultAt > FAULT_NANOS) {
       fault = Optional.empty();
     }
-    for (LocalReplicaDisk copy : copies.values()) {
+    for (LocalReplicaDisk copy :
+        Stream.concat(copies.values().stream(), shards.disks().stream()).toList()) {
       Optional<String> found = copy.health().fault(now);
       if (found.isPresent()) {
         fault = fault.or(() -> found);
@@ -215,6 +220,9 @@ final class LocalReplicaRegistry {
   /** See {@link SegmentReplicaEntity#create}. */
   Behavior<ReplicaCommand> segment(ReplicaSetSegmentId segment, Executor blocking, Executor reading)
       throws IOException {
+    if (segment.isShard()) {
+      return shards.entity(segment, blocking, reading);
+    }
     LocalReplicaDisk copy = copy(segment.set());
     return SegmentReplicaEntity.create(
         copy,
@@ -286,6 +294,7 @@ final class LocalReplicaRegistry {
   /** After this, no worker changes a directory that the next process may own. */
   void close() {
     isClosed = true;
+    shards.close();
     List.copyOf(joined.keySet()).forEach(this::end);
   }
 }

@@ -35,7 +35,7 @@ public final class ReadLoadBalancer {
   private static final int LOAD_ALLOWANCE_BYTES = 8 << 20;
 
   /** A load that no member exceeds. */
-  private static final long UNLIMITED_LOAD = Long.MAX_VALUE;
+  static final long UNLIMITED_LOAD = Long.MAX_VALUE;
 
   /**
    * The member to read from.
@@ -124,6 +124,11 @@ public final class ReadLoadBalancer {
       loadAt = now;
     }
     return choice;
+  }
+
+  /** Whether a read may be redirected to the only OSD that has the data. */
+  synchronized boolean allowsRedirectTo(NodeId osd, long now) {
+    return isEnabled && !isBackedOff(osd, now);
   }
 
   private synchronized boolean isShared(int by, long now) {

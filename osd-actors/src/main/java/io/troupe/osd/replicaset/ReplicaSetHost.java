@@ -3,11 +3,14 @@ package io.troupe.osd.replicaset;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ReadRedirect;
@@ -18,9 +21,12 @@ import io.troupe.lsm.group.GroupMemberStorageLifecycle;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.osd.coding.CodedDisk;
+import io.troupe.osd.coding.ShardBufferPool;
 import io.troupe.osd.persistence.ObjectIndexPersistenceAdapter;
 import io.troupe.osd.replica.ObjectStoreWithLeadership;
 import io.troupe.osd.replica.OsdSettings;
+import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStore;
@@ -37,6 +43,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,6 +54,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -90,6 +98,8 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   private final BackgroundDataScrubber scrubber;
   private final ReadLoadBalancer sharing;
   private final LocalReplicaRegistry members;
+  private final RecoveryThrottle pace;
+  private final ShardBufferPool shardBuffers = new ShardBufferPool();
 
   private final Map<Integer, ReplicationGroupHandle> groups = new ConcurrentHashMap<>();
 
@@ -138,6 +148,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     this.blocking = blocking;
     this.scrubber = scrubber;
     this.sharing = sharing;
+    this.pace = pace;
     this.members =
         new LocalReplicaRegistry(
             directory, records, dirViewCache, settings, scrubber, sharing, pace);
@@ -178,6 +189,40 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     } catch (IOException e) {
       throw new IllegalStateException("no local data directory for replica set " + s.set(), e);
     }
+  }
+
+  /** Creates the entity that answers {@link ReplicaCommand.Coding} for a set. */
+  public Behavior<ReplicaCommand> coding(int set) {
+    return Behaviors.receiveMessage(
+        command -> {
+          if (command instanceof ReplicaCommand.Coding c) {
+            c.replyTo()
+                .tell(
+                    serving(set)
+                        .map(master -> master.coding(c.codeBelow()))
+                        .orElseGet(
+                            () ->
+                                Result.failed(
+                                    Errno.EREMCHG,
+                                    "this OSD is not the active master of replica set " + set)));
+          } else {
+            ReplicaEntity.refuse(
+                command, Errno.EINVAL, "a request for a file was sent to a replica set itself");
+          }
+          return command instanceof ReplicaEntity.Stop ? Behaviors.stopped() : Behaviors.same();
+        });
+  }
+
+  /** Returns the status of the coded sets that this node serves, by set. */
+  public Map<Integer, CodingStatus> codingStatus() {
+    Map<Integer, CodingStatus> all = new TreeMap<>();
+    for (int set : served.keySet()) {
+      if (serving(set).map(master -> master.coding(0)).orElse(null)
+          instanceof Result.Ok<CodingStatus>(CodingStatus status)) {
+        all.put(set, status);
+      }
+    }
+    return all;
   }
 
   /** Returns the set's object store if this node may answer for the set now. */
@@ -385,6 +430,12 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   }
 
   private void serve(int set, ReplicationGroupHandle group) {
+    StreamPeerSegmentClient peers =
+        new StreamPeerSegmentClient(set, group, dirViewCache, entities, streams);
+    long segmentBytes =
+        OsdSet.codeOf(set).isPresent()
+            ? Math.min(settings.segmentBytes(), CodedDisk.MAX_SEGMENT_BYTES)
+            : settings.segmentBytes();
     try {
       ReplicaSetMaster serving =
           new ReplicaSetMaster(
@@ -393,9 +444,9 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
               records,
               journal,
               members.member(set),
-              new StreamPeerSegmentClient(set, group, dirViewCache, entities, streams),
+              peers,
               new ObjectStore.Sizes(
-                  settings.segmentBytes(),
+                  segmentBytes,
                   settings.reserveBytes(),
                   settings.blockMapCacheBytes() / CACHE_DIVISOR,
                   0,
@@ -404,7 +455,12 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
               (file, message) -> entities.tellHere(OsdId.ofSet(set), file, message),
               why -> failed(set, why),
               () -> blocking.execute(() -> locked(set, () -> closeIfDeposed(set))),
-              scrubber);
+              scrubber,
+              new SetCoder.Environment(
+                  settings,
+                  new StreamShardClient(set, peers, dirViewCache, entities),
+                  shardBuffers,
+                  pace));
       serving.enableReplayWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.REWRITES);
       serving.stageSyncsWhen(
           () -> dirViewCache.view().protocol() >= ProtocolVersions.BULK_TRANSFERS);

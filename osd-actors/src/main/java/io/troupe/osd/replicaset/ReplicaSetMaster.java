@@ -1,9 +1,13 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
@@ -20,6 +24,7 @@ import io.troupe.osd.store.ObjectIndexRecordStore;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.SegmentDisk;
 import io.troupe.osd.store.WriteSequenceNumberGenerator;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroupHandle;
@@ -79,6 +84,7 @@ final class ReplicaSetMaster {
   private final byte[] masterToken;
   private final ObjectStore store;
   private final ReplicatedDisk disk;
+  private final Optional<SetCoder> coder;
   private final BackgroundDataScrubber scrubber;
   private final ReplicaSetHealingCoordinator monitor;
   private final ReplicationGroupHandle group;
@@ -124,7 +130,8 @@ final class ReplicaSetMaster {
       BiConsumer<FileId, ReplicaCommand.Local> entities,
       Consumer<IOException> onDiskFailure,
       Runnable onDeposed,
-      BackgroundDataScrubber scrubber)
+      BackgroundDataScrubber scrubber,
+      SetCoder.Environment coding)
       throws IOException {
     this.set = set;
     this.group = group;
@@ -140,15 +147,23 @@ final class ReplicaSetMaster {
         new ReplicatedDisk(
             member, replicaSetClient, notes, PAUSE, () -> !leadership.hasEnded(), onDiskFailure);
     this.disk = copied;
+    ObjectIndexRecordStore watched = copied.watched(all);
+    this.coder = OsdSet.codeOf(set).map(code -> new SetCoder(set, code, coding, copied, watched));
     try {
       notes.write(MASTER_NOTE, Optional.of(masterToken));
-      this.store = ObjectStore.open(OsdId.ofSet(set), copied.watched(all), copied, sizes);
+      this.store =
+          ObjectStore.open(
+              OsdId.ofSet(set),
+              watched,
+              coder.<SegmentDisk>map(SetCoder::disk).orElse(copied),
+              sizes);
     } catch (StoreException e) {
       throw new IOException("replica set " + set + " cannot be opened: " + e.getMessage(), e);
     }
     this.monitor = new ReplicaSetHealingCoordinator(copied, store);
     this.scrubber = scrubber;
     scrubber.add(store);
+    coder.ifPresent(c -> c.start(store, sizes.segmentBytes(), leadership));
     this.monitorThread =
         Thread.ofPlatform().name("osd-set-" + set).daemon().start(this::runMonitor);
   }
@@ -212,6 +227,9 @@ final class ReplicaSetMaster {
     if (runs.isEmpty()) {
       return Optional.empty();
     }
+    if (coder.filter(c -> c.disk().isAnyCoded(runs.get())).isPresent()) {
+      return coder.get().redirect(runs.get(), range.replyMetadata(), sharing);
+    }
     long below =
         runs.get().stream()
             .mapToLong(r -> ((long) r.segment() << 32) + r.firstBlock() + r.checksums().length)
@@ -249,7 +267,21 @@ final class ReplicaSetMaster {
 
   /** Returns the size of one replica, at least 1, or 0 while it is unknown. */
   long bytes() {
-    return store.isCounted() ? Math.max(1, store.allocations().bytes()) : 0;
+    return store.isCounted() ? Math.max(1, copiedBytes()) : 0;
+  }
+
+  private long copiedBytes() {
+    return coder.isPresent() && coding(0) instanceof Result.Ok<CodingStatus>(CodingStatus status)
+        ? status.waitingBytes()
+        : store.allocations().bytes();
+  }
+
+  /** Answers a {@link ReplicaCommand.Coding}. */
+  Result<CodingStatus> coding(int codeBelow) {
+    return coder
+        .map(c -> c.request(codeBelow))
+        .orElseGet(
+            () -> Result.failed(Errno.EINVAL, "replica set " + set + " has no erasure code"));
   }
 
   /**
@@ -362,6 +394,7 @@ final class ReplicaSetMaster {
    */
   void close(Optional<NodeId> next) {
     scrubber.remove(store);
+    coder.ifPresent(SetCoder::stop);
     // The host no longer resumes this set, and a membership change may interrupt its last commits.
     CompletableFuture<Void> following =
         CompletableFuture.runAsync(

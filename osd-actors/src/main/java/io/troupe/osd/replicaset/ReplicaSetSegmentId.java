@@ -11,6 +11,27 @@ import io.troupe.actors.stream.ReadRedirect;
  * @param set the set's number
  */
 record ReplicaSetSegmentId(int set, int id) {
+  /**
+   * Shard files follow the segments, so that clients fetch redirected reads from either in the same
+   * way.
+   */
+  private static final int FIRST_SHARD = 1 << 30;
+
+  /**
+   * Returns the id under which a shard file is addressed. File 0 stands for the list of the files.
+   */
+  static int ofShard(int file) {
+    return FIRST_SHARD + file;
+  }
+
+  boolean isShard() {
+    return id >= FIRST_SHARD;
+  }
+
+  int shardFile() {
+    return id - FIRST_SHARD;
+  }
+
   static boolean isSegment(FileId file) {
     return new OsdId(file.volume().uuid()).isSet();
   }

@@ -14,6 +14,7 @@ import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.ReplicationGroupSettings;
 import io.troupe.osd.store.NotReplicaSetMasterException;
 import io.troupe.osd.store.ObjectIndexRecordStore;
+import io.troupe.osd.store.ReferencedBlockIndex;
 import io.troupe.osd.store.VersionIndex;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroupHandle;
@@ -47,7 +48,8 @@ final class ReplicatedRecordStore
           "osd.deleted",
           "osd.store",
           ReplicatedStoreSidecarFiles.INDEX,
-          VersionIndex.SNAPSHOTS);
+          VersionIndex.SNAPSHOTS,
+          ReferencedBlockIndex.STRIPES);
 
   private final int set;
   private final Store store;

@@ -437,9 +437,8 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
   }
 
   static <T> T await(CompletionStage<T> stage) throws IOException {
-    CallerRunsThread.beforeWaiting();
     try {
-      return stage.toCompletableFuture().join();
+      return CallerRunsThread.awaitPeer(stage.toCompletableFuture());
     } catch (CompletionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(String.valueOf(cause.getMessage()), cause);

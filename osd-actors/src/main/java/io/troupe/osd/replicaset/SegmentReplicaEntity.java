@@ -234,7 +234,8 @@ final class SegmentReplicaEntity {
       case ReplicaCommand.CopyRange c -> refuse(c);
       case ReplicaCommand.Snapshots _,
           ReplicaCommand.TrimVersions _,
-          ReplicaCommand.FindSnapshotExtents _ ->
+          ReplicaCommand.FindSnapshotExtents _,
+          ReplicaCommand.Coding _ ->
           refuse(command);
     }
     return Behaviors.same();

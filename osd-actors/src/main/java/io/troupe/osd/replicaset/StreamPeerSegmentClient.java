@@ -19,6 +19,7 @@ import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.StoreException;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
@@ -45,7 +46,7 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
   private static final long BACKOFF_NANOS = Duration.ofMillis(500).toNanos();
 
   /** A disk may be busy. */
-  private static final Duration SYNC_TIMEOUT = Duration.ofSeconds(20);
+  static final Duration SYNC_TIMEOUT = Duration.ofSeconds(20);
 
   /** Writes to a segment wait while the member frees its ranges. */
   private static final int MAX_RANGES_PER_FREE = 256;
@@ -113,7 +114,7 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
     return now.members().isEmpty() ? UNKNOWN_VIEW : now.view();
   }
 
-  private boolean isReachable(DirectoryView view, NodeId node) {
+  boolean isReachable(DirectoryView view, NodeId node) {
     return backoffUntil.getOrDefault(node, Long.MIN_VALUE) < System.nanoTime()
         && view.service(node)
             .filter(s -> s.online() && s.record().stream().isPresent())
@@ -134,7 +135,9 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
 
   @Override
   public CompletionStage<Long> write(NodeId member, int segment, long offset, MemorySegment bytes) {
-    return tracked(member, transfer(ObjectRequest.Kind.WRITE, member, segment, offset, bytes));
+    return tracked(
+        member,
+        transfer(ObjectRequest.Kind.WRITE, Optional.empty(), member, segment, offset, bytes));
   }
 
   /** Records the outcome of a write or sync, if the set can continue without the member. */
@@ -155,22 +158,42 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
 
   @Override
   public CompletionStage<Void> read(NodeId member, int segment, long offset, MemorySegment into) {
-    return transfer(ObjectRequest.Kind.READ, member, segment, offset, into)
+    return transfer(ObjectRequest.Kind.READ, Optional.empty(), member, segment, offset, into)
+        .thenAccept(incarnation -> {});
+  }
+
+  /**
+   * Reads as a redirected client does: concurrently, through the page cache, and with ENOENT for a
+   * missing file.
+   */
+  CompletionStage<Void> readCached(NodeId member, int segment, long offset, MemorySegment into) {
+    var fetch =
+        new ReadRedirectRequestFields(
+            ReadRedirectRequestFields.Step.FETCHES,
+            streams.clientId(),
+            ReadLoadBalancer.UNLIMITED_LOAD);
+    return transfer(ObjectRequest.Kind.READ, Optional.of(fetch), member, segment, offset, into)
         .thenAccept(incarnation -> {});
   }
 
   /** Splits a transfer that crosses an object boundary. */
   private CompletionStage<Long> transfer(
-      ObjectRequest.Kind kind, NodeId member, int segment, long offset, MemorySegment memory) {
+      ObjectRequest.Kind kind,
+      Optional<ReadRedirectRequestFields> referral,
+      NodeId member,
+      int segment,
+      long offset,
+      MemorySegment memory) {
     long first =
         Math.min(
             memory.byteSize(),
             SegmentReplicaEntity.OBJECT_BYTES - offset % SegmentReplicaEntity.OBJECT_BYTES);
-    CompletionStage<Long> begin = part(kind, member, segment, offset, memory.asSlice(0, first));
+    CompletionStage<Long> begin =
+        part(kind, referral, member, segment, offset, memory.asSlice(0, first));
     return first == memory.byteSize()
         ? begin
         : begin.thenCombine(
-            part(kind, member, segment, offset + first, memory.asSlice(first)),
+            part(kind, referral, member, segment, offset + first, memory.asSlice(first)),
             (one, other) -> {
               if (!one.equals(other)) {
                 throw new FsException(
@@ -181,7 +204,12 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
   }
 
   private CompletionStage<Long> part(
-      ObjectRequest.Kind kind, NodeId member, int segment, long offset, MemorySegment memory) {
+      ObjectRequest.Kind kind,
+      Optional<ReadRedirectRequestFields> referral,
+      NodeId member,
+      int segment,
+      long offset,
+      MemorySegment memory) {
     DirectoryView view = dirViewCache.view(); // read once, because the view may change
     Optional<StreamEndpoint> endpoint =
         view.service(member)
@@ -193,13 +221,14 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
     }
     ObjectRequest request =
         new ObjectRequest(
-            kind,
-            new ReplicaSetSegmentId(set, segment).file(),
-            offset / SegmentReplicaEntity.OBJECT_BYTES,
-            (int) (offset % SegmentReplicaEntity.OBJECT_BYTES),
-            (int) memory.byteSize(),
-            0,
-            0);
+                kind,
+                new ReplicaSetSegmentId(set, segment).file(),
+                offset / SegmentReplicaEntity.OBJECT_BYTES,
+                (int) (offset % SegmentReplicaEntity.OBJECT_BYTES),
+                (int) memory.byteSize(),
+                0,
+                0)
+            .with(referral);
     boolean isMark =
         segment == SegmentReplicaEntity.CONTROL_SEGMENT && kind == ObjectRequest.Kind.WRITE;
     CompletionStage<Result<ObjectIoResult>> answer =

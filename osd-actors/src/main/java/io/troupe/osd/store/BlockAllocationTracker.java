@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,6 +41,15 @@ public final class BlockAllocationTracker {
   /** No block is allocated below this location any more. */
   public long end() {
     return segmentAllocator.end();
+  }
+
+  /** Makes further allocations go to a new segment. */
+  public void sealSegment() throws IOException {
+    try {
+      segmentAllocator.seal();
+    } catch (ObjectStoreException e) {
+      throw new IOException(e.detail(), e);
+    }
   }
 
   /** See {@link ReplicaHealingCheckpoint#settled}. */

@@ -309,6 +309,11 @@ final class BlockMap {
     };
   }
 
+  /** Whether the block has the checksum of zeros, and is known to have other contents. */
+  boolean onlyLooksLikeZeros(int block) {
+    return hasChecksumOfZeros(block) && zeroBlockBitmap.kindOf(block) == ZeroBlockBitmap.Kind.DATA;
+  }
+
   /** Whether a copy that lacks this block would pass its checksum. */
   boolean hasChecksumOfZeros(int block) {
     return checksums[block] == ZeroBlockBitmap.CHECKSUM;

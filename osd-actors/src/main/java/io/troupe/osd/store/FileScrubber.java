@@ -22,7 +22,9 @@ record FileScrubber(ObjectStore store, FileId file) {
     openFileTracker.acquire(file);
     try {
       long completeTo = store.isComplete() ? Long.MAX_VALUE : store.copy().role().completeTo();
-      ObjectScrubber reader = new ObjectScrubber(store.copy(), () -> !openFileTracker.isClosing());
+      ObjectScrubber reader =
+          new ObjectScrubber(
+              store.copy(), () -> !openFileTracker.isClosing(), store.disk()::checkCoded);
       long below = endOfVersionBatch(first);
       byte[] start = ObjectIndexKeys.object(file, first);
       ObjectScrubber.BatchResult live =
@@ -64,7 +66,7 @@ record FileScrubber(ObjectStore store, FileId file) {
           batchResult.bytes(),
           batchResult.repaired() + others.repaired(),
           batchResult.damaged().size(),
-          others.unchecked());
+          others.unchecked() + batchResult.degraded());
     } catch (IOException | StoreException e) {
       throw new ObjectStoreException(
           ObjectStoreException.errnoOf(e),

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -20,6 +21,7 @@ final class ObjectScrubber {
 
   private final ReplicaRepairContext copy;
   private final BooleanSupplier shouldContinue;
+  private final Function<ReferencedBlockIndex.Entry, SegmentDisk.CodedCheck> coded;
 
   /**
    * Creates a reader.
@@ -27,7 +29,16 @@ final class ObjectScrubber {
    * @param shouldContinue checked before each object; results are valid only while it is true
    */
   ObjectScrubber(ReplicaRepairContext copy, BooleanSupplier shouldContinue) {
+    this(copy, shouldContinue, object -> SegmentDisk.CodedCheck.INTACT);
+  }
+
+  /** Creates a reader that also verifies coded blocks, as only a set's master can. */
+  ObjectScrubber(
+      ReplicaRepairContext copy,
+      BooleanSupplier shouldContinue,
+      Function<ReferencedBlockIndex.Entry, SegmentDisk.CodedCheck> coded) {
     this.copy = copy;
+    this.coded = coded;
     this.shouldContinue = shouldContinue;
   }
 
@@ -43,6 +54,7 @@ final class ObjectScrubber {
    *
    * @param next the key to continue at; empty at the end
    * @param bytes the size of the objects
+   * @param degraded coded objects with a shard that could not be verified
    * @param undecided keys of objects that are bad here while a possibly good replica is unreachable
    */
   record BatchResult(
@@ -50,6 +62,7 @@ final class ObjectScrubber {
       int objects,
       long bytes,
       int repaired,
+      int degraded,
       List<DamagedObject> damaged,
       List<byte[]> undecided) {
     BatchResult plus(BatchResult later) {
@@ -58,6 +71,7 @@ final class ObjectScrubber {
           objects + later.objects,
           bytes + later.bytes,
           repaired + later.repaired,
+          degraded + later.degraded,
           Stream.concat(damaged.stream(), later.damaged.stream()).toList(),
           Stream.concat(undecided.stream(), later.undecided.stream()).toList());
     }
@@ -69,7 +83,7 @@ final class ObjectScrubber {
    */
   BatchResult readObjects(byte[] from, long belowObject, long completeTo) throws IOException {
     Predicate<byte[]> isInScope = ObjectIndexKeys.sameKindBelow(from, belowObject);
-    BatchResult all = new BatchResult(Optional.of(from), 0, 0, 0, List.of(), List.of());
+    BatchResult all = new BatchResult(Optional.of(from), 0, 0, 0, 0, List.of(), List.of());
     while (all.next().isPresent() && shouldContinue.getAsBoolean()) {
       all =
           all.plus(
@@ -125,20 +139,26 @@ final class ObjectScrubber {
     List<DamagedObject> damaged = new ArrayList<>();
     List<byte[]> undecided = new ArrayList<>();
     int repaired = 0;
+    int degraded = 0;
     for (ReplicaBlockRepairer.Outcome outcome : outcomes) {
       byte[] key = outcome.object().key();
       if (outcome.wasRepaired() && outcome.missing() == 0) {
         repaired++;
         copy.faults().reportRepair(name(key), outcome.diskPosition(), outcome.cause());
       }
-      if (outcome.mustWait()) {
+      SegmentDisk.CodedCheck shards = coded.apply(outcome.object());
+      repaired += shards == SegmentDisk.CodedCheck.REPAIRED ? 1 : 0;
+      degraded += shards == SegmentDisk.CodedCheck.DEGRADED ? 1 : 0;
+      if (outcome.mustWait() || shards == SegmentDisk.CodedCheck.UNDECIDED) {
         undecided.add(key);
+      } else if (shards == SegmentDisk.CodedCheck.DAMAGED) {
+        damaged.add(new DamagedObject(key, "", "has too few intact shards"));
       } else {
         damage(outcome).ifPresent(damaged::add);
       }
     }
     copy.repaired().add(repaired);
-    return new BatchResult(next, outcomes.size(), bytes, repaired, damaged, undecided);
+    return new BatchResult(next, outcomes.size(), bytes, repaired, degraded, damaged, undecided);
   }
 
   private Optional<DamagedObject> damage(ReplicaBlockRepairer.Outcome outcome) {

@@ -21,6 +21,20 @@ public final class ReferencedBlockIndex {
   /** The name of the index that holds the block maps. */
   public static final String OBJECTS = "osd.object";
 
+  /** The name of the index that holds the stripes of coded segments. */
+  public static final String STRIPES = "osd.stripe";
+
+  /** Receives one block that lies in a segment. */
+  @FunctionalInterface
+  public interface BlockVisitor {
+    /**
+     * Visits a block.
+     *
+     * @param onlyLooksLikeZeros whether it has the checksum of zeros, but other contents
+     */
+    void block(int segment, int block, int checksum, boolean onlyLooksLikeZeros);
+  }
+
   /** Receives a range of locations within one segment. */
   @FunctionalInterface
   public interface RunVisitor {
@@ -39,6 +53,20 @@ public final class ReferencedBlockIndex {
       BlockMap.visitStored(ByteBuffer.wrap(value), (from, n) -> visitor.run(from, from + n));
     }
 
+    /** Visits the blocks that lie in segments, with their checksums. */
+    public void forEachBlock(BlockVisitor visitor) {
+      BlockMap map = BlockMap.decode(value);
+      for (int b = 0; b < map.blocks(); b++) {
+        if (map.isStored(b) && !map.isLost(b)) {
+          visitor.block(
+              BlockMap.segmentOf(map.location(b)),
+              BlockMap.blockOf(map.location(b)),
+              map.checksum(b),
+              map.onlyLooksLikeZeros(b));
+        }
+      }
+    }
+
     /** The location after the highest block, or 0 if no block lies in a segment. */
     public long end() {
       long[] end = {0};
@@ -55,12 +83,14 @@ public final class ReferencedBlockIndex {
   private final ObjectIndexRecordStore indexRecordStore;
   private final Index objects;
   private final Index store;
+  private final Index stripes;
   private final VersionIndex versions;
 
   public ReferencedBlockIndex(ObjectIndexRecordStore indexRecordStore) {
     this.indexRecordStore = indexRecordStore;
     this.objects = indexRecordStore.index(OBJECTS);
     this.store = indexRecordStore.index("osd.store");
+    this.stripes = indexRecordStore.index(STRIPES);
     this.versions = new VersionIndex(indexRecordStore);
   }
 
@@ -103,6 +133,16 @@ public final class ReferencedBlockIndex {
       }
     }
     return found;
+  }
+
+  /** Returns the key of a segment's record in {@link #STRIPES}. */
+  public static byte[] stripeKey(int segment) {
+    return ByteBuffer.allocate(1 + Integer.BYTES).put((byte) 1).putInt(segment).array();
+  }
+
+  /** Whether a segment is stored as shards, so that no member needs a copy of it. */
+  public boolean isCoded(int segment) {
+    return indexRecordStore.get(stripes, stripeKey(segment)).isPresent();
   }
 
   /** Empty until a master of this release has served the set. */

@@ -171,11 +171,15 @@ public final class ReplicaBlockRepairer implements AutoCloseable {
       }
       BlockRun run =
           new BlockRun(outcome, map, b, map.run(b, (int) Math.min(map.blocks() - b, below - at)));
-      if (!verifiedRanges.covers(at, run.end())) {
+      if (!verifiedRanges.covers(at, run.end()) && !isCoded(run)) {
         examine(run);
       }
       b += run.blocks();
     }
+  }
+
+  private boolean isCoded(BlockRun run) {
+    return copy.disk().isReplicated() && copy.index().isCoded(run.segment());
   }
 
   private void examine(BlockRun run) throws IOException {
@@ -361,6 +365,9 @@ public final class ReplicaBlockRepairer implements AutoCloseable {
   /** A block that has left its object may have moved to a preserved version. */
   private BitSet stillReferenced(BlockRun run) {
     BitSet referenced = new BitSet();
+    if (isCoded(run)) {
+      return referenced; // no copy is needed any more
+    }
     for (ReferencedBlockIndex.Entry record :
         copy.index().withVersions(run.outcome().object().key())) {
       BlockMap now = BlockMap.decode(record.value());

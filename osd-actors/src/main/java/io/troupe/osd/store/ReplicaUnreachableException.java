@@ -18,7 +18,7 @@ public final class ReplicaUnreachableException extends IOException {
     this.declaredLost = declaredLost;
   }
 
-  boolean isDeclaredLost() {
+  public boolean isDeclaredLost() {
     return declaredLost;
   }
 }

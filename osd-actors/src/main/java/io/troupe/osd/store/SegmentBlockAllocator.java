@@ -177,22 +177,7 @@ final class SegmentBlockAllocator implements AutoCloseable {
   synchronized Extent allocate(int wanted) throws ObjectStoreException {
     space.claim((long) wanted * BlockMap.BLOCK_BYTES);
     if (nextBlock == blocksPerSegment || current.hasFailed()) {
-      DataSegment done = current;
-      try {
-        current = createSegment();
-      } catch (IOException e) {
-        throw new ObjectStoreException(
-            ObjectStoreException.errnoOf(e), "cannot create a segment: " + e.getMessage(), e);
-      }
-      if (objectStoreIdentity.isNearEnd(current.id())) {
-        // in the background, because writers wait for this lock
-        int id = current.id();
-        background.execute(() -> reserve(id));
-      }
-      done.seal();
-      if (done.isDead()) { // emptied while it was still the current one
-        background.execute(() -> discard(done));
-      }
+      seal();
     }
     int n = Math.min(wanted, blocksPerSegment - nextBlock);
     if (n < SMALL_BLOCKS && nextBlock + n > preallocatedBlocks && zeros.byteSize() > 0) {
@@ -203,6 +188,26 @@ final class SegmentBlockAllocator implements AutoCloseable {
     end = BlockMap.location(current.id(), nextBlock);
     current.added(n);
     return e;
+  }
+
+  /** Ends the allocations from the current segment, and starts a new one. */
+  synchronized void seal() throws ObjectStoreException {
+    DataSegment done = current;
+    try {
+      current = createSegment();
+    } catch (IOException e) {
+      throw new ObjectStoreException(
+          ObjectStoreException.errnoOf(e), "cannot create a segment: " + e.getMessage(), e);
+    }
+    if (objectStoreIdentity.isNearEnd(
+        current.id())) { // in the background, because writers wait for this lock
+      int id = current.id();
+      background.execute(() -> reserve(id));
+    }
+    done.seal();
+    if (done.isDead()) { // emptied while it was still the current one
+      background.execute(() -> discard(done));
+    }
   }
 
   boolean overwrites() {

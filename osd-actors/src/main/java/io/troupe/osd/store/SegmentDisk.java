@@ -41,6 +41,24 @@ public interface SegmentDisk {
     return ReplicaScrubResult.NONE;
   }
 
+  /** The state of an object's coded blocks. Later constants take precedence. */
+  enum CodedCheck {
+    /** Also the result for an object without coded blocks. */
+    INTACT,
+    /** A bad shard was found, and is being rebuilt. */
+    REPAIRED,
+    /** The blocks are readable, but a shard is unreachable or has not been rebuilt yet. */
+    DEGRADED,
+    DAMAGED,
+    /** The blocks cannot be read without an OSD that is unreachable. */
+    UNDECIDED
+  }
+
+  /** Verifies the data and parity of those blocks of an object that lie in coded segments. */
+  default CodedCheck checkCoded(ReferencedBlockIndex.Entry object) {
+    return CodedCheck.INTACT;
+  }
+
   /** Whether a block that no index references may be overwritten in place. */
   default boolean allowsOverwrite() {
     return true;

@@ -1,0 +1,372 @@
+package io.troupe.osd.coding;
+
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.replica.CodingStatus;
+import io.troupe.osd.store.BlockAllocationTracker;
+import io.troupe.osd.store.ObjectIndexRecordStore;
+import io.troupe.osd.store.ReferencedBlockIndex;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * The background work of a coded set's master, one job at a time. In order of priority it rebuilds
+ * lost shards and moves those of draining OSDs, codes sealed segments and stripes with much dead
+ * space, spreads shards over hosts and zones, and scrubs.
+ *
+ * <p>A job writes new files, syncs them, and then commits one record, so a crash at any point
+ * leaves either the old state or the new one. The coder has no thread or clock: one thread calls
+ * {@link #step}, and any may call {@link #status} and {@link #codeBelow}.
+ */
+public final class ErasureCoder {
+  private static final Logger LOG = LoggerFactory.getLogger(ErasureCoder.class);
+  private static final Duration IDLE = Duration.ofMillis(250);
+
+  /** The delay after a segment's first failure. It doubles with each further one. */
+  private static final long FIRST_RETRY_MILLIS = 1000;
+
+  private static final long MAX_RETRY_MILLIS = Duration.ofMinutes(10).toMillis();
+
+  /** An OSD that has failed a write is avoided for this long. */
+  private static final long AVOID_MILLIS = Duration.ofMinutes(1).toMillis();
+
+  /** A failure is reported as blocking once it has happened this often in a row. */
+  private static final int FAILURES_UNTIL_BLOCKED = 3;
+
+  /**
+   * The coder's configuration.
+   *
+   * @param delay the age at which data is coded
+   * @param scrubInterval zero disables the scrub
+   */
+  public record Settings(
+      ErasureCode code, Duration delay, long segmentBytes, Duration scrubInterval) {}
+
+  /**
+   * What a step has done.
+   *
+   * @param bytes the file data that it has coded or rebuilt, by which the caller throttles
+   * @param pause the least time until the next step
+   */
+  public record Step(long bytes, Duration pause) {
+    private static final Step CONTINUE = new Step(0, Duration.ZERO);
+  }
+
+  private record Failure(int count, long retryAtMillis, String cause) {}
+
+  private final Settings settings;
+  private final CodedDisk disk;
+  private final StripeReader reader;
+  private final BlockAllocationTracker allocations;
+  private final StripeCatalog catalog;
+  private final CodingSchedule schedule;
+  private final CodingBacklog backlog;
+  private final StripeScrubber scrubber;
+  private final RowBuffers buffers;
+
+  /** By segment. */
+  private final Map<Integer, Failure> failures = new TreeMap<>();
+
+  private final Map<NodeId, Long> failedAtMillis = new HashMap<>();
+  private Optional<StripeJob> job = Optional.empty();
+  private long nowMillis;
+  private volatile Optional<CodingStatus> status = Optional.empty();
+
+  /**
+   * Creates the coder of a store that was opened on that disk.
+   *
+   * @param records the set's index
+   */
+  public ErasureCoder(
+      Settings settings,
+      CodedDisk disk,
+      ObjectIndexRecordStore records,
+      BlockAllocationTracker allocations) {
+    this.settings = settings;
+    this.disk = disk;
+    this.reader = disk.reader();
+    this.allocations = allocations;
+    this.catalog = new StripeCatalog(reader);
+    this.schedule = new CodingSchedule(settings.delay(), settings.segmentBytes());
+    this.backlog =
+        new CodingBacklog(
+            new ReferencedBlockIndex(records),
+            disk,
+            catalog,
+            allocations,
+            schedule,
+            this::isPostponed);
+    this.scrubber = new StripeScrubber(reader, catalog, settings.scrubInterval());
+    this.buffers = new RowBuffers(settings.code());
+  }
+
+  /** Returns the state after the last step; empty until the index has been scanned once. */
+  public Optional<CodingStatus> status() {
+    return status;
+  }
+
+  /** Has the segments below a number coded now, whatever their age. */
+  public void codeBelow(int segment) {
+    schedule.request(Math.min(segment, CodingSchedule.segmentOf(allocations.end()) + 1));
+  }
+
+  /**
+   * Does a few milliseconds of work, but may wait for other OSDs.
+   *
+   * @param now in milliseconds since 1970
+   * @throws IOException if the index cannot be written; a later step continues
+   */
+  public Step step(long now) throws IOException {
+    nowMillis = now;
+    if (job.isPresent()) {
+      return advance(job.get());
+    }
+    if (catalog.refresh()) {
+      catalog.all().forEach(stripe -> disk.onCoded(stripe.segment()));
+    }
+    List<ShardHost> hosts = reader.client().hosts();
+    failedAtMillis.values().removeIf(at -> now - at > AVOID_MILLIS);
+    RepairPlanner planner = new RepairPlanner(hosts, reader, failedAtMillis::containsKey);
+    if (catalog.auditNext(hosts, now)) {
+      return Step.CONTINUE;
+    }
+    boolean canCode =
+        planner
+            .place(settings.code(), settings.segmentBytes() / settings.code().dataShards(), 0)
+            .isPresent();
+    if (backlog.isScanning() || !backlog.hasScanned()) {
+      boolean unused = backlog.scan(canCode, now);
+      return Step.CONTINUE;
+    }
+    boolean isWorking =
+        beginRepair(planner)
+            || backlog.scan(canCode, now)
+            || (canCode && beginEncode(planner))
+            || beginSpread(planner);
+    publishStatus(planner, canCode);
+    if (isWorking) {
+      return Step.CONTINUE;
+    }
+    buffers.release();
+    return new Step(0, scrubber.step(now).orElse(IDLE));
+  }
+
+  // ---- starting jobs
+
+  private boolean isPostponed(int segment) {
+    Failure failure = failures.get(segment);
+    return failure != null && nowMillis < failure.retryAtMillis();
+  }
+
+  private Stream<Stripe> dueStripes() {
+    return catalog.all().stream().filter(stripe -> !isPostponed(stripe.segment()));
+  }
+
+  /** The stripes with the least redundancy come first. */
+  private boolean beginRepair(RepairPlanner planner) throws IOException {
+    return begin(
+        dueStripes()
+            .filter(planner::needsRepair)
+            .sorted(Comparator.comparingInt(planner::spareShards))
+            .flatMap(stripe -> planner.repair(stripe).stream())
+            .findFirst());
+  }
+
+  private boolean beginSpread(RepairPlanner planner) throws IOException {
+    Set<Set<NodeId>> examined = new HashSet<>();
+    return begin(
+        dueStripes()
+            .filter(
+                stripe ->
+                    examined.add(
+                        stripe.shards().stream()
+                            .map(Stripe.Shard::osd)
+                            .collect(Collectors.toSet())))
+            .flatMap(stripe -> planner.spread(stripe).stream())
+            .findFirst());
+  }
+
+  private boolean begin(Optional<RepairPlanner.Repair> repair) throws IOException {
+    if (repair.isPresent()) {
+      StripeIndex.Loaded source =
+          reader
+              .index()
+              .load(repair.get().stripe().segment())
+              .orElseThrow(() -> new IOException("another master has removed the stripe"));
+      job = Optional.of(new RebuildJob(source, reader, writerFor(repair.get().targets()), buffers));
+    }
+    return repair.isPresent();
+  }
+
+  private boolean beginEncode(RepairPlanner planner) throws IOException {
+    Optional<Map.Entry<Integer, LiveBlocks>> next = backlog.takeNext();
+    if (next.isPresent()) {
+      int segment = next.get().getKey();
+      Map<Integer, NodeId> targets =
+          planner
+              .place(
+                  settings.code(),
+                  settings.segmentBytes() / settings.code().dataShards(),
+                  nowMillis + segment)
+              .orElseThrow();
+      job =
+          Optional.of(
+              new EncodeJob(
+                  segment,
+                  settings.code(),
+                  disk,
+                  next.get().getValue(),
+                  writerFor(targets),
+                  buffers));
+    }
+    return next.isPresent();
+  }
+
+  private ShardWriter writerFor(Map<Integer, NodeId> targets) throws IOException {
+    int file = catalog.reserveFiles(targets.size());
+    Map<Integer, Stripe.Shard> shards = new TreeMap<>();
+    for (Map.Entry<Integer, NodeId> target : targets.entrySet()) {
+      shards.put(target.getKey(), new Stripe.Shard(target.getValue(), file++));
+    }
+    return new ShardWriter(reader.client(), shards, reader.rules());
+  }
+
+  // ---- running jobs
+
+  private Step advance(StripeJob running) throws IOException {
+    job = Optional.empty();
+    try {
+      long bytes = running.step();
+      if (bytes > 0) {
+        job = Optional.of(running);
+        return new Step(bytes, Duration.ZERO);
+      }
+      running.writer().sync();
+    } catch (IOException | RuntimeException e) {
+      abandon(running, e);
+      return Step.CONTINUE;
+    }
+    // If the commit fails, it may still have taken effect, so the new files must stay.
+    switch (running) {
+      case EncodeJob encode -> {
+        Stripe stripe = encode.stripe(nowMillis);
+        catalog.add(stripe, encode.contents());
+        backlog.onCoded(stripe);
+        disk.onCoded(stripe.segment());
+      }
+      case RebuildJob rebuild -> commitRebuilt(rebuild.stripe());
+    }
+    failures.remove(running.segment());
+    return Step.CONTINUE;
+  }
+
+  private void commitRebuilt(Stripe stripe) throws IOException {
+    boolean wasDamaged = catalog.get(stripe.segment()).filter(Stripe::isDamaged).isPresent();
+    catalog.update(stripe);
+    if (stripe.isDamaged() && !wasDamaged) {
+      LOG.error(
+          "objects={} segment={} event=stripe-damaged remedy=\"run troupe check to find the affected files\"",
+          disk.name(),
+          stripe.segment());
+    }
+  }
+
+  private void abandon(StripeJob failed, Exception cause) {
+    buffers.release();
+    catalog.deleteFiles(failed.writer().targets().values());
+    if (cause instanceof ShardWriter.TargetException e) {
+      failedAtMillis.put(e.osd(), nowMillis);
+    }
+    int count =
+        1 + Optional.ofNullable(failures.get(failed.segment())).map(Failure::count).orElse(0);
+    long delay =
+        Math.min(MAX_RETRY_MILLIS, FIRST_RETRY_MILLIS << Math.min(count - 1, Integer.SIZE));
+    failures.put(
+        failed.segment(),
+        new Failure(count, nowMillis + delay, String.valueOf(cause.getMessage())));
+    LOG.atLevel(count == FAILURES_UNTIL_BLOCKED ? Level.WARN : Level.DEBUG)
+        .log(
+            "objects={} segment={} event=not-coded cause=\"{}\"",
+            disk.name(),
+            failed.segment(),
+            cause.toString());
+  }
+
+  // ---- status
+
+  private void publishStatus(RepairPlanner planner, boolean canCode) {
+    reader.faults().retain(catalog.all());
+    failures
+        .keySet()
+        .removeIf(
+            segment ->
+                !backlog.isPending(segment)
+                    && catalog
+                        .get(segment)
+                        .filter(s -> planner.needsRepair(s) || planner.spread(s).isPresent())
+                        .isEmpty());
+    long coded = 0;
+    long degraded = 0;
+    long unreadable = 0;
+    int leastSpare = settings.code().parityShards();
+    Map<NodeId, Long> usage = new LinkedHashMap<>();
+    job.ifPresent(
+        running ->
+            running
+                .writer()
+                .targets()
+                .values()
+                .forEach(shard -> usage.put(shard.osd(), (long) Stripe.BLOCK)));
+    for (Stripe stripe : catalog.all()) {
+      int spare = planner.spareShards(stripe);
+      long bytes = backlog.liveBytes(stripe);
+      leastSpare = Math.min(leastSpare, spare);
+      coded += bytes;
+      degraded += spare < stripe.code().parityShards() ? bytes : 0;
+      unreadable += spare < 0 || stripe.isDamaged() ? bytes : 0;
+      stripe.shards().forEach(shard -> usage.merge(shard.osd(), stripe.shardBytes(), Long::sum));
+    }
+    status =
+        Optional.of(
+            new CodingStatus(
+                backlog.waitingBytes(),
+                coded,
+                degraded,
+                unreadable,
+                leastSpare,
+                usage.entrySet().stream()
+                    .map(e -> new CodingStatus.ShardUsage(e.getKey(), e.getValue()))
+                    .toList(),
+                CodingSchedule.segmentOf(allocations.end()),
+                backlog.codedBelow(),
+                blockedBy(planner, canCode)));
+  }
+
+  private Optional<String> blockedBy(RepairPlanner planner, boolean canCode) {
+    if ((!canCode && backlog.hasLeftovers())
+        || catalog.all().stream()
+            .anyMatch(stripe -> planner.needsRepair(stripe) && planner.repair(stripe).isEmpty())) {
+      return Optional.of(
+          "code %s needs %d OSDs that are online, have free space and are not draining; start or add an OSD"
+              .formatted(settings.code(), settings.code().shards()));
+    }
+    return failures.values().stream()
+        .filter(failure -> failure.count() >= FAILURES_UNTIL_BLOCKED)
+        .map(Failure::cause)
+        .findFirst();
+  }
+}

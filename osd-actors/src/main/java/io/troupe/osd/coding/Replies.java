@@ -1,0 +1,34 @@
+package io.troupe.osd.coding;
+
+import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
+import java.io.IOException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+
+/** Waits for other OSDs. */
+final class Replies {
+  private Replies() {}
+
+  /**
+   * Returns the result. A disk thread is replaced while it waits, because the other OSD may be
+   * waiting for one of ours.
+   */
+  static <T> T await(CompletionStage<T> stage) throws IOException {
+    try {
+      return CallerRunsThread.awaitPeer(stage.toCompletableFuture());
+    } catch (CompletionException e) {
+      Throwable cause = e.getCause() == null ? e : e.getCause();
+      throw new IOException(String.valueOf(cause.getMessage()), cause);
+    }
+  }
+
+  /**
+   * Whether the OSD has answered that it cannot read the shard, so that asking again will not help.
+   */
+  static boolean isBadShard(IOException failure) {
+    return failure.getCause() instanceof FsException e
+        && (e.errno() == Errno.EIO || e.errno() == Errno.ENOENT);
+  }
+}

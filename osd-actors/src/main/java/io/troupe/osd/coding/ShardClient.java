@@ -1,0 +1,52 @@
+package io.troupe.osd.coding;
+
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.id.NodeId;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Accesses the shard files of one set on any OSD, including this one. A stage fails with an {@link
+ * FsException}; after a timeout the operation may have run, or may still run. Thread-safe and
+ * non-blocking.
+ */
+public interface ShardClient {
+  /** The purpose of a read. */
+  enum ReadMode {
+    /** A client waits. The OSD uses its page cache. */
+    FOREGROUND,
+    /** The OSD reads its disk. */
+    BACKGROUND
+  }
+
+  /** Returns all OSDs that the registry lists. */
+  List<ShardHost> hosts();
+
+  /** Whether the OSD is online and has not just let a request time out. */
+  boolean isReachable(NodeId osd);
+
+  /**
+   * Fills the buffer with at most 1 MiB. Data that the OSD lacks reads as zeros, or fails with
+   * ENOENT.
+   */
+  CompletionStage<Void> read(Stripe.Shard shard, long offset, MemorySegment into, ReadMode mode);
+
+  /**
+   * Writes at most 1 MiB, and creates the file if necessary.
+   *
+   * @return the OSD's incarnation, which changes whenever unsynced writes may have been lost
+   */
+  CompletionStage<Long> write(Stripe.Shard shard, long offset, MemorySegment bytes);
+
+  /**
+   * Makes all completed writes of the current incarnation durable, and returns that incarnation.
+   */
+  CompletionStage<Long> sync(Stripe.Shard shard);
+
+  /** Lists the numbers of the set's shard files on an OSD. */
+  CompletionStage<List<Integer>> list(NodeId osd);
+
+  /** Deletes a file, if it exists. */
+  CompletionStage<Void> delete(Stripe.Shard shard);
+}

@@ -1,0 +1,42 @@
+package io.troupe.osd.coding;
+
+import io.troupe.actors.id.NodeId;
+
+/**
+ * An OSD as a place for shards.
+ *
+ * @param zone its failure domain; empty if that is its host
+ * @param freeBytes the space that shards may take
+ * @param isEligible whether the set's placement policy allows shards here
+ * @param process changes when the OSD restarts, after which it may have lost files
+ */
+public record ShardHost(
+    NodeId osd,
+    State state,
+    String host,
+    String zone,
+    long freeBytes,
+    boolean isEligible,
+    long process) {
+  /** What the cluster knows of an OSD. */
+  public enum State {
+    UP,
+    /** Online, but draining or with a failing disk. Its shards are moved. */
+    LEAVING,
+    /** Offline, and expected back. */
+    AWAY,
+    /** Offline for too long. Its shards are rebuilt elsewhere. */
+    GONE,
+    /** Decommissioned: data that only this OSD had is given up. */
+    REMOVED;
+
+    boolean isOnline() {
+      return this == UP || this == LEAVING;
+    }
+  }
+
+  /** Stands for an OSD that the registry does not list. */
+  static ShardHost unknown(NodeId osd) {
+    return new ShardHost(osd, State.GONE, osd.toString(), "", 0, false, 0);
+  }
+}

@@ -1,0 +1,176 @@
+package io.troupe.osd.coding;
+
+import io.troupe.actors.id.NodeId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The master's copy of all stripe records, and the owner of their shard files: it commits changes,
+ * deletes the files that they replace, and compares each OSD's files with the records. Not
+ * thread-safe.
+ *
+ * <p>A file number is reserved by a commit before it is used, and only the master that reserved it
+ * can commit it. A file with a number below this master's last reservation that no record names is
+ * therefore garbage for ever, even if this master has been deposed.
+ */
+final class StripeCatalog {
+  /** Finds the files that a late write of a failed job has recreated. */
+  private static final long AUDIT_MILLIS = Duration.ofMinutes(10).toMillis();
+
+  private static final long RETRY_MILLIS = Duration.ofSeconds(5).toMillis();
+
+  /** When an OSD is to be audited next, unless it restarts before. */
+  private record Audit(long process, long dueAtMillis) {}
+
+  private interface Commit {
+    void run() throws IOException;
+  }
+
+  private final StripeReader reader;
+  private final StripeIndex index;
+  private final NavigableMap<Integer, Stripe> stripes = new TreeMap<>();
+
+  /** Concurrent, because a failed deletion removes its OSD from a reply's thread. */
+  private final Map<NodeId, Audit> audits = new ConcurrentHashMap<>();
+
+  private int reservedBelow;
+  private boolean isCurrent;
+
+  StripeCatalog(StripeReader reader) {
+    this.reader = reader;
+    this.index = reader.index();
+  }
+
+  /**
+   * Loads the records at the start, and again after a commit whose outcome is unknown. Returns
+   * whether it did.
+   */
+  boolean refresh() throws IOException {
+    if (isCurrent) {
+      return false;
+    }
+    reservedBelow = index.reserveFiles(0);
+    stripes.clear();
+    index.all().forEach(stripe -> stripes.put(stripe.segment(), stripe));
+    audits.clear();
+    isCurrent = true;
+    return true;
+  }
+
+  Collection<Stripe> all() {
+    return stripes.values();
+  }
+
+  Optional<Stripe> get(int segment) {
+    return Optional.ofNullable(stripes.get(segment));
+  }
+
+  /** See {@link StripeIndex#reserveFiles}. */
+  int reserveFiles(int count) throws IOException {
+    commit(() -> reservedBelow = index.reserveFiles(count) + count);
+    return reservedBelow - count;
+  }
+
+  void add(Stripe stripe, StripeContents contents) throws IOException {
+    replace(stripe, () -> index.add(stripe, contents, get(stripe.segment())));
+  }
+
+  void update(Stripe stripe) throws IOException {
+    replace(stripe, () -> index.update(stripe));
+  }
+
+  private void replace(Stripe stripe, Commit commit) throws IOException {
+    List<Stripe.Shard> replaced =
+        get(stripe.segment()).stream()
+            .flatMap(old -> old.shards().stream())
+            .filter(shard -> !stripe.shards().contains(shard))
+            .toList();
+    if (!reader.rules().contains(CodingSafetyRule.COMMIT_BEFORE_DELETE)) {
+      deleteFiles(replaced);
+    }
+    commit(commit);
+    stripes.put(stripe.segment(), stripe);
+    deleteFiles(replaced);
+  }
+
+  /** Removes stripes without live blocks. */
+  void remove(List<Stripe> dead) throws IOException {
+    commit(() -> index.remove(dead));
+    for (Stripe stripe : dead) {
+      stripes.remove(stripe.segment());
+      deleteFiles(stripe.shards());
+    }
+  }
+
+  private void commit(Commit commit) throws IOException {
+    isCurrent = false;
+    commit.run();
+    isCurrent = true;
+  }
+
+  /** Deletes files that no record names. The next audit repeats a deletion that fails. */
+  void deleteFiles(Collection<Stripe.Shard> shards) {
+    for (Stripe.Shard shard : shards) {
+      var unused =
+          reader
+              .client()
+              .delete(shard)
+              .exceptionally(
+                  failure -> {
+                    audits.remove(shard.osd());
+                    return null;
+                  });
+    }
+  }
+
+  /** Audits one OSD, if any is due, and returns whether it did. No job may be running. */
+  boolean auditNext(List<ShardHost> hosts, long nowMillis) {
+    for (ShardHost host : hosts) {
+      Audit audit = audits.get(host.osd());
+      if (!host.state().isOnline()) {
+        audits.remove(host.osd());
+      } else if (audit == null
+          || audit.process() != host.process()
+          || nowMillis >= audit.dueAtMillis()) {
+        audits.put(
+            host.osd(),
+            new Audit(
+                host.process(), nowMillis + (audit(host.osd()) ? AUDIT_MILLIS : RETRY_MILLIS)));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Records the OSD's missing files and deletes its garbage. Returns false if that has to be
+   * repeated.
+   */
+  private boolean audit(NodeId osd) {
+    try {
+      Set<Integer> found = new TreeSet<>(Replies.await(reader.client().list(osd)));
+      for (Stripe stripe : stripes.values()) {
+        stripe.shards().stream()
+            .filter(shard -> shard.osd().equals(osd) && !found.remove(shard.file()))
+            .forEach(reader.faults()::addMissing);
+      }
+      for (int file : found) {
+        if (file < reservedBelow || !reader.rules().contains(CodingSafetyRule.KEEP_NEWER_SHARDS)) {
+          Replies.await(reader.client().delete(new Stripe.Shard(osd, file)));
+        }
+      }
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

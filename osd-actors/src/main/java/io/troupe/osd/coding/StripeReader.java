@@ -1,0 +1,175 @@
+package io.troupe.osd.coding;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.osd.store.ReplicaUnreachableException;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Reads blocks of coded segments for clients. Blocks that a stripe does not have read as zeros,
+ * like freed ones. Thread-safe.
+ */
+record StripeReader(
+    StripeIndex index,
+    ShardClient client,
+    ShardBufferPool pool,
+    ShardFaults faults,
+    Set<CodingSafetyRule> rules) {
+  /**
+   * Reads the data shards without verifying them, which the caller does with the index's checksums.
+   */
+  void read(StripeIndex.Loaded stripe, long offset, MemorySegment into) throws IOException {
+    for (StripeContents.Piece piece : locate(stripe, offset, into)) {
+      MemorySegment target = target(piece, offset, into);
+      if (!readDirectly(stripe.stripe(), piece, target)) {
+        readVerified(stripe, piece, target, 1 << piece.shard());
+      }
+    }
+  }
+
+  /**
+   * Reads blocks that have failed their checksums, from the segment's current stripe.
+   *
+   * @throws ReplicaUnreachableException if an unreachable OSD may have what is missing
+   */
+  void readVerified(int segment, long offset, MemorySegment into) throws IOException {
+    StripeIndex.Loaded stripe =
+        index
+            .load(segment)
+            .orElseThrow(() -> new IOException("segment " + segment + " is not coded"));
+    for (StripeContents.Piece piece : locate(stripe, offset, into)) {
+      readVerified(stripe, piece, target(piece, offset, into), 0);
+    }
+  }
+
+  /** Also zeroes the buffer if the stripe lacks some of the blocks. */
+  private static List<StripeContents.Piece> locate(
+      StripeIndex.Loaded stripe, long offset, MemorySegment into) {
+    List<StripeContents.Piece> pieces =
+        stripe
+            .contents()
+            .locate((int) (offset / Stripe.BLOCK), (int) (into.byteSize() / Stripe.BLOCK));
+    if (pieces.stream().mapToLong(StripeContents.Piece::bytes).sum() < into.byteSize()) {
+      into.fill((byte) 0);
+    }
+    return pieces;
+  }
+
+  private static MemorySegment target(StripeContents.Piece piece, long offset, MemorySegment into) {
+    return into.asSlice((long) piece.block() * Stripe.BLOCK - offset, piece.bytes());
+  }
+
+  /** Whether a read of this shard is likely to succeed. */
+  boolean isUsable(Stripe.Shard shard) {
+    return client.isReachable(shard.osd()) && !faults.isBad(shard);
+  }
+
+  private boolean readDirectly(Stripe stripe, StripeContents.Piece piece, MemorySegment target) {
+    Stripe.Shard shard = stripe.shards().get(piece.shard());
+    if (!isUsable(shard)) {
+      return false;
+    }
+    // The caller's memory may be confined to its thread.
+    try (ShardBufferPool.Lease lease = pool.take(1)) {
+      MemorySegment buffer = lease.buffers().getFirst().asSlice(0, piece.bytes());
+      Replies.await(
+          client.read(shard, piece.offsetInShard(), buffer, ShardClient.ReadMode.FOREGROUND));
+      target.copyFrom(buffer);
+      return true;
+    } catch (IOException e) {
+      return false; // the verified read finds the cause
+    }
+  }
+
+  private void readVerified(
+      StripeIndex.Loaded stripe, StripeContents.Piece piece, MemorySegment target, int avoided)
+      throws IOException {
+    long from = piece.offsetInShard();
+    long to = from + piece.bytes();
+    try (ShardBufferPool.Lease lease = pool.take(stripe.stripe().code().shards())) {
+      for (RowRead.Range row :
+          rows(stripe, piece, 1 << piece.shard(), avoided, ShardClient.ReadMode.FOREGROUND)) {
+        requireComplete(stripe.stripe(), read(row, lease));
+        long start = Math.max(from, row.offset());
+        MemorySegment.copy(
+            lease.buffers().get(piece.shard()),
+            start - row.offset(),
+            target,
+            start - from,
+            Math.min(to, row.offset() + row.bytes()) - start);
+      }
+    }
+  }
+
+  /** Returns the ranges of whole chunks that cover a piece. */
+  List<RowRead.Range> rows(
+      StripeIndex.Loaded stripe,
+      StripeContents.Piece piece,
+      int wanted,
+      int avoided,
+      ShardClient.ReadMode mode) {
+    long end =
+        Math.min(
+            stripe.stripe().shardBytes(),
+            Math.ceilDiv(piece.offsetInShard() + piece.bytes(), Stripe.CHUNK) * Stripe.CHUNK);
+    List<RowRead.Range> rows = new ArrayList<>(1);
+    for (long at = piece.offsetInShard() / Stripe.CHUNK * Stripe.CHUNK;
+        at < end;
+        at += Stripe.ROW) {
+      rows.add(
+          new RowRead.Range(
+              stripe,
+              at,
+              (int) Math.min(Stripe.ROW, end - at),
+              wanted,
+              avoided | faults.missingIn(stripe.stripe()),
+              mode));
+    }
+    return rows;
+  }
+
+  private RowRead.Outcome read(RowRead.Range row, ShardBufferPool.Lease lease) {
+    RowRead.Outcome outcome = new RowRead(client, row, lease.buffers(), rules).finish();
+    var unused = faults.add(row.of().stripe(), outcome);
+    return outcome;
+  }
+
+  /** Fails unless the wanted shards were read or reconstructed. */
+  void requireComplete(Stripe stripe, RowRead.Outcome outcome) throws IOException {
+    if (outcome.isComplete()) {
+      return;
+    }
+    IOException failure =
+        new IOException(
+            "segment "
+                + stripe.segment()
+                + " has fewer than "
+                + stripe.code().dataShards()
+                + " readable shards");
+    boolean wasReplaced =
+        index.get(stripe.segment()).filter(now -> now.shards().equals(stripe.shards())).isEmpty();
+    if (wasReplaced || outcome.unreachable() != 0) {
+      throw new ReplicaUnreachableException(
+          !wasReplaced && areRemoved(stripe, outcome.unreachable()), failure);
+    }
+    throw failure;
+  }
+
+  /** Whether the OSDs of all these shards are decommissioned. */
+  boolean areRemoved(Stripe stripe, int shards) {
+    Set<NodeId> removed =
+        client.hosts().stream()
+            .filter(host -> host.state() == ShardHost.State.REMOVED)
+            .map(ShardHost::osd)
+            .collect(Collectors.toSet());
+    return IntStream.range(0, stripe.shards().size())
+        .allMatch(
+            shard ->
+                (shards & (1 << shard)) == 0 || removed.contains(stripe.shards().get(shard).osd()));
+  }
+}

@@ -1,0 +1,107 @@
+package io.troupe.osd.coding;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads all shards of each stripe from their disks once per interval, so that bad parity is found
+ * before it is needed. Not thread-safe.
+ */
+final class StripeScrubber {
+  private static final Logger LOG = LoggerFactory.getLogger(StripeScrubber.class);
+
+  /** A fraction of one disk's throughput, as for the scrub of copies. */
+  private static final long BYTES_PER_SECOND = 32L << 20;
+
+  private final StripeReader reader;
+  private final StripeCatalog catalog;
+  private final Duration interval;
+  private Optional<StripeIndex.Loaded> current = Optional.empty();
+  private long offset;
+  private long dueAtMillis;
+
+  /**
+   * Creates a scrubber.
+   *
+   * @param interval zero disables it
+   */
+  StripeScrubber(StripeReader reader, StripeCatalog catalog, Duration interval) {
+    this.reader = reader;
+    this.catalog = catalog;
+    this.interval = interval;
+  }
+
+  /**
+   * Verifies one row if that is due, and returns the pause until the next; empty if no stripe is
+   * due.
+   */
+  Optional<Duration> step(long nowMillis) throws IOException {
+    // A stripe that has changed, or has a known fault, begins again later.
+    current =
+        current.filter(
+            s ->
+                catalog.get(s.stripe().segment()).equals(Optional.of(s.stripe()))
+                    && isHealthy(s.stripe()));
+    if (current.isEmpty()) {
+      offset = 0;
+      current =
+          catalog.all().stream()
+              .filter(s -> isDue(s, nowMillis) && isHealthy(s))
+              .min(Comparator.comparingLong(Stripe::verifiedAtMillis))
+              .flatMap(s -> reader.index().load(s.segment()));
+    }
+    if (current.isEmpty()) {
+      return Optional.empty();
+    }
+    if (nowMillis >= dueAtMillis || dueAtMillis - nowMillis > Duration.ofSeconds(1).toMillis()) {
+      verifyRow(current.get(), nowMillis);
+    }
+    return Optional.of(Duration.ofMillis(dueAtMillis - nowMillis));
+  }
+
+  private boolean isDue(Stripe stripe, long nowMillis) {
+    return !interval.isZero()
+        && Math.abs(nowMillis - stripe.verifiedAtMillis()) >= interval.toMillis();
+  }
+
+  private boolean isHealthy(Stripe stripe) {
+    return !stripe.isDamaged() && stripe.shards().stream().allMatch(reader::isUsable);
+  }
+
+  private void verifyRow(StripeIndex.Loaded loaded, long nowMillis) throws IOException {
+    Stripe stripe = loaded.stripe();
+    int bytes = (int) Math.min(Stripe.ROW, stripe.shardBytes() - offset);
+    dueAtMillis = nowMillis + 1000L * bytes * stripe.code().dataShards() / BYTES_PER_SECOND;
+    RowRead.Outcome outcome;
+    try (ShardBufferPool.Lease lease = reader.pool().take(stripe.code().shards())) {
+      outcome =
+          new RowRead(
+                  reader.client(),
+                  new RowRead.Range(
+                      loaded,
+                      offset,
+                      bytes,
+                      stripe.allShards(),
+                      0,
+                      ShardClient.ReadMode.BACKGROUND),
+                  lease.buffers(),
+                  reader.rules())
+              .finish();
+    }
+    if (reader.faults().add(stripe, outcome) > 0) {
+      LOG.warn("segment={} offset={} event=shard-corrupt", stripe.segment(), offset);
+    } else if (outcome.unreachable() != 0) {
+      dueAtMillis = nowMillis + Duration.ofSeconds(1).toMillis();
+    } else if (outcome.bad() == 0) {
+      offset += bytes;
+    }
+    if (offset == stripe.shardBytes()) {
+      current = Optional.empty();
+      catalog.update(stripe.verified(nowMillis));
+    }
+  }
+}

@@ -1,0 +1,159 @@
+package io.troupe.osd.replicaset;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.stream.ObjectIoResult;
+import io.troupe.actors.stream.ReadRedirect;
+import io.troupe.osd.coding.CodedDisk;
+import io.troupe.osd.coding.CodingSafetyRule;
+import io.troupe.osd.coding.ErasureCoder;
+import io.troupe.osd.coding.ShardBufferPool;
+import io.troupe.osd.coding.ShardClient;
+import io.troupe.osd.replica.OsdSettings;
+import io.troupe.osd.store.ObjectIndexRecordStore;
+import io.troupe.osd.store.ObjectStore;
+import io.troupe.osd.store.SegmentDisk;
+import io.troupe.sharding.group.GroupLeadershipTerm;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the {@link ErasureCoder} of a set that this OSD serves, on a thread of its own, and
+ * redirects reads to shards. Thread-safe.
+ */
+final class SetCoder {
+  private static final Logger LOG = LoggerFactory.getLogger(SetCoder.class);
+  private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
+  private static final Duration NOT_SERVING = Duration.ofMillis(100);
+  private static final long WARN_NANOS = Duration.ofMinutes(10).toNanos();
+
+  /** What the coders of all sets of an OSD share, and the client of one set. */
+  record Environment(
+      OsdSettings settings, ShardClient client, ShardBufferPool pool, RecoveryThrottle pace) {}
+
+  private final int set;
+  private final ErasureCode code;
+  private final Environment environment;
+  private final ObjectIndexRecordStore records;
+  private final CodedDisk disk;
+  private final CountDownLatch stopping = new CountDownLatch(1);
+  private volatile Optional<ErasureCoder> coder = Optional.empty();
+  private long warnedAt = System.nanoTime() - WARN_NANOS;
+
+  SetCoder(
+      int set,
+      ErasureCode code,
+      Environment environment,
+      SegmentDisk replicated,
+      ObjectIndexRecordStore records) {
+    this.set = set;
+    this.code = code;
+    this.environment = environment;
+    this.records = records;
+    this.disk =
+        new CodedDisk(
+            replicated,
+            records,
+            environment.client(),
+            environment.pool(),
+            EnumSet.allOf(CodingSafetyRule.class));
+  }
+
+  /** Returns the disk on which the set's store must be opened. */
+  CodedDisk disk() {
+    return disk;
+  }
+
+  /** Works until {@link #stop}, or until the leadership ends. */
+  void start(ObjectStore store, long segmentBytes, GroupLeadershipTerm leadership) {
+    OsdSettings settings = environment.settings();
+    ErasureCoder started =
+        new ErasureCoder(
+            new ErasureCoder.Settings(
+                code, settings.codeAfter(), segmentBytes, settings.scrubInterval()),
+            disk,
+            records,
+            store.allocations());
+    coder = Optional.of(started);
+    Thread.ofPlatform().name("osd-code-" + set).daemon().start(() -> work(started, leadership));
+  }
+
+  /** Does not wait for the current step. Its commit is refused once another member serves. */
+  void stop() {
+    stopping.countDown();
+  }
+
+  private void work(ErasureCoder started, GroupLeadershipTerm leadership) {
+    try {
+      Duration pause = Duration.ZERO;
+      while (!stopping.await(pause.toNanos(), TimeUnit.NANOSECONDS) && !leadership.hasEnded()) {
+        pause = leadership.serves() ? step(started, leadership) : NOT_SERVING;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Duration step(ErasureCoder started, GroupLeadershipTerm leadership) {
+    long startedAt = System.nanoTime();
+    try {
+      ErasureCoder.Step step = started.step(System.currentTimeMillis());
+      return step.bytes() == 0
+          ? step.pause()
+          : environment.pace().pauseAfter(step.bytes(), startedAt, System.nanoTime());
+    } catch (IOException
+        | RuntimeException
+        | OutOfMemoryError e) { // without this thread no shard is rebuilt
+      if (stopping.getCount() > 0 && leadership.serves() && startedAt - warnedAt >= WARN_NANOS) {
+        warnedAt = startedAt;
+        LOG.warn("set={} event=coding-failed cause=\"{}\"", set, e.toString());
+      }
+      return AFTER_FAILURE;
+    }
+  }
+
+  /** Answers a {@link ReplicaCommand.Coding}. */
+  Result<CodingStatus> request(int codeBelow) {
+    coder.ifPresent(c -> c.codeBelow(codeBelow));
+    return coder
+        .flatMap(ErasureCoder::status)
+        .map(Result::ok)
+        .orElseGet(
+            () ->
+                Result.failed(Errno.EAGAIN, "replica set " + set + " is still scanning its index"));
+  }
+
+  /**
+   * Sends the reader to the OSD that has the blocks, even if that is this one: no thread then waits
+   * for the read.
+   */
+  Optional<ReadRedirect> redirect(
+      List<ReadRedirect.BlockRun> runs, ObjectIoResult reply, ReadLoadBalancer sharing) {
+    return disk.locate(runs)
+        .filter(found -> sharing.allowsRedirectTo(found.osd(), System.nanoTime()))
+        .map(
+            found ->
+                new ReadRedirect(
+                    found.osd(),
+                    ReadLoadBalancer.UNLIMITED_LOAD,
+                    reply,
+                    found.runs().stream()
+                        .map(
+                            run ->
+                                new ReadRedirect.BlockRun(
+                                    ReplicaSetSegmentId.ofShard(run.segment()),
+                                    run.firstBlock(),
+                                    run.checksums()))
+                        .toList()));
+  }
+}

@@ -1,0 +1,133 @@
+package io.troupe.osd.replicaset;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.osd.coding.ShardClient;
+import io.troupe.osd.coding.ShardHost;
+import io.troupe.osd.coding.Stripe;
+import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.Entities;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Accesses a set's shard files in the way that its segments are accessed. */
+record StreamShardClient(
+    int set, StreamPeerSegmentClient segments, ClusterViewCache dirViewCache, Entities entities)
+    implements ShardClient {
+  /** An OSD with less than this fraction of its capacity free gets no shards. */
+  private static final int MIN_FREE_DIVISOR = 50;
+
+  /** Short, because the coder waits meanwhile. */
+  private static final Duration LIST_TIMEOUT = Duration.ofSeconds(2);
+
+  @Override
+  public List<ShardHost> hosts() {
+    return dirViewCache.view().services().stream()
+        .filter(s -> s.record().has(Role.OSD) || s.record().isGivenUp())
+        .map(StreamShardClient::host)
+        .toList();
+  }
+
+  private static ShardHost host(ServiceStatus status) {
+    ServiceRecord osd = status.record();
+    return new ShardHost(
+        osd.node(),
+        state(status),
+        osd.host(),
+        osd.zone(),
+        osd.freeBytes() - osd.capacityBytes() / MIN_FREE_DIVISOR,
+        true,
+        osd.stream().hashCode());
+  }
+
+  private static ShardHost.State state(ServiceStatus status) {
+    if (status.record().isGivenUp()) {
+      return ShardHost.State.REMOVED;
+    }
+    if (!status.online()) {
+      return status.gone() ? ShardHost.State.GONE : ShardHost.State.AWAY;
+    }
+    return status.drains() || status.record().storageFault().isPresent()
+        ? ShardHost.State.LEAVING
+        : ShardHost.State.UP;
+  }
+
+  @Override
+  public boolean isReachable(NodeId osd) {
+    return segments.isReachable(dirViewCache.view(), osd);
+  }
+
+  private static int id(Stripe.Shard shard) {
+    return ReplicaSetSegmentId.ofShard(shard.file());
+  }
+
+  private FileId file(int number) {
+    return new ReplicaSetSegmentId(set, ReplicaSetSegmentId.ofShard(number)).file();
+  }
+
+  @Override
+  public CompletionStage<Void> read(
+      Stripe.Shard shard, long offset, MemorySegment into, ReadMode mode) {
+    return ReplicatedSegmentFile.startOrFail(
+        () ->
+            mode == ReadMode.FOREGROUND
+                ? segments.readCached(shard.osd(), id(shard), offset, into)
+                : segments.read(shard.osd(), id(shard), offset, into));
+  }
+
+  @Override
+  public CompletionStage<Long> write(Stripe.Shard shard, long offset, MemorySegment bytes) {
+    return segments.write(shard.osd(), id(shard), offset, bytes);
+  }
+
+  @Override
+  public CompletionStage<Long> sync(Stripe.Shard shard) {
+    return segments.sync(shard.osd(), id(shard));
+  }
+
+  @Override
+  public CompletionStage<List<Integer>> list(NodeId osd) {
+    return listFrom(osd, 0, new ArrayList<>());
+  }
+
+  private CompletionStage<List<Integer>> listFrom(NodeId osd, long first, List<Integer> found) {
+    CompletionStage<Result<ReplicaExtents>> reply =
+        entities.ask(
+            OsdId.of(osd),
+            file(SegmentReplicaEntity.CONTROL_SEGMENT),
+            r -> new ReplicaCommand.FindExtents(first, r),
+            LIST_TIMEOUT);
+    return reply
+        .thenApply(Result::orThrow)
+        .thenCompose(
+            page -> {
+              page.extents().forEach(extent -> found.add((int) extent.object()));
+              return page.nextObject() == Long.MAX_VALUE
+                  ? CompletableFuture.completedFuture(found)
+                  : listFrom(osd, page.nextObject(), found);
+            });
+  }
+
+  @Override
+  public CompletionStage<Void> delete(Stripe.Shard shard) {
+    CompletionStage<Result<Done>> reply =
+        entities.ask(
+            OsdId.of(shard.osd()),
+            file(shard.file()),
+            ReplicaCommand.Delete::new,
+            StreamPeerSegmentClient.SYNC_TIMEOUT);
+    return reply.thenAccept(Result::orThrow);
+  }
+}
