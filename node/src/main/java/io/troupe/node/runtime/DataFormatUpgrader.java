@@ -38,8 +38,10 @@ final class DataFormatUpgrader {
       return false;
     }
     try {
-      DataDirectoryFormat.raiseTo(root, DataDirectoryFormat.NEWEST);
-      return true;
+      boolean isNewest = clusterProtocol >= ProtocolVersions.CODES;
+      DataDirectoryFormat.raiseTo(
+          root, isNewest ? DataDirectoryFormat.NEWEST : DataDirectoryFormat.WITH_SNAPSHOTS);
+      return isNewest;
     } catch (IOException e) {
       // On a full disk the node must keep running, so that files can be deleted.
       LOG.debug("data={} event=format-not-raised", root, e);

@@ -131,7 +131,7 @@ final class ReleasedDataTest {
       assertFilesCanBeChanged(node);
       assertSnapshotIntact(node, "upgraded", "1ef71b5/tree.txt");
     }
-    assertThat(dir.resolve("format")).hasContent("4");
+    assertThat(dir.resolve("format")).hasContent("5");
   }
 
   @Test

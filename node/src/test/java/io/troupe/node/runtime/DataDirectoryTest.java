@@ -358,14 +358,17 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void getsTheFormatOfSnapshotsOnlyWithTheClusterAndKeepsIt() throws IOException {
+  void getsEachNewFormatOnlyWithTheClusterAndKeepsIt() throws IOException {
     start(dir, true, "");
 
     assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.RESILIENCE)).isFalse();
     assertThat(dir.resolve("format")).hasContent("3");
 
-    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.SNAPSHOTS)).isTrue();
-    start(dir, true, "");
+    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.SNAPSHOTS)).isFalse();
     assertThat(dir.resolve("format")).hasContent("4");
+
+    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.CODES)).isTrue();
+    start(dir, true, "");
+    assertThat(dir.resolve("format")).hasContent("5");
   }
 }
