@@ -370,13 +370,6 @@
       </dependency>
       <dependency>
         <groupId>io.troupe</groupId>
-        <artifactId>troupe-backup</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-        <scope>test</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.troupe</groupId>
         <artifactId>troupe-node</artifactId>
         <version>${project.version}</version>
       </dependency>

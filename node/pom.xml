@@ -92,12 +92,6 @@
       <groupId>io.troupe</groupId>
       <artifactId>troupe-testkit</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.troupe</groupId>
-      <artifactId>troupe-backup</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>

@@ -12,11 +12,13 @@ import io.troupe.backup.destination.S3Destination;
 import io.troupe.backup.destination.S3Settings;
 import io.troupe.backup.repository.Repository;
 import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.SeaweedFsServer;
 import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -24,6 +26,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 
 final class DestinationTest {
   @TempDir Path dir;
@@ -77,10 +81,11 @@ final class DestinationTest {
       server.createBucket("backups");
       try (Destination destination =
               new S3Destination(
-                  "s3://backups/some/prefix/", server.settings(SeaweedFsServer.SECRET));
+                  "s3://backups/some/prefix/", settings(server.port(), SeaweedFsServer.SECRET));
           Destination noBucket =
-              new S3Destination("s3://missing/x", server.settings(SeaweedFsServer.SECRET));
-          Destination denied = new S3Destination("s3://backups/x", server.settings("wrong"))) {
+              new S3Destination("s3://missing/x", settings(server.port(), SeaweedFsServer.SECRET));
+          Destination denied =
+              new S3Destination("s3://backups/x", settings(server.port(), "wrong"))) {
         checkContract(destination);
         assertThatThrownBy(() -> Repository.open(noBucket, Optional.empty()))
             .hasMessageEndingWith("has no bucket missing; create the bucket first");
@@ -96,8 +101,7 @@ final class DestinationTest {
     try (Socket reserved = new Socket()) {
       reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       try (Destination destination =
-          new S3Destination(
-              "s3://backups/x", SeaweedFsServer.settings(reserved.getLocalPort(), "secret"))) {
+          new S3Destination("s3://backups/x", settings(reserved.getLocalPort(), "secret"))) {
         assertThatThrownBy(() -> Repository.open(destination, Optional.empty()))
             .isInstanceOf(BackupException.class)
             .hasMessageStartingWith("cannot reach s3://backups/x at http://127.0.0.1:")
@@ -124,5 +128,13 @@ final class DestinationTest {
             () -> S3Settings.fromEnvironment(Optional.of("http://name:hunter2@127.0.0.1:9")))
         .hasMessageContaining("must not contain credentials")
         .hasMessageNotContaining("hunter2");
+  }
+
+  private static S3Settings settings(int port, String secret) {
+    return new S3Settings(
+        Optional.of(URI.create("http://127.0.0.1:" + port)),
+        "us-east-1",
+        StaticCredentialsProvider.create(
+            AwsBasicCredentials.create(SeaweedFsServer.ACCESS_KEY, secret)));
   }
 }

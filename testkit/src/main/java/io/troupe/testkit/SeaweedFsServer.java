@@ -1,10 +1,8 @@
-package io.troupe.backup;
+package io.troupe.testkit;
 
-import io.troupe.backup.destination.Destination;
-import io.troupe.backup.destination.S3Destination;
-import io.troupe.backup.destination.S3Settings;
-import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -13,23 +11,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
-import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.services.s3.S3Client;
 
 /** A SeaweedFS process with an S3 server on loopback. */
 public final class SeaweedFsServer implements AutoCloseable {
-  static final String SECRET = "secret";
-  private static final String ACCESS_KEY = "tester";
+  public static final String SECRET = "secret";
+  public static final String ACCESS_KEY = "tester";
   private static final List<String> SERVERS = List.of("s3", "master", "volume", "filer");
   private final Process process;
   private final int port;
+  private final int filerPort;
 
   public SeaweedFsServer(Path dir) throws IOException {
     Files.writeString(
@@ -63,6 +55,7 @@ public final class SeaweedFsServer implements AutoCloseable {
       command.add("-" + SERVERS.get(i) + ".port.grpc=" + ports.get(2 * i + 1));
     }
     port = ports.getFirst();
+    filerPort = ports.get(2 * SERVERS.indexOf("filer"));
     process =
         new ProcessBuilder(command)
             .directory(dir.toFile())
@@ -72,7 +65,7 @@ public final class SeaweedFsServer implements AutoCloseable {
   }
 
   /** Returns ports below the ephemeral range, and below those of the system tests' nodes. */
-  static List<Integer> freePorts(int count) {
+  private static List<Integer> freePorts(int count) {
     return IntStream.range(ThreadLocalRandom.current().nextInt(12_000, 19_000), 20_000)
         .filter(SeaweedFsServer::isFree)
         .limit(count)
@@ -88,15 +81,9 @@ public final class SeaweedFsServer implements AutoCloseable {
     }
   }
 
-  static S3Settings settings(int port, String secret) {
-    return new S3Settings(
-        Optional.of(URI.create("http://127.0.0.1:" + port)),
-        "us-east-1",
-        StaticCredentialsProvider.create(AwsBasicCredentials.create(ACCESS_KEY, secret)));
-  }
-
-  S3Settings settings(String secret) {
-    return settings(port, secret);
+  /** Returns the port of the S3 server. */
+  public int port() {
+    return port;
   }
 
   /** Returns the variables, as {@code NAME=value}, that direct a process to this server. */
@@ -111,29 +98,30 @@ public final class SeaweedFsServer implements AutoCloseable {
 
   /** Creates a bucket, and waits until it accepts data. */
   public void createBucket(String bucket) {
-    S3Settings settings = settings(SECRET);
-    try (S3Client client =
-            S3Client.builder()
-                .httpClientBuilder(UrlConnectionHttpClient.builder())
-                .endpointOverride(settings.endpoint().orElseThrow())
-                .forcePathStyle(true)
-                .region(Region.of(settings.region()))
-                .credentialsProvider(settings.credentials())
-                .build();
-        Destination probe = new S3Destination("s3://" + bucket, settings)) {
-      TestConditionPoller.holds(
-          "the bucket exists",
-          Duration.ofSeconds(60),
-          () ->
-              client
-                  .createBucket(request -> request.bucket(bucket))
-                  .sdkHttpResponse()
-                  .isSuccessful());
-      TestConditionPoller.holds(
-          "the bucket accepts data",
-          Duration.ofSeconds(60),
-          () -> probe.create("probe-" + UUID.randomUUID(), new byte[1 << 20]));
-    }
+    // The filer needs no signed requests, and creates the bucket together with its first file.
+    TestConditionPoller.holds(
+        "the bucket accepts data",
+        Duration.ofSeconds(60),
+        () -> {
+          HttpURLConnection upload = connect(filerPort, "/buckets/" + bucket + "/probe");
+          upload.setRequestMethod("PUT");
+          upload.setDoOutput(true);
+          try (OutputStream body = upload.getOutputStream()) {
+            body.write(new byte[1 << 20]);
+          }
+          return upload.getResponseCode() == HttpURLConnection.HTTP_CREATED;
+        });
+    TestConditionPoller.holds(
+        "the S3 server answers",
+        Duration.ofSeconds(60),
+        () -> connect(port, "/" + bucket).getResponseCode() == HttpURLConnection.HTTP_FORBIDDEN);
+  }
+
+  private static HttpURLConnection connect(int port, String path) throws IOException {
+    var connection =
+        (HttpURLConnection) URI.create("http://127.0.0.1:" + port + path).toURL().openConnection();
+    connection.setReadTimeout(20_000);
+    return connection;
   }
 
   @Override
