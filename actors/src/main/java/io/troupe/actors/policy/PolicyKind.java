@@ -1,0 +1,20 @@
+package io.troupe.actors.policy;
+
+import java.util.Locale;
+
+/**
+ * The kinds of plug-ins. Each kind has its own names. Nodes exchange these values, so only append
+ * members.
+ */
+public enum PolicyKind {
+  AUTHENTICATION,
+  USER_MAPPING,
+  AUTHORIZATION,
+  PLACEMENT,
+  REPLICA_SELECTION;
+
+  /** Returns the spelling for output and logs, such as {@code replica-selection}. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}
