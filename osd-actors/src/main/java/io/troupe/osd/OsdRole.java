@@ -247,6 +247,7 @@ public final class OsdRole implements AutoCloseable {
     store
         .sequencer()
         .enableReplayWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.REWRITES);
+    store.extendVersionsWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.CODES);
     ObjectStreamClient client = ObjectStreamClient.startWithInProcessLinks(streams);
     migrationClient.connect(entities, dirViewCache, client);
     OsdToMrcClient mrcs = new OsdToMrcClient(entities, dirViewCache, osd);

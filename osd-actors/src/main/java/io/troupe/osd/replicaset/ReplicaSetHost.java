@@ -464,6 +464,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       serving.enableReplayWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.REWRITES);
       serving.stageSyncsWhen(
           () -> dirViewCache.view().protocol() >= ProtocolVersions.BULK_TRANSFERS);
+      serving.extendVersionsWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.CODES);
       served.put(set, serving);
       LOG.info("set={} epoch={} event=serves", set, serving.leadership().epoch().number());
     } catch (IOException | StoreException e) {

@@ -189,6 +189,11 @@ final class ReplicaSetMaster {
     store.sequencer().enableReplayWhen(isSupported);
   }
 
+  /** See {@link ObjectStore#extendVersionsWhen}. */
+  void extendVersionsWhen(BooleanSupplier isFormatKnown) {
+    store.extendVersionsWhen(isFormatKnown);
+  }
+
   /** See {@link ObjectStore#stageSyncsWhen}. */
   void stageSyncsWhen(BooleanSupplier isFormatKnown) {
     store.stageSyncsWhen(isFormatKnown);

@@ -228,7 +228,12 @@ public final class FileVersions {
       obsolete.and(version.covered());
       if (!obsolete.isEmpty()) {
         BlockMap map = version.map();
-        boolean changesInline = obsolete.stream().anyMatch(map::isInline);
+        // A large shared record, which a full disk causes before protocol 20, is not rewritten: the
+        // commit could outgrow a proposal, and readers ignore the surplus blocks.
+        long keptInline =
+            version.covered().stream().filter(b -> map.isInline(b) && !obsolete.get(b)).count();
+        boolean changesInline =
+            obsolete.stream().anyMatch(map::isInline) && keptInline <= InlineDataPolicy.MAX_BLOCKS;
         if (changesInline && !map.isStaged()) {
           store.index().readVersions(file, index -> index.withInline(file, version));
         }

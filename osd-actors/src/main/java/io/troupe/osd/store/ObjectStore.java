@@ -58,6 +58,7 @@ public final class ObjectStore implements AutoCloseable {
   private final ObjectStoreGroupCommitter groupCommitter;
   private final BlockMapCache blockMaps;
   private final InlineDataPolicy.Budget inlineBudget;
+  private volatile BooleanSupplier mayExtendVersions = () -> false;
   private final UnsyncedDataLossTracker fileIncarnationTracker =
       new UnsyncedDataLossTracker(MAX_LOSSES_REMEMBERED);
   private final WriteSequenceNumberGenerator writeSequencer;
@@ -551,6 +552,20 @@ public final class ObjectStore implements AutoCloseable {
             isFormatKnown.getAsBoolean()
                 ? InlineDataPolicy.Limits.WITH_STAGING
                 : InlineDataPolicy.Limits.WITHOUT_STAGING);
+  }
+
+  /**
+   * Lets preserved versions have a record per inline block, and lets retained files record their
+   * last snapshot. Until then, a full disk refuses a truncate that preserves many inline blocks.
+   *
+   * @param isFormatKnown whether all nodes that may open this store can read these records
+   */
+  public void extendVersionsWhen(BooleanSupplier isFormatKnown) {
+    mayExtendVersions = isFormatKnown;
+  }
+
+  boolean mayExtendVersions() {
+    return mayExtendVersions.getAsBoolean();
   }
 
   /** Returns the source of write sequence numbers. */

@@ -137,7 +137,7 @@ final class VersionCommit implements AutoCloseable {
    * it was still open, they may have versions of it, which only earlier snapshots read.
    */
   void preserveLastSnapshot(PerFileObjectIndexUpdate change) throws ObjectStoreException {
-    if (snapshot < set.last()) {
+    if (snapshot < set.last() && store.mayExtendVersions()) {
       addFlag(PreservedVersion.LAST_SNAPSHOT, change);
     }
   }
@@ -172,7 +172,9 @@ final class VersionCommit implements AutoCloseable {
               || !moveToSegments(from, inline);
       inlineBlocks += changesInline ? written : 0;
       if (inlineBlocks > MAX_INLINE_WITHOUT_SPACE) {
-        overflow = Optional.of(new Overflow(version.id(), inline));
+        if (store.mayExtendVersions()) {
+          overflow = Optional.of(new Overflow(version.id(), inline));
+        }
         throw new ObjectStoreException(Errno.ENOSPC, "the OSD's disk is full");
       }
     }
@@ -186,7 +188,9 @@ final class VersionCommit implements AutoCloseable {
                 version.map().markLost(b);
               }
             });
-    if (version.map().inlineBlocks().size() > InlineDataPolicy.MAX_BLOCKS) {
+    if (changesInline
+        && version.map().inlineBlocks().size() > InlineDataPolicy.MAX_BLOCKS
+        && store.mayExtendVersions()) {
       version.map().stage(); // one shared record could outgrow a proposal
     }
     version.covered().or(blocks);

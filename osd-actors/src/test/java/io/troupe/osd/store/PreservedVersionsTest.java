@@ -223,6 +223,41 @@ final class PreservedVersionsTest {
   }
 
   @Test
+  void aTruncateThatNeedsRecordsPerBlockWaitsForTheUpgrade() throws ObjectStoreException {
+    store.extendVersions(false);
+    stage(1, 150);
+    takeSnapshot();
+    fillDisk();
+
+    assertThatThrownBy(this::truncate).hasMessageContaining("disk is full");
+    assertThat(store.versions()).isZero();
+
+    store.extendVersions(true);
+    truncate();
+    assertThat(read(1, 0, 149)).isOne();
+  }
+
+  @Test
+  void versionsKeepTheReleasedFormatUntilTheUpgrade() throws ObjectStoreException {
+    store.extendVersions(false);
+    stage(1);
+    takeSnapshot();
+    takeSnapshot();
+    fillDisk();
+
+    done(file, file.truncate(1, 0, OBJECT, 1));
+    purge();
+
+    List<PreservedVersion> versions = store.versionsOf(FILE);
+    assertThat(versions).singleElement().matches(version -> !version.map().isStaged());
+    store.extendVersions(true);
+    assertThat(read(1, 0, 59)).isOne();
+    remove(1);
+    remove(2);
+    assertThat(store.leaksNothing()).isTrue();
+  }
+
+  @Test
   void aBulkRetainThatNeedsSeveralCommitsIsNotReportedAsDone() throws ObjectStoreException {
     stage(1, 150);
     takeSnapshot();

@@ -43,6 +43,7 @@ public final class SimObjectStore {
   private SimIndexRecordStore records = new SimIndexRecordStore();
   private Instant now = Instant.ofEpochSecond(1_000_000);
   private InlineDataPolicy.Limits limits = InlineDataPolicy.Limits.WITHOUT_STAGING;
+  private boolean extendsVersions = true;
   private ObjectStore store;
 
   /** Creates a store without inline data. */
@@ -104,8 +105,20 @@ public final class SimObjectStore {
             syncing,
             backgroundExecutor);
     opened.inlineBudget().limitBy(() -> limits);
+    opened.extendVersionsWhen(() -> extendsVersions);
     records.hold(stepwise);
     return opened;
+  }
+
+  /** See {@link ObjectStore#extendVersionsWhen}; on at first, and survives restarts. */
+  void extendVersions(boolean isOn) {
+    extendsVersions = isOn;
+  }
+
+  List<PreservedVersion> versionsOf(FileId file) throws ObjectStoreException {
+    return store
+        .index()
+        .readVersions(file, index -> index.after(file, Optional.empty(), Integer.MAX_VALUE));
   }
 
   /** Turns staging on, with limits that suit the size of a test's objects; survives restarts. */
