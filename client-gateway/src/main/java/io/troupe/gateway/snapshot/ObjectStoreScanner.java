@@ -3,6 +3,7 @@ package io.troupe.gateway.snapshot;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.StoreSnapshotRequest;
@@ -17,23 +18,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Collects information about a volume's snapshots from the object stores that can serve requests.
  *
- * @param view fixes which stores are asked, and which are {@linkplain #offlineStores offline}
+ * @param view fixes which stores must answer, and which are {@linkplain #offlineStores offline}
  */
 record ObjectStoreScanner(SnapshotRpcClient rpc, DirectoryView view) {
   /** Bounds the memory of a page to about 64 MiB. Each further page scans the stores again. */
   static final int FILES_PER_PAGE = 1 << 20;
 
+  private static final int MAX_PASSES = 8;
+
   ObjectStoreScanner(SnapshotRpcClient rpc) {
     this(rpc, rpc.cluster().view());
   }
 
-  /** Returns the stores that no scan covers. */
+  /** Returns the stores that a scan may not cover. */
   Set<OsdId> offlineStores() {
     return view.stores().stream()
         .filter(store -> !view.canServe(store))
@@ -52,18 +56,23 @@ record ObjectStoreScanner(SnapshotRpcClient rpc, DirectoryView view) {
             () -> {
               NavigableSet<Long> files = new TreeSet<>();
               var scanned =
-                  this.<StoreSnapshotRequest.ChangedFiles>scanAll(
-                      (position, r) ->
-                          new StoreSnapshotRequest.ListChanged(since, snapshot, position, r),
-                      page -> {
-                        page.inodes().stream()
-                            .filter(inode -> inode >= fromInode)
-                            .forEach(files::add);
-                        while (files.size() > maxFiles) {
-                          files.removeLast();
-                        }
-                        return page.next();
-                      });
+                  scanUntilStable(
+                      1,
+                      files,
+                      () ->
+                          this.<StoreSnapshotRequest.ChangedFiles>scanAll(
+                              (position, r) ->
+                                  new StoreSnapshotRequest.ListChanged(
+                                      since, snapshot, position, r),
+                              page -> {
+                                page.inodes().stream()
+                                    .filter(inode -> inode >= fromInode)
+                                    .forEach(files::add);
+                                while (files.size() > maxFiles) {
+                                  files.removeLast();
+                                }
+                                return page.next();
+                              }));
               return AsyncResultCombinators.map(
                   scanned,
                   done -> {
@@ -77,6 +86,44 @@ record ObjectStoreScanner(SnapshotRpcClient rpc, DirectoryView view) {
                                     changedFiles(since, snapshot, first.getLast() + 1, maxFiles)));
                   });
             });
+  }
+
+  /**
+   * Repeats a scan until a repetition finds neither a new file nor a new store. One pass misses a
+   * file that migrates from a store that is not scanned yet to one that is. The next pass finds
+   * that file at its target.
+   */
+  private CompletionStage<Result<Done>> scanUntilStable(
+      int pass, NavigableSet<Long> files, Supplier<CompletionStage<Result<Done>>> scan) {
+    List<OsdId> stores = storesToScan();
+    int countBefore = files.size();
+    long lastBefore = files.isEmpty() ? 0 : files.getLast();
+    return scan.get()
+        .thenCompose(
+            result -> {
+              // In a full page, a new file displaces the last one.
+              boolean isStable =
+                  pass > 1
+                      && files.size() == countBefore
+                      && (files.isEmpty() || files.getLast() == lastBefore)
+                      && stores.containsAll(storesToScan());
+              if (isStable || result instanceof Result.Failed<Done>) {
+                return CompletableFuture.completedFuture(result);
+              }
+              return pass < MAX_PASSES
+                  ? scanUntilStable(pass + 1, files, scan)
+                  : AsyncResultCombinators.failed(
+                      Errno.EBUSY,
+                      "cannot list the changed files, because too many are migrating; try again later");
+            });
+  }
+
+  /** Uses the current view, because a migration may have a target that {@link #view} lacks. */
+  private List<OsdId> storesToScan() {
+    DirectoryView now = rpc.cluster().view();
+    return now.stores().stream()
+        .filter(store -> now.canServe(store) || view.canServe(store))
+        .toList();
   }
 
   /** See {@link VolumeSnapshots#exclusiveBytes}. */
@@ -107,10 +154,7 @@ record ObjectStoreScanner(SnapshotRpcClient rpc, DirectoryView view) {
       BiFunction<Optional<byte[]>, ActorRef<Result<P>>, StoreSnapshotRequest> request,
       Function<P, Optional<byte[]>> consume) {
     return AsyncResultCombinators.allOf(
-        view.stores().stream()
-            .filter(view::canServe)
-            .map(store -> scan(store, request, consume))
-            .toList());
+        storesToScan().stream().map(store -> scan(store, request, consume)).toList());
   }
 
   private <P> CompletionStage<Result<Done>> scan(

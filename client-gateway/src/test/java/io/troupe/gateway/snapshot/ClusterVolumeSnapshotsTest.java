@@ -16,6 +16,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ClusterVolumeSnapshotsTest {
   private static final long IN_SECOND_PARTITION = (1L << PartitionId.INODE_BITS) + 1;
@@ -56,6 +58,30 @@ final class ClusterVolumeSnapshotsTest {
         .toIterable()
         .extracting(SnapshotInodeChange::inode)
         .isEqualTo(cluster.changedAtMrc);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void changesIncludeAFileThatMigratesDuringTheScan(boolean isTargetNew) {
+    OsdId target = OSDS.get(0);
+    OsdId source = OSDS.get(2);
+    cluster.changedAtOsd.put(source, List.of(7L));
+    if (isTargetNew) {
+      cluster.refusals.put(target, Errno.ETIMEDOUT);
+    }
+    cluster.beforeAnswer =
+        osd -> {
+          if (osd.equals(source)) {
+            cluster.refusals.clear();
+            cluster.changedAtOsd.remove(source);
+            cluster.changedAtOsd.put(target, List.of(7L));
+          }
+        };
+
+    assertThat(reader.inodes(1, 0))
+        .toIterable()
+        .extracting(SnapshotInodeChange::inode)
+        .containsExactly(7L);
   }
 
   @Test

@@ -54,6 +54,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
@@ -92,6 +93,9 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
   final List<Long> createTokens = new ArrayList<>();
   List<Long> changedAtMrc = List.of();
   final Map<OsdId, List<Long>> changedAtOsd = new HashMap<>();
+
+  /** Runs before an OSD answers a request. */
+  Consumer<OsdId> beforeAnswer = osd -> {};
 
   static Attributes file(long inode, long sizeBytes) {
     return new Attributes(
@@ -205,6 +209,7 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
   @Override
   public <T> CompletionStage<Result<T>> askReplica(
       OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
+    beforeAnswer.accept(osd);
     Errno refusal = refusals.get(osd);
     if (refusal != null) {
       return AsyncResultCombinators.failed(refusal);
