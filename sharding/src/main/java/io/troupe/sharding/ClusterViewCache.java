@@ -1,6 +1,7 @@
 package io.troupe.sharding;
 
-import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.id.NodeId;
@@ -20,7 +21,8 @@ public final class ClusterViewCache implements Extension {
   private final LatestClusterViewHolder view = new LatestClusterViewHolder();
   private volatile List<NodeId> lastKnownDirMembers = List.of();
   private volatile @Nullable NodeId self;
-  private volatile Supplier<CompletionStage<DirectoryNews>> refresher =
+
+  private volatile Supplier<CompletionStage<ClusterUpdate>> refresher =
       () ->
           CompletableFuture.failedFuture(
               new IllegalStateException("this process has not joined a cluster yet"));
@@ -33,6 +35,14 @@ public final class ClusterViewCache implements Extension {
 
   public DirectoryView view() {
     return view.get();
+  }
+
+  /**
+   * The labels and plug-ins of the nodes, and the policies of every volume and set that an earlier
+   * call of {@link #view} has returned.
+   */
+  public ClusterPolicies policies() {
+    return view.policies();
   }
 
   /** The node that this process is. Throws {@link IllegalStateException} before it has joined. */
@@ -85,7 +95,12 @@ public final class ClusterViewCache implements Extension {
     view.update(received);
   }
 
-  void apply(DirectoryNews delta) {
+  /** Adopts a view and its policies unless a newer view is known. */
+  public void publish(DirectoryView received, ClusterPolicies policies) {
+    view.update(received, policies);
+  }
+
+  void apply(ClusterUpdate delta) {
     view.update(delta);
   }
 
@@ -94,7 +109,7 @@ public final class ClusterViewCache implements Extension {
     self = node;
   }
 
-  void setRefresher(Supplier<CompletionStage<DirectoryNews>> ask) {
+  void setRefresher(Supplier<CompletionStage<ClusterUpdate>> ask) {
     refresher = ask;
   }
 

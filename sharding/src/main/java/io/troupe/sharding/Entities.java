@@ -2,6 +2,7 @@ package io.troupe.sharding;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.ask.InlineAskPattern;
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.OsdSet;
@@ -175,7 +176,10 @@ public final class Entities {
     ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     dirViewCache.setSelf(self);
     dirViewCache.setRefresher(
-        () -> CompletableFuture.completedFuture(DirectoryNews.none(dirViewCache.view().version())));
+        () ->
+            CompletableFuture.completedFuture(
+                new ClusterUpdate(
+                    DirectoryNews.none(dirViewCache.view().version()), Optional.empty())));
     Entities entities = new Entities(system, Optional.empty());
     entities.regions.putAll(regions);
     return entities;

@@ -1,9 +1,12 @@
 package io.troupe.sharding;
 
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ViewVersion;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +24,9 @@ public final class LatestClusterViewHolder {
 
   private final LongSupplier nanoClock;
   private volatile DirectoryView view = DirectoryView.EMPTY;
+
+  /** Written before the view that it belongs to. */
+  private volatile ClusterPolicies policies = ClusterPolicies.NONE;
 
   /** When a reply last had at least the known version. */
   private long confirmedAt;
@@ -44,8 +50,26 @@ public final class LatestClusterViewHolder {
     view = other.newerOf(view);
   }
 
+  /** The policies of the current view, or of a newer one. */
+  ClusterPolicies policies() {
+    return policies;
+  }
+
+  /** Adopts a view and its policies unless a newer view is known. */
+  synchronized void update(DirectoryView other, ClusterPolicies itsPolicies) {
+    if (other.version().compareTo(view.version()) >= 0) {
+      policies = itsPolicies;
+      view = other;
+    }
+  }
+
   /** Applies an update from the DIR and returns the resulting view. */
-  public synchronized DirectoryView update(DirectoryNews delta) {
+  public DirectoryView update(DirectoryNews delta) {
+    return update(new ClusterUpdate(delta, Optional.empty()));
+  }
+
+  synchronized DirectoryView update(ClusterUpdate update) {
+    DirectoryNews delta = update.news();
     if (delta.version().compareTo(view.version()) >= 0) {
       confirmedAt = nanoClock.getAsLong();
     } else if (delta.since().equals(ViewVersion.NONE)
@@ -57,7 +81,11 @@ public final class LatestClusterViewHolder {
       confirmedAt = nanoClock.getAsLong();
       view = DirectoryView.EMPTY;
     }
-    view = view.with(delta);
+    DirectoryView next = view.with(delta);
+    if (!next.version().equals(view.version())) {
+      policies = update.policies().orElse(policies);
+    }
+    view = next;
     return view;
   }
 }

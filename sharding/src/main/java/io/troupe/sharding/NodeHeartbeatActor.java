@@ -1,12 +1,17 @@
 package io.troupe.sharding;
 
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.policy.NodeLabels;
+import io.troupe.actors.policy.PolicyRegistry;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,9 +29,9 @@ final class NodeHeartbeatActor {
   record Beat() implements Command {}
 
   /** Sends a heartbeat immediately, for a caller that needs a fresh view. */
-  record Refresh(ActorRef<DirectoryNews> replyTo) implements Command {}
+  record Refresh(ActorRef<Record> replyTo) implements Command {}
 
-  private record WrappedReply(DirectoryNews news) implements Command {}
+  private record WrappedReply(ClusterUpdate update) implements Command {}
 
   /** Retry delay while the DIR's master is unknown. */
   private static final Duration NO_MASTER_RETRY_DELAY = Duration.ofMillis(100);
@@ -37,9 +42,10 @@ final class NodeHeartbeatActor {
   private NodeHeartbeatActor() {}
 
   /** Requests a view update through the heartbeat actor. Fails with EIO after the limit. */
-  static CompletionStage<DirectoryNews> ask(
+  static CompletionStage<ClusterUpdate> ask(
       ActorSystem<?> system, ActorRef<Command> heartbeat, Duration limit) {
     return attempt(system, heartbeat, limit)
+        .thenApply(NodeHeartbeatActor::asUpdate)
         .exceptionallyCompose(
             e ->
                 CompletableFuture.failedStage(
@@ -50,10 +56,17 @@ final class NodeHeartbeatActor {
                             + " s; is a node with role dir running in this cluster?")));
   }
 
-  private static CompletionStage<DirectoryNews> attempt(
+  /** The DIR replies with bare news while the cluster's protocol has no policies. */
+  private static ClusterUpdate asUpdate(Record reply) {
+    return reply instanceof DirectoryNews news
+        ? new ClusterUpdate(news, Optional.empty())
+        : (ClusterUpdate) reply;
+  }
+
+  private static CompletionStage<Record> attempt(
       ActorSystem<?> system, ActorRef<Command> heartbeat, Duration left) {
     Duration once = left.compareTo(ATTEMPT_TIMEOUT) < 0 ? left : ATTEMPT_TIMEOUT;
-    CompletionStage<DirectoryNews> answer =
+    CompletionStage<Record> answer =
         AskPattern.ask(heartbeat, Refresh::new, once, system.scheduler());
     return left.compareTo(ATTEMPT_TIMEOUT) <= 0
         ? answer
@@ -73,8 +86,16 @@ final class NodeHeartbeatActor {
       Duration interval) {
     return Behaviors.setup(
         context -> {
-          ActorRef<DirectoryNews> answers =
-              context.messageAdapter(DirectoryNews.class, WrappedReply::new);
+          List<String> labels = NodeLabels.of(context.getSystem().settings().config());
+          PolicyRegistry registry = PolicyRegistry.get(context.getSystem());
+          Supplier<NodePolicies> report =
+              () ->
+                  new NodePolicies(
+                      dirViewCache.self(),
+                      labels,
+                      registry.list().stream().filter(p -> !p.isBuiltIn()).toList());
+          ActorRef<Record> answers =
+              context.messageAdapter(Record.class, reply -> new WrappedReply(asUpdate(reply)));
           return Behaviors.withTimers(
               timers -> {
                 timers.startTimerWithFixedDelay(new Beat(), Duration.ZERO, interval);
@@ -83,7 +104,7 @@ final class NodeHeartbeatActor {
                         Beat.class,
                         beat -> {
                           if (entities.knowsDirMaster()) {
-                            entities.tell(beat(service, dirViewCache, answers));
+                            entities.tell(beat(service, dirViewCache, report, answers));
                           } else {
                             timers.startSingleTimer(
                                 NO_MASTER_RETRY_DELAY, new Beat(), NO_MASTER_RETRY_DELAY);
@@ -93,13 +114,13 @@ final class NodeHeartbeatActor {
                     .onMessage(
                         Refresh.class,
                         refresh -> {
-                          entities.tell(beat(service, dirViewCache, refresh.replyTo()));
+                          entities.tell(beat(service, dirViewCache, report, refresh.replyTo()));
                           return Behaviors.same();
                         })
                     .onMessage(
                         WrappedReply.class,
                         wrappedReply -> {
-                          dirViewCache.apply(wrappedReply.news());
+                          dirViewCache.apply(wrappedReply.update());
                           return Behaviors.same();
                         })
                     .build();
@@ -110,9 +131,16 @@ final class NodeHeartbeatActor {
   private static DirServiceCommand beat(
       Supplier<ServiceRecord> service,
       ClusterViewCache dirViewCache,
-      ActorRef<DirectoryNews> replyTo) {
+      Supplier<NodePolicies> report,
+      ActorRef<Record> receiver) {
+    ActorRef<DirectoryNews> replyTo = receiver.narrow();
     ServiceRecord own = service.get(); // may take a while
     return new DirServiceCommand.Heartbeat(
-        own, dirViewCache.view().version(), replyTo, Optional.of(Instant.now()));
+        own,
+        dirViewCache.view().version(),
+        replyTo,
+        Optional.of(Instant.now()),
+        Optional.of(report.get()),
+        Optional.of(receiver.narrow()));
   }
 }

@@ -2,10 +2,12 @@ package io.troupe.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ViewVersion;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
@@ -40,7 +42,8 @@ final class ClusterViewCacheTest {
     dirViewCache.setRefresher(
         () -> {
           dirViewCache.publish(view(1, 2));
-          return CompletableFuture.completedFuture(DirectoryNews.none(new ViewVersion(1, 1)));
+          return CompletableFuture.completedFuture(
+              new ClusterUpdate(DirectoryNews.none(new ViewVersion(1, 1)), Optional.empty()));
         });
 
     assertThat(dirViewCache.refresh().toCompletableFuture().join()).isEqualTo(view(1, 2));

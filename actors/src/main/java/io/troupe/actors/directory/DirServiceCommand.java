@@ -19,16 +19,30 @@ public sealed interface DirServiceCommand {
    *
    * @param known the node's newest view; the reply contains the changes since then
    * @param clock the node's current time
+   * @param report the node's labels and plug-ins
+   * @param updateTo gets the reply instead of {@code replyTo} from {@link ProtocolVersions#CODES}
+   *     on
    */
   record Heartbeat(
       ServiceRecord service,
       ViewVersion known,
       ActorRef<DirectoryNews> replyTo,
-      @AddedInLaterRelease Optional<Instant> clock)
+      @AddedInLaterRelease Optional<Instant> clock,
+      @AddedInLaterRelease Optional<NodePolicies> report,
+      @AddedInLaterRelease Optional<ActorRef<ClusterUpdate>> updateTo)
       implements DirServiceCommand {
     /** Creates a heartbeat without the node's time. */
     public Heartbeat(ServiceRecord service, ViewVersion known, ActorRef<DirectoryNews> replyTo) {
       this(service, known, replyTo, Optional.empty());
+    }
+
+    /** Creates a heartbeat without labels and plug-ins. */
+    public Heartbeat(
+        ServiceRecord service,
+        ViewVersion known,
+        ActorRef<DirectoryNews> replyTo,
+        Optional<Instant> clock) {
+      this(service, known, replyTo, clock, Optional.empty(), Optional.empty());
     }
   }
 
@@ -141,6 +155,9 @@ public sealed interface DirServiceCommand {
    */
   record MakeSets(int replicas, int width, ActorRef<Result<Done>> replyTo)
       implements DirServiceCommand {}
+
+  /** Requests the nodes' labels and plug-ins, and the policies of volumes and sets. */
+  record GetPolicies(ActorRef<Result<ClusterPolicies>> replyTo) implements DirServiceCommand {}
 
   /** Requests the DIR's members and their replication progress. */
   record GetKeepers(ActorRef<Result<KeepersStatus>> replyTo) implements DirServiceCommand {}

@@ -11,11 +11,14 @@ import io.troupe.actors.delegation.ExclusiveDelegationGrant;
 import io.troupe.actors.delegation.ReservedInodeRange;
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.LeadershipTransferRequest;
 import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
@@ -26,6 +29,7 @@ import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -60,6 +64,8 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.notice.Notice;
 import io.troupe.actors.notice.Notices;
+import io.troupe.actors.policy.PolicyKind;
+import io.troupe.actors.policy.PolicyStatus;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.InodeQuotaOwnership;
@@ -477,6 +483,15 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         StoreSnapshotRequest.ExclusiveBytes.class,
         ReplicaCommand.Coding.class,
         CodingStatus.class,
-        CodingStatus.ShardUsage.class);
+        CodingStatus.ShardUsage.class,
+        ClusterPolicies.class,
+        ClusterPolicies.OfVolume.class,
+        ClusterPolicies.OfSet.class,
+        NodePolicies.class,
+        PolicyStatus.class,
+        PolicyKind.class,
+        VolumePolicyNames.class,
+        ClusterUpdate.class,
+        DirServiceCommand.GetPolicies.class);
   }
 }

@@ -1,6 +1,7 @@
 package io.troupe.gateway.authorization;
 
 import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
@@ -31,6 +32,8 @@ final class RequestAllowList {
       case ClientRequestEnvelope.ToVolume c -> requiredFor(c.command());
       case ClientRequestEnvelope.ToMember c -> requiredFor(c.command());
       case ClientRequestEnvelope.ToFile c -> requiredFor(c.command());
+      case ClientRequestEnvelope.ToReplica c when isToCodedSet(c) ->
+          RequiredPrivilege.UNLIMITED_GUEST;
       case ClientRequestEnvelope.ToReplica c ->
           new OsdId(c.file().volume().uuid()).isSet()
               ? RequiredPrivilege.NODE
@@ -146,11 +149,23 @@ final class RequestAllowList {
           DirServiceCommand.DrainOsd _,
           DirServiceCommand.ChangePartition _,
           DirServiceCommand.GetPartitions _,
+          DirServiceCommand.GetPolicies _,
           DirServiceCommand.ChangeKeepers _,
           DirServiceCommand.MakeSets _ ->
           RequiredPrivilege.UNLIMITED_GUEST;
       default -> RequiredPrivilege.NODE;
     };
+  }
+
+  /**
+   * Whether a request asks a coded set itself. The set's other pseudo-files are its segments, which
+   * only nodes may address.
+   */
+  static boolean isToCodedSet(ClientRequestEnvelope.ToReplica request) {
+    return request.command() instanceof ReplicaCommand.Coding
+        && request.osd().isSet()
+        && OsdSet.codeOf(request.osd().set()).isPresent()
+        && request.file().equals(ReplicaCommand.Coding.file(request.osd().set()));
   }
 
   /** Whether a request is part of metadata write-back. */

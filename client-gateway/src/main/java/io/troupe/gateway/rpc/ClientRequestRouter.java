@@ -200,6 +200,7 @@ public final class ClientRequestRouter {
             ClientRequestEnvelope.ToVolume(_, VolumeCommand.GetIncarnation _),
             ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetNews _),
             ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetKeepers _),
+            ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetPolicies _),
             ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetPartitions _) ->
             true;
         default -> false;

@@ -2,6 +2,7 @@ package io.troupe.node.config;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import io.troupe.actors.policy.NodeLabels;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.actors.volume.MetadataDurability;
@@ -89,6 +90,7 @@ public enum SettingsSection {
               + MAX_ZONE_LENGTH
               + " characters and no control characters");
     }
+    var unused = NodeLabels.of(c);
     return port;
   }
 

@@ -98,8 +98,9 @@ final class NewerBuild {
         """);
     b.patch(
         SHARDING + "directory/ClusterCatalogState.java",
-        "    @AddedInLaterRelease List<NodeId> draining)",
-        "    @AddedInLaterRelease List<NodeId> draining,\n    @AddedInLaterRelease String motto)");
+        "    @AddedInLaterRelease Optional<ClusterPolicies> storedPolicies)",
+        "    @AddedInLaterRelease Optional<ClusterPolicies> storedPolicies,\n"
+            + "    @AddedInLaterRelease String motto)");
     b.patch(
         SHARDING + "directory/ClusterCatalogState.java",
         "  public ClusterCatalogState {",
@@ -110,9 +111,10 @@ final class NewerBuild {
             Optional<PartitionRecord> dirGroup,
             int protocol,
             List<OsdSet> sets,
-            List<NodeId> draining) {
+            List<NodeId> draining,
+            Optional<ClusterPolicies> storedPolicies) {
           this(
-              services, volumes, dirGroup, protocol, sets, draining,
+              services, volumes, dirGroup, protocol, sets, draining, storedPolicies,
               protocol >= %d ? "onward" : "");
         }
 

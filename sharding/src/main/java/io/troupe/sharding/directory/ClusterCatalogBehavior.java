@@ -8,6 +8,7 @@ import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -155,6 +156,9 @@ final class ClusterCatalogBehavior
         .onCommand(DirServiceCommand.CreateVolume.class, this::create)
         .onCommand(DirServiceCommand.RemoveVolume.class, this::remove)
         .onCommand(
+            DirServiceCommand.GetPolicies.class,
+            (state, c) -> Effect().reply(c.replyTo(), Result.ok(core.policies(state))))
+        .onCommand(
             DirServiceCommand.ChangeDurability.class,
             (state, c) -> persistAndReply(state.changed(c.volume(), c.durability()), c.replyTo()))
         .onCommand(
@@ -268,7 +272,7 @@ final class ClusterCatalogBehavior
       return Effect().none(); // a view would make it delete its replicas
     }
     Result<Optional<ClusterCatalogState>> heartbeatResult =
-        core.heartbeat(state, beat.service(), time.instant());
+        core.heartbeat(state, beat.service(), beat.report(), time.instant());
     beat.clock().ifPresent(c -> core.recordClock(beat.service().node(), c, clock.instant()));
     beat.service()
         .build()
@@ -277,9 +281,7 @@ final class ClusterCatalogBehavior
             instanceof
             Result.Ok<Optional<ClusterCatalogState>>(Optional<ClusterCatalogState> changed)
         && changed.isPresent()) {
-      return Effect()
-          .persist(changed.get())
-          .thenReply(beat.replyTo(), next -> core.changesSince(next, beat.known(), time.instant()));
+      return Effect().persist(changed.get()).thenRun(next -> answer(next, beat));
     }
     if (heartbeatResult
         instanceof Result.Failed<Optional<ClusterCatalogState>>(Errno errno, String detail)) {
@@ -287,7 +289,15 @@ final class ClusterCatalogBehavior
           .getLog()
           .warn("node={} event=not-registered detail={}", beat.service().node(), detail);
     }
-    return Effect().reply(beat.replyTo(), core.changesSince(state, beat.known(), time.instant()));
+    return Effect().none().thenRun(same -> answer(same, beat));
+  }
+
+  private void answer(ClusterCatalogState state, DirServiceCommand.Heartbeat beat) {
+    if (state.protocol() >= ProtocolVersions.CODES && beat.updateTo().isPresent()) {
+      beat.updateTo().get().tell(core.updateSince(state, beat.known(), time.instant()));
+    } else {
+      beat.replyTo().tell(core.changesSince(state, beat.known(), time.instant()));
+    }
   }
 
   private Effect<ClusterCatalogState> create(
@@ -514,7 +524,8 @@ final class ClusterCatalogBehavior
    * run.
    */
   private void publish(ClusterCatalogState state) {
-    ClusterViewCache.get(context.getSystem()).publish(core.view(state, time.instant()));
+    ClusterViewCache.get(context.getSystem())
+        .publish(core.view(state, time.instant()), core.policies(state));
   }
 
   /**

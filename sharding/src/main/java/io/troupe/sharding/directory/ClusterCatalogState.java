@@ -1,14 +1,18 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.PolicyStatus;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.schema.KryoSerializable;
 import io.troupe.actors.volume.MetadataDurability;
@@ -21,6 +25,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -32,6 +37,7 @@ import java.util.stream.Collectors;
  * @param protocol the {@link ProtocolVersions} that the cluster uses
  * @param sets the replica sets
  * @param draining the OSDs being drained
+ * @param storedPolicies empty if there are none, as before {@link ProtocolVersions#CODES}
  */
 public record ClusterCatalogState(
     List<ServiceRecord> services,
@@ -39,7 +45,8 @@ public record ClusterCatalogState(
     Optional<PartitionRecord> dirGroup,
     @AddedInLaterRelease int protocol,
     @AddedInLaterRelease List<OsdSet> sets,
-    @AddedInLaterRelease List<NodeId> draining)
+    @AddedInLaterRelease List<NodeId> draining,
+    @AddedInLaterRelease Optional<ClusterPolicies> storedPolicies)
     implements KryoSerializable, Essential {
   /** The legacy format, without the DIR's membership. */
   record Former(List<ServiceRecord> services, List<VolumeRecord> volumes)
@@ -54,7 +61,13 @@ public record ClusterCatalogState(
 
   static final ClusterCatalogState EMPTY =
       new ClusterCatalogState(
-          List.of(), List.of(), Optional.empty(), ProtocolVersions.FIRST, List.of(), List.of());
+          List.of(),
+          List.of(),
+          Optional.empty(),
+          ProtocolVersions.FIRST,
+          List.of(),
+          List.of(),
+          Optional.empty());
 
   public ClusterCatalogState {
     services = List.copyOf(services);
@@ -73,7 +86,8 @@ public record ClusterCatalogState(
             Optional.empty(),
             ProtocolVersions.FIRST,
             List.of(),
-            List.of())
+            List.of(),
+            Optional.empty())
         : (ClusterCatalogState) stored;
   }
 
@@ -95,7 +109,34 @@ public record ClusterCatalogState(
     for (OsdSet s : sets) {
       size += bytes(s.keepers()) + (long) MEMBER_BYTES * s.witnesses().size();
     }
+    for (NodePolicies n : policies().nodes()) {
+      size += MEMBER_BYTES + bytes(n.labels().toString());
+      for (PolicyStatus p : n.plugins()) {
+        size += MEMBER_BYTES + bytes(p.name());
+      }
+    }
+    for (ClusterPolicies.OfVolume v : policies().volumes()) {
+      size += MEMBER_BYTES + bytes(v.names().toString());
+    }
+    for (ClusterPolicies.OfSet s : policies().sets()) {
+      size += MEMBER_BYTES + bytes(s.placement());
+    }
     return size;
+  }
+
+  ClusterPolicies policies() {
+    return storedPolicies.orElse(ClusterPolicies.NONE);
+  }
+
+  ClusterCatalogState with(ClusterPolicies policies) {
+    return new ClusterCatalogState(
+        services,
+        volumes,
+        dirGroup,
+        protocol,
+        sets,
+        draining,
+        Optional.of(policies).filter(p -> !p.equals(ClusterPolicies.NONE)));
   }
 
   private static long bytes(PartitionRecord p) {
@@ -125,7 +166,8 @@ public record ClusterCatalogState(
     List<VolumeRecord> next = new ArrayList<>(volumes);
     next.removeIf(v -> v.id().equals(volume.id()));
     next.add(volume);
-    return new ClusterCatalogState(services, next, dirGroup, protocol, sets, draining);
+    return new ClusterCatalogState(
+        services, next, dirGroup, protocol, sets, draining, storedPolicies);
   }
 
   /** Changes a volume's durability; empty if it is unchanged. */
@@ -166,12 +208,14 @@ public record ClusterCatalogState(
 
   ClusterCatalogState without(VolumeRecord volume) {
     return new ClusterCatalogState(
-        services,
-        volumes.stream().filter(v -> !v.id().equals(volume.id())).toList(),
-        dirGroup,
-        protocol,
-        sets,
-        draining);
+            services,
+            volumes.stream().filter(v -> !v.id().equals(volume.id())).toList(),
+            dirGroup,
+            protocol,
+            sets,
+            draining,
+            storedPolicies)
+        .with(policies().with(volume.id(), VolumePolicyNames.DEFAULT));
   }
 
   Optional<VolumeRecord> volume(VolumeId id) {
@@ -183,11 +227,22 @@ public record ClusterCatalogState(
     List<OsdSet> next = new ArrayList<>(sets);
     next.removeIf(s -> changed.stream().anyMatch(c -> c.number() == s.number()));
     next.addAll(changed);
-    return new ClusterCatalogState(services, volumes, dirGroup, protocol, next, draining);
+    return new ClusterCatalogState(
+        services, volumes, dirGroup, protocol, next, draining, storedPolicies);
   }
 
   ClusterCatalogState withServices(List<ServiceRecord> others) {
-    return new ClusterCatalogState(others, volumes, dirGroup, protocol, sets, draining);
+    Set<NodeId> present =
+        others.stream()
+            .filter(s -> !s.isGivenUp())
+            .map(ServiceRecord::node)
+            .collect(Collectors.toSet());
+    return new ClusterCatalogState(
+            others, volumes, dirGroup, protocol, sets, draining, storedPolicies)
+        .with(
+            policies()
+                .withNodes(
+                    policies().nodes().stream().filter(n -> present.contains(n.node())).toList()));
   }
 
   ClusterCatalogState draining(NodeId node, boolean now) {
@@ -196,12 +251,13 @@ public record ClusterCatalogState(
     if (now) {
       next.add(node);
     }
-    return new ClusterCatalogState(services, volumes, dirGroup, protocol, sets, next);
+    return new ClusterCatalogState(
+        services, volumes, dirGroup, protocol, sets, next, storedPolicies);
   }
 
   ClusterCatalogState withDirGroup(PartitionRecord others) {
     return new ClusterCatalogState(
-        services, volumes, Optional.of(others), protocol, sets, draining);
+        services, volumes, Optional.of(others), protocol, sets, draining, storedPolicies);
   }
 
   /**
@@ -219,7 +275,8 @@ public record ClusterCatalogState(
             .orElse(protocol);
     return common <= protocol
         ? this
-        : new ClusterCatalogState(services, volumes, dirGroup, common, sets, draining);
+        : new ClusterCatalogState(
+            services, volumes, dirGroup, common, sets, draining, storedPolicies);
   }
 
   ClusterCatalogState with(ServiceRecord service) {

@@ -1,5 +1,7 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
@@ -56,6 +58,10 @@ final class ClusterViewDeltaTracker {
   private int protocol = ProtocolVersions.FIRST;
   private ViewVersion version = ViewVersion.NONE;
   private int numberOfServices;
+  private ClusterPolicies policies = ClusterPolicies.NONE;
+
+  /** The number of the version at which the policies last changed. */
+  private long policiesChangedAt;
 
   /** Views from now on are newer than all of earlier incarnations. */
   void begin(long incarnation) {
@@ -88,6 +94,22 @@ final class ClusterViewDeltaTracker {
     if (volumes.update(nowVolumes, next) || changed) {
       version = new ViewVersion(version.incarnation(), next);
     }
+  }
+
+  /** Records the current policies. */
+  void updatePolicies(ClusterPolicies now) {
+    if (!now.equals(policies)) {
+      policies = now;
+      policiesChangedAt = version.number() + 1;
+      version = new ViewVersion(version.incarnation(), policiesChangedAt);
+    }
+  }
+
+  /** Adds the policies to a delta, unless its receiver has them. */
+  ClusterUpdate withPolicies(DirectoryNews news) {
+    boolean isKnown =
+        !news.since().equals(ViewVersion.NONE) && news.since().number() >= policiesChangedAt;
+    return new ClusterUpdate(news, isKnown ? Optional.empty() : Optional.of(policies));
   }
 
   /** The full current view. */

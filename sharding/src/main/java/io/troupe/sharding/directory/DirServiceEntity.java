@@ -88,6 +88,7 @@ public final class DirServiceEntity {
           c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ChangeFeature c ->
           c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.GetPolicies c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ReportPartitions c -> {}
       case DirServiceCommand.Heartbeat c -> {}
       case DirServiceCommand.GetNews c -> {}

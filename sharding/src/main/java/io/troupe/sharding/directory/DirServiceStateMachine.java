@@ -1,7 +1,10 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
@@ -11,6 +14,7 @@ import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
@@ -35,9 +39,6 @@ final class DirServiceStateMachine {
 
   /** Limited because a majority must acknowledge each change. */
   static final int MAX_METADATA_REPLICAS = 7;
-
-  /** The corresponding limit for file data. */
-  static final int MAX_REPLICAS = 7;
 
   /** Limited because each replicated partition is a group, and each statfs asks all partitions. */
   static final int MAX_PARTITIONS = 64;
@@ -88,6 +89,9 @@ final class DirServiceStateMachine {
    * @param since since when this DIR has seen the service continuously online
    */
   private record LastHeartbeat(ServiceRecord record, Instant at, Instant since) {}
+
+  /** The last report of each node's plug-ins, with the parts that are not durable. */
+  private final Map<NodeId, NodePolicies> reports = new HashMap<>();
 
   /** Recent samples of how far each service's clock is ahead of the local one. */
   private final Map<NodeId, Deque<Long>> aheadMillis = new HashMap<>();
@@ -162,6 +166,33 @@ final class DirServiceStateMachine {
   }
 
   /**
+   * Like {@link #heartbeat(ClusterCatalogState, ServiceRecord, Instant)}, and also records the
+   * node's labels and plug-ins.
+   */
+  Result<Optional<ClusterCatalogState>> heartbeat(
+      ClusterCatalogState state,
+      ServiceRecord service,
+      Optional<NodePolicies> report,
+      Instant now) {
+    return heartbeat(state, service, now)
+        .map(
+            changed ->
+                report.flatMap(r -> recordReport(changed.orElse(state), r)).or(() -> changed));
+  }
+
+  private Optional<ClusterCatalogState> recordReport(
+      ClusterCatalogState state, NodePolicies report) {
+    if (state.protocol() < ProtocolVersions.CODES || !heartbeats.containsKey(report.node())) {
+      return Optional.empty();
+    }
+    reports.put(report.node(), report);
+    NodePolicies durable = report.durablePart();
+    return durable.equals(state.policies().node(report.node()))
+        ? Optional.empty()
+        : Optional.of(state.with(state.policies().with(durable))).filter(next -> !isFull(next));
+  }
+
+  /**
    * Whether a heartbeat comes from an OSD whose object stream is not listening yet. Until then, an
    * OSD of 0.2 omits its role, and a record without roles would mark it as decommissioned.
    */
@@ -216,6 +247,7 @@ final class DirServiceStateMachine {
     }
     heartbeats.keySet().retainAll(retained.stream().map(ServiceRecord::node).toList());
     aheadMillis.keySet().retainAll(heartbeats.keySet());
+    reports.keySet().retainAll(heartbeats.keySet());
     return Optional.of(state.withServices(retained));
   }
 
@@ -449,7 +481,20 @@ final class DirServiceStateMachine {
     return history.since(known);
   }
 
+  /** The changes since the given view, with the policies if they have changed. */
+  ClusterUpdate updateSince(ClusterCatalogState state, ViewVersion known, Instant now) {
+    return history.withPolicies(changesSince(state, known, now));
+  }
+
+  /** The stored policies, with the nodes' last reports. */
+  ClusterPolicies policies(ClusterCatalogState state) {
+    ClusterPolicies stored = state.policies();
+    return stored.withNodes(
+        stored.nodes().stream().map(n -> reports.getOrDefault(n.node(), n)).toList());
+  }
+
   private void updateHistory(ClusterCatalogState state, Instant now) {
+    history.updatePolicies(policies(state));
     history.update(
         state.services().stream()
             .map(
@@ -552,17 +597,24 @@ final class DirServiceStateMachine {
    * them.
    */
   Result<List<OsdSet>> planSets(ClusterCatalogState state, VolumePolicy policy, Instant now) {
-    return planSets(state, policy.replicas(), policy.striping().width(), now);
+    return policy.replicas() > Redundancy.MAX_COPIES
+        ? invalidReplicas(policy.replicas())
+        : planSets(state, policy.replicas(), policy.striping().width(), now);
   }
 
-  /** Plans the additional replica sets for a replica count and stripe width. */
+  /** Plans the additional replica sets for a {@link Redundancy#number} and stripe width. */
   Result<List<OsdSet>> planSets(ClusterCatalogState state, int replicas, int width, Instant now) {
     if (replicas == 1) {
       return Result.ok(List.of());
     }
-    if (replicas < 1 || replicas > MAX_REPLICAS) {
+    if (!Redundancy.isValid(replicas)) {
+      return invalidReplicas(replicas);
+    }
+    Redundancy redundancy = new Redundancy(replicas);
+    if (redundancy.code().isPresent() && state.protocol() < ProtocolVersions.CODES) {
       return Result.failed(
-          Errno.EINVAL, "replicas must be 1 to " + MAX_REPLICAS + ", not " + replicas);
+          Errno.EAGAIN,
+          "erasure codes need a newer version of Troupe than some of the registered nodes run");
     }
     if (state.protocol() < ProtocolVersions.SETS) {
       return Result.failed(
@@ -570,16 +622,27 @@ final class DirServiceStateMachine {
           "replicas need a newer version of Troupe than some of the registered nodes run");
     }
     List<ServiceRecord> online = eligibleOsds(state, now);
-    if (online.size() < replicas) {
+    if (online.size() < redundancy.minOsds()) {
       long registered = state.services().stream().filter(s -> s.has(Role.OSD)).count();
       return Result.failed(
-          registered < replicas ? Errno.EINVAL : Errno.EAGAIN,
-          "%d replicas need as many OSDs, but only %d of %d are online"
-              .formatted(replicas, online.size(), registered));
+          registered < redundancy.minOsds() ? Errno.EINVAL : Errno.EAGAIN,
+          "%s, but only %d of %d are online"
+              .formatted(requirement(redundancy), online.size(), registered));
     }
     return Result.ok(
         WitnessPlacement.forNew(
-            state, ReplicaSetPlacement.missing(state.sets(), replicas, online, width), online));
+            state, ReplicaSetPlacement.missing(state.sets(), redundancy, online, width), online));
+  }
+
+  private static String requirement(Redundancy redundancy) {
+    return redundancy.code().isPresent()
+        ? "%s needs %d OSDs".formatted(redundancy, redundancy.minOsds())
+        : redundancy.copies() + " replicas need as many OSDs";
+  }
+
+  private static Result<List<OsdSet>> invalidReplicas(int replicas) {
+    return Result.failed(
+        Errno.EINVAL, "replicas must be 1 to " + Redundancy.MAX_COPIES + ", not " + replicas);
   }
 
   private boolean isFull(ClusterCatalogState state) {

@@ -3,6 +3,7 @@ package io.troupe.sharding.directory;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -10,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -31,40 +33,43 @@ final class ReplicaSetPlacement {
   private ReplicaSetPlacement() {}
 
   /**
-   * Plans the additional sets needed for a replica count.
+   * Plans the additional sets needed for a replica count or an erasure code.
    *
    * @param known all existing sets
    * @param online the online OSDs, at least as many as a set has members
    * @param minCount the number of sets that one file needs
    */
   static List<OsdSet> missing(
-      List<OsdSet> known, int members, List<ServiceRecord> online, int minCount) {
-    long present = known.stream().filter(s -> s.replicas().size() == members).count();
+      List<OsdSet> known, Redundancy redundancy, List<ServiceRecord> online, int minCount) {
+    long present = known.stream().filter(s -> s.redundancy().equals(redundancy)).count();
     int wanted = Math.max(minCount, Math.min(MAX_SETS, online.size()));
-    int number = known.stream().mapToInt(OsdSet::number).max().orElse(0);
     Map<NodeId, Integer> load = load(known);
-    List<OsdSet> more = new ArrayList<>();
+    List<OsdSet> all = new ArrayList<>(known);
     for (long i = present; i < wanted; i++) {
-      List<NodeId> chosen = choose(online, members, load);
+      OptionalInt number = OsdSet.nextNumber(all, redundancy.code());
+      if (number.isEmpty()) {
+        break;
+      }
+      List<NodeId> chosen = choose(online, redundancy.copies(), load);
       chosen.forEach(n -> load.merge(n, 1, Integer::sum));
-      more.add(new OsdSet(++number, PartitionRecord.first(chosen)));
+      all.add(new OsdSet(number.getAsInt(), PartitionRecord.first(chosen)));
     }
-    return more;
+    return List.copyOf(all.subList(known.size(), all.size()));
   }
 
   /**
-   * Plans the additional sets needed after OSDs were added. It covers every existing replica count,
-   * since only the MRCs know which are in use.
+   * Plans the additional sets needed after OSDs were added. It covers every existing replica count
+   * and code, since only the MRCs know which are in use.
    *
    * @param staying the eligible OSDs
    */
   static List<OsdSet> additionalSets(List<OsdSet> known, List<ServiceRecord> staying) {
     List<OsdSet> all = new ArrayList<>(known);
     known.stream()
-        .mapToInt(s -> s.replicas().size())
+        .map(OsdSet::redundancy)
         .distinct()
-        .filter(members -> members <= staying.size())
-        .forEach(members -> all.addAll(missing(all, members, staying, 0)));
+        .filter(redundancy -> redundancy.minOsds() <= staying.size())
+        .forEach(redundancy -> all.addAll(missing(all, redundancy, staying, 0)));
     return all.stream().skip(known.size()).map(s -> s.beginning(true)).toList();
   }
 

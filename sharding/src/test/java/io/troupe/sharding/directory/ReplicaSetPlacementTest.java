@@ -6,6 +6,7 @@ import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -43,14 +44,14 @@ class ReplicaSetPlacementTest {
 
   @Test
   void eachOsdIsInAsManySetsAsTheOthers() {
-    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), 3, osds(7), 1);
+    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(7), 1);
 
     assertThat(all).hasSize(7);
     for (int n = 1; n <= 7; n++) {
       assertThat(sets(all, n)).isEqualTo(3);
     }
-    assertThat(ReplicaSetPlacement.missing(all, 3, osds(7), 1)).isEmpty();
-    assertThat(ReplicaSetPlacement.missing(all, 2, osds(7), 1)).hasSize(7);
+    assertThat(ReplicaSetPlacement.missing(all, new Redundancy(3), osds(7), 1)).isEmpty();
+    assertThat(ReplicaSetPlacement.missing(all, new Redundancy(2), osds(7), 1)).hasSize(7);
   }
 
   @Test
@@ -58,13 +59,14 @@ class ReplicaSetPlacementTest {
     List<ServiceRecord> osds =
         List.of(osd(1, "a"), osd(2, "a"), osd(3, "b"), osd(4, "b"), osd(5, "c"));
 
-    for (OsdSet set : ReplicaSetPlacement.missing(List.of(), 3, osds, 1)) {
+    for (OsdSet set : ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds, 1)) {
       Set<Object> hosts = new HashSet<>();
       set.keepers().members().forEach(m -> hosts.add((m.uuid().getLeastSignificantBits() + 1) / 2));
       assertThat(hosts).hasSize(3);
     }
     // Two members on one host are better than no set.
-    assertThat(ReplicaSetPlacement.missing(List.of(), 3, osds.subList(0, 3), 1)).hasSize(3);
+    assertThat(ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds.subList(0, 3), 1))
+        .hasSize(3);
   }
 
   private static List<OsdSet> repair(
@@ -74,7 +76,7 @@ class ReplicaSetPlacementTest {
 
   @Test
   void lostOsdIsReplaced() {
-    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), 3, osds(3), 1);
+    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(3), 1);
     List<ServiceRecord> online = List.of(osd(2, "h2"), osd(3, "h3"), osd(4, "h4"));
 
     List<OsdSet> healed = repair(all, online, node(1)::equals);
@@ -238,7 +240,7 @@ class ReplicaSetPlacementTest {
 
   @Test
   void newOsdsGetTheirShareAndDrainingOsdIsEmptied() {
-    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), 3, osds(6), 1);
+    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(6), 1);
 
     List<OsdSet> more = settle(all, osds(8), n -> false, 10);
     for (int n = 1; n <= 8; n++) {
@@ -248,13 +250,13 @@ class ReplicaSetPlacementTest {
     List<OsdSet> drained = settle(more, osds(8), node(2)::equals, 20);
     assertThat(sets(drained, 2)).isZero();
     // Without a replacement, the draining OSD keeps its replicas.
-    List<OsdSet> three = ReplicaSetPlacement.missing(List.of(), 3, osds(3), 1);
+    List<OsdSet> three = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(3), 1);
     assertThat(ReplicaSetPlacement.move(three, osds(3), node(1)::equals, true, set -> 0)).isEmpty();
   }
 
   @Test
   void setWithOfflineMemberIsNotMoved() {
-    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), 3, osds(3), 1);
+    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(3), 1);
 
     assertThat(ReplicaSetPlacement.move(all, osds(9).subList(1, 9), n -> false, true, set -> 0))
         .isEmpty();
@@ -290,7 +292,8 @@ class ReplicaSetPlacementTest {
     long differentHosts = all.stream().map(ServiceRecord::host).distinct().count();
     // The sets were created when there were fewer OSDs.
     List<OsdSet> known =
-        ReplicaSetPlacement.missing(List.of(), members, all.subList(0, members), osds);
+        ReplicaSetPlacement.missing(
+            List.of(), new Redundancy(members), all.subList(0, members), osds);
 
     for (OsdSet s : settle(known, all, n -> false, 200)) {
       long used =

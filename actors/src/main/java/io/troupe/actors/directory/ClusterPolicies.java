@@ -1,0 +1,94 @@
+package io.troupe.actors.directory;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The labels and plug-ins of the nodes, and the policies of volumes and replica sets. Whatever is
+ * not listed has the defaults. It belongs to a {@link DirectoryView}, and is empty before {@link
+ * ProtocolVersions#CODES}.
+ */
+public record ClusterPolicies(
+    List<NodePolicies> nodes,
+    List<ClusterPolicies.OfVolume> volumes,
+    List<ClusterPolicies.OfSet> sets) {
+  public static final ClusterPolicies NONE = new ClusterPolicies(List.of(), List.of(), List.of());
+
+  /** The policies of one volume. */
+  public record OfVolume(VolumeId volume, VolumePolicyNames names) {}
+
+  /** The placement policy that a replica set was created for. It never changes. */
+  public record OfSet(int set, String placement) {}
+
+  public ClusterPolicies {
+    nodes = List.copyOf(nodes);
+    volumes = List.copyOf(volumes);
+    sets = List.copyOf(sets);
+  }
+
+  /** Returns a node's labels and plug-ins. */
+  public NodePolicies node(NodeId node) {
+    for (NodePolicies n : nodes) {
+      if (n.node().equals(node)) {
+        return n;
+      }
+    }
+    return NodePolicies.none(node);
+  }
+
+  /** Returns a volume's policies. */
+  public VolumePolicyNames volume(VolumeId volume) {
+    for (OfVolume v : volumes) {
+      if (v.volume().equals(volume)) {
+        return v.names();
+      }
+    }
+    return VolumePolicyNames.DEFAULT;
+  }
+
+  /** Returns a set's placement policy; empty for the default. */
+  public String placementOfSet(int set) {
+    for (OfSet s : sets) {
+      if (s.set() == set) {
+        return s.placement();
+      }
+    }
+    return "";
+  }
+
+  /** Returns a copy with a node's report replaced. */
+  public ClusterPolicies with(NodePolicies report) {
+    List<NodePolicies> next = new ArrayList<>(nodes);
+    next.removeIf(n -> n.node().equals(report.node()));
+    if (!report.equals(NodePolicies.none(report.node()))) {
+      next.add(report);
+    }
+    return new ClusterPolicies(next, volumes, sets);
+  }
+
+  /** Returns a copy with a volume's policies replaced. */
+  public ClusterPolicies with(VolumeId volume, VolumePolicyNames names) {
+    List<OfVolume> next = new ArrayList<>(volumes);
+    next.removeIf(v -> v.volume().equals(volume));
+    if (!names.equals(VolumePolicyNames.DEFAULT)) {
+      next.add(new OfVolume(volume, names));
+    }
+    return new ClusterPolicies(nodes, next, sets);
+  }
+
+  /** Returns a copy in which new sets belong to a placement policy. */
+  public ClusterPolicies withSets(List<OsdSet> created, String placement) {
+    List<OfSet> next = new ArrayList<>(sets);
+    if (!placement.isEmpty()) {
+      created.forEach(set -> next.add(new OfSet(set.number(), placement)));
+    }
+    return new ClusterPolicies(nodes, volumes, next);
+  }
+
+  /** Returns a copy with other reports of nodes. */
+  public ClusterPolicies withNodes(List<NodePolicies> others) {
+    return new ClusterPolicies(others, volumes, sets);
+  }
+}

@@ -1,0 +1,13 @@
+package io.troupe.actors.directory;
+
+import io.troupe.actors.schema.KryoSerializable;
+import java.util.Optional;
+
+/**
+ * The DIR's reply to a node's heartbeat. Both parts are in one message, so that no node sees a
+ * volume or a set without its policies.
+ *
+ * @param policies those of the resulting view; empty if they have not changed since the node's view
+ */
+public record ClusterUpdate(DirectoryNews news, Optional<ClusterPolicies> policies)
+    implements KryoSerializable {}
