@@ -124,6 +124,7 @@ public record UserIdTranslator(UidGidMap uids, UidGidMap gids, int fallbackGroup
         d.xlocs(),
         d.pendingCut(),
         d.newFileReplicas(),
-        d.hasNoOtherOpener());
+        d.hasNoOtherOpener(),
+        d.newFileCode());
   }
 }

@@ -1,6 +1,7 @@
 package io.troupe.actors.volume;
 
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.Optional;
@@ -10,24 +11,37 @@ import java.util.Optional;
  *
  * @param xlocs empty for anything but a regular file
  * @param pendingCut present while some OSD may still have data that a truncate has discarded
- * @param newFileReplicas for a directory, the replica count of new files; 0 for the volume's
+ * @param newFileReplicas for a directory, the number of copies of new files; 0 for the volume's
  *     default
  * @param hasNoOtherOpener whether only the requesting client has the file open; set only in the
  *     replies to a holder's {@link VolumeCommand.Describe} and to a truncate
+ * @param newFileCode the {@link Redundancy#number} of a directory's erasure code, or 0. It has its
+ *     own component so that older clients do not read it as a number of copies
  */
 public record AttributesAndLayout(
     Attributes attributes,
     Optional<ReplicaLocationList> xlocs,
     Optional<PendingTruncate> pendingCut,
     @AddedInLaterRelease int newFileReplicas,
-    @AddedInLaterRelease boolean hasNoOtherOpener) {
-  /** Creates a description without information on opens. */
+    @AddedInLaterRelease boolean hasNoOtherOpener,
+    @AddedInLaterRelease int newFileCode) {
+  /**
+   * Creates a description without information on opens.
+   *
+   * @param newFileRedundancy see {@link #newFileRedundancy()}
+   */
   public AttributesAndLayout(
       Attributes attributes,
       Optional<ReplicaLocationList> xlocs,
       Optional<PendingTruncate> pendingTruncate,
-      int newFileReplicas) {
-    this(attributes, xlocs, pendingTruncate, newFileReplicas, false);
+      int newFileRedundancy) {
+    this(
+        attributes,
+        xlocs,
+        pendingTruncate,
+        newFileRedundancy == 0 ? 0 : new Redundancy(newFileRedundancy).copies(),
+        false,
+        newFileRedundancy > Redundancy.MAX_COPIES ? newFileRedundancy : 0);
   }
 
   /** Describes a non-directory, or a directory that uses the volume's replica count. */
@@ -39,7 +53,13 @@ public record AttributesAndLayout(
   }
 
   public AttributesAndLayout withNoOtherOpener(boolean hasNone) {
-    return new AttributesAndLayout(attributes, xlocs, pendingCut, newFileReplicas, hasNone);
+    return new AttributesAndLayout(
+        attributes, xlocs, pendingCut, newFileReplicas, hasNone, newFileCode);
+  }
+
+  /** Returns a directory's {@link Redundancy#number} for new files; 0 for the volume's default. */
+  public int newFileRedundancy() {
+    return newFileCode != 0 ? newFileCode : newFileReplicas;
   }
 
   public boolean truncatePending() {

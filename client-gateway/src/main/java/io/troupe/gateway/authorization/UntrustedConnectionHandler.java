@@ -157,6 +157,8 @@ record UntrustedConnectionHandler(
     NodeId self = dirViewCache.self();
     switch (command) {
       case ClientRequestEnvelope.ToDirectory c -> entities.tell(c.command());
+      case ClientRequestEnvelope.ToReplica c when RequestAllowList.isToCodedSet(c) ->
+          entities.tell(c.osd(), c.file(), c.command());
       case ClientRequestEnvelope.ToReplica c -> toReplica(c, replyTo);
       case ClientRequestEnvelope.Stay c ->
           replyTo.tell(Result.ok(sessions.onHeartbeat(c, client, eventSink)));

@@ -3,6 +3,7 @@ package io.troupe.gateway.client;
 import static io.troupe.gateway.client.TroupeClient.unwrap;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
@@ -14,9 +15,13 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
@@ -32,6 +37,7 @@ import io.troupe.gateway.rpc.UpgradeRequired;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -47,6 +53,7 @@ public final class TroupeAdmin implements AutoCloseable {
   private final Config config;
   private final SuspendExcludingClock clock;
   private final Runnable disconnect;
+  private final CodingRpcClient coding;
 
   TroupeAdmin(
       ClusterRpcClient cluster, Config config, SuspendExcludingClock clock, Runnable disconnect) {
@@ -54,6 +61,7 @@ public final class TroupeAdmin implements AutoCloseable {
     this.config = config;
     this.clock = clock;
     this.disconnect = disconnect;
+    this.coding = new CodingRpcClient(cluster, Timer.ofCommonPool(clock));
   }
 
   /**
@@ -98,11 +106,48 @@ public final class TroupeAdmin implements AutoCloseable {
   }
 
   /**
+   * Creates a volume whose files are erasure-coded: its root directory has the code, and its policy
+   * has the code's number of copies of new data. Fails with EINVAL if the cluster has too few OSDs.
+   *
+   * @param metadataReplicas empty for {@code troupe.volume.metadata-replicas}
+   */
+  public CompletionStage<VolumeRecord> createVolume(
+      String name,
+      VolumePolicy policy,
+      ErasureCode code,
+      OptionalInt metadataReplicas,
+      int partitions) {
+    return unwrap(
+            freshView()
+                .thenCompose(view -> coding.prepare(view, name, code, policy.striping().width())))
+        .thenCompose(
+            ready ->
+                createVolume(
+                    name, policy.withReplicas(code.copies()), metadataReplicas, partitions))
+        .thenCompose(volume -> unwrap(coding.setRootCode(volume, code)).thenApply(root -> volume));
+  }
+
+  /**
+   * Asks the master of a coded replica set for its status. Fails with EIO if none answers within a
+   * few seconds.
+   *
+   * @param codeBelow see {@link ReplicaCommand.Coding}; 0 changes nothing
+   */
+  public CompletionStage<CodingStatus> codingStatus(int set, int codeBelow) {
+    return unwrap(coding.status(set, codeBelow));
+  }
+
+  /**
    * The number of replicas of new files in a volume's root directory: the volume's own, unless
    * {@code troupe replicas set} has changed it. This call asks an MRC, and fails with EIO if none
    * answers within a few seconds.
    */
   public CompletionStage<Integer> rootReplicas(VolumeRecord volume) {
+    return rootRedundancy(volume).thenApply(Redundancy::copies);
+  }
+
+  /** Like {@link #rootReplicas}, but also reports an erasure code. */
+  public CompletionStage<Redundancy> rootRedundancy(VolumeRecord volume) {
     CompletionStage<Result<AttributesAndLayout>> root =
         new RetryExecutor(Timer.ofCommonPool(clock), DESCRIBE_ROOT_TIMEOUT)
             .whileUnanswered(
@@ -111,7 +156,12 @@ public final class TroupeAdmin implements AutoCloseable {
                         new PartitionId(volume.id(), 0),
                         r -> new VolumeCommand.Describe(FileId.ROOT_INODE, r)));
     return unwrap(root)
-        .thenApply(d -> d.newFileReplicas() > 0 ? d.newFileReplicas() : volume.policy().replicas());
+        .thenApply(
+            d ->
+                new Redundancy(
+                    d.newFileRedundancy() > 0
+                        ? d.newFileRedundancy()
+                        : volume.policy().replicas()));
   }
 
   /** See {@link TroupeClient#changeDurability(String, MetadataDurability)}. */
@@ -184,6 +234,20 @@ public final class TroupeAdmin implements AutoCloseable {
     CompletionStage<Result<KeepersStatus>> s =
         cluster.askDirectory(DirServiceCommand.GetKeepers::new);
     return unwrap(s);
+  }
+
+  /**
+   * Returns the labels and plug-ins of the nodes, and the policies of the volumes. There are none
+   * while a node runs a release without them.
+   */
+  public CompletionStage<ClusterPolicies> policies() {
+    return unwrap(
+        freshView()
+            .thenCompose(
+                view ->
+                    view.protocol() < ProtocolVersions.CODES
+                        ? CompletableFuture.completedFuture(Result.ok(ClusterPolicies.NONE))
+                        : cluster.askDirectory(DirServiceCommand.GetPolicies::new)));
   }
 
   /** See {@link TroupeClient#volumes()}. */

@@ -17,6 +17,7 @@ import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -478,8 +479,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   // ---- replica counts
 
   /**
-   * Asks the DIR for the replica sets that this replica count needs. Completes when that is
-   * recorded.
+   * Asks the DIR for the replica sets that this {@link Redundancy#number} needs. Completes when
+   * that is recorded.
    */
   public CompletionStage<Result<Done>> prepareReplicas(int copies) {
     return gateway.call(
@@ -488,7 +489,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
           if (copies == 1 || known.isEmpty()) {
             return done();
           }
-          if (cluster.view().protocol() < ProtocolVersions.MOVES) {
+          if (cluster.view().protocol() < protocolFor(copies, ProtocolVersions.MOVES)) {
             return UpgradeRequired.refusal();
           }
           int width = known.get().policy().striping().width();
@@ -497,9 +498,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   /**
-   * Starts migrating a file to that replica count, and returns the progress. Call it until it is
-   * done: a running migration continues on its own, but further parts of a striped file start only
-   * on a call.
+   * Starts migrating a file to that {@link Redundancy#number}, and returns the progress. Call it
+   * until it is done: a running migration continues on its own, but further parts of a striped file
+   * start only on a call.
    */
   public CompletionStage<Result<ReplicasStatus>> setReplicas(long inode, int copies) {
     return router.change(
@@ -522,13 +523,19 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   /**
-   * Sets the replica count for new files in a directory and in its new subdirectories. The count
-   * must be {@linkplain #prepareReplicas prepared}.
+   * Sets the {@link Redundancy#number} for new files in a directory and in its new subdirectories.
+   * It must be {@linkplain #prepareReplicas prepared}.
    */
   public CompletionStage<Result<Attributes>> setNewFileReplicas(long directory, int copies) {
-    return cluster.view().protocol() < ProtocolVersions.DIRECTORY_REPLICAS
+    return cluster.view().protocol() < protocolFor(copies, ProtocolVersions.DIRECTORY_REPLICAS)
         ? UpgradeRequired.refusal()
         : setAttributes(directory, AttributeChange.NONE.withNewFileReplicas(copies));
+  }
+
+  private static int protocolFor(int redundancy, int protocolForCopies) {
+    return redundancy > Redundancy.MAX_COPIES && Redundancy.isValid(redundancy)
+        ? ProtocolVersions.CODES
+        : protocolForCopies;
   }
 
   // ---- open files

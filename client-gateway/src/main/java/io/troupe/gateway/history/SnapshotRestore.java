@@ -298,7 +298,7 @@ public final class SnapshotRestore {
         BlockingCalls.await(
             fs.makeDirectory(
                 name.directory(), name.name(), OWNER_ONLY, new Caller(wanted.uid(), wanted.gid())));
-    int replicas = item.wanted().layout().newFileReplicas();
+    int replicas = item.wanted().layout().newFileRedundancy();
     if (replicas > 0) {
       BlockingCalls.await(
           fs.setAttributes(created.inode(), AttributeChange.NONE.withNewFileReplicas(replicas)));

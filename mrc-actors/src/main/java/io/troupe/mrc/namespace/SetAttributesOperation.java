@@ -5,13 +5,12 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributeUpdateRules;
 
 /** Applies chmod, chown and utimens to an inode. */
 record SetAttributesOperation(PartitionMetadataWriter tree, FileTime now) {
-  /** The same limit as for volumes. */
-  private static final int MAX_REPLICAS = 7;
 
   Result<Attributes> setAttributes(long inode, AttributeChange change) {
     Result<InodeRecord> found = NamespaceReader.existing(tree, inode);
@@ -20,7 +19,7 @@ record SetAttributesOperation(PartitionMetadataWriter tree, FileTime now) {
     }
     Attributes a = r.attributes();
     if (change.newFileReplicas() != 0
-        && !(a.isDirectory() && isValidReplicaCount(change.newFileReplicas()))) {
+        && !(a.isDirectory() && Redundancy.isValid(change.newFileReplicas()))) {
       return Result.failed(
           Errno.EINVAL,
           "inode %d: cannot set %d replicas for new files (1 to 7, directories only)"
@@ -41,9 +40,5 @@ record SetAttributesOperation(PartitionMetadataWriter tree, FileTime now) {
       tree.footprint().attributesChanged(inode);
     }
     return Result.ok(next);
-  }
-
-  private static boolean isValidReplicaCount(int replicas) {
-    return replicas >= 1 && replicas <= MAX_REPLICAS;
   }
 }

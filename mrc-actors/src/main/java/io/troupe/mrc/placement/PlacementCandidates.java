@@ -4,6 +4,7 @@ import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.OsdId;
 import io.troupe.mrc.placement.PlacementPolicy.Candidate;
 import java.util.ArrayList;
@@ -13,7 +14,10 @@ import java.util.List;
 public final class PlacementCandidates {
   private PlacementCandidates() {}
 
-  /** Returns single OSDs for one replica, and otherwise the replica sets of that size. */
+  /**
+   * Returns single OSDs for one replica, and otherwise the replica sets with that {@link
+   * Redundancy#number}.
+   */
   public static List<Candidate> of(DirectoryView view, int replicas) {
     return replicas == 1
         ? view.online(Role.OSD).stream()
@@ -28,16 +32,16 @@ public final class PlacementCandidates {
         : sets(view, replicas);
   }
 
-  /** Whether data on this OSD or set has the given replica count and may stay there. */
+  /** Whether data on this OSD or set has the given {@link Redundancy#number} and may stay there. */
   public static boolean satisfies(DirectoryView view, OsdId osd, int replicas) {
     return osd.isSet()
-        ? view.set(osd.set()).filter(s -> s.replicas().size() == replicas).isPresent()
+        ? view.set(osd.set()).filter(s -> s.redundancy().number() == replicas).isPresent()
         : replicas == 1 && view.service(osd.node()).filter(ServiceStatus::drains).isEmpty();
   }
 
   /**
-   * Returns the initialized sets of this size with a majority online. A set's free space is the
-   * minimum of its online members, excluding witnesses.
+   * Returns the initialized sets of this redundancy with a majority online. A set's free space is
+   * the minimum of its online members, excluding witnesses.
    */
   private static List<Candidate> sets(DirectoryView view, int replicas) {
     List<Candidate> candidates = new ArrayList<>();
@@ -48,7 +52,7 @@ public final class PlacementCandidates {
               .filter(ServiceStatus::online)
               .toList();
       if (!set.begins()
-          && set.replicas().size() == replicas
+          && set.redundancy().number() == replicas
           && 2 * online.size() > set.keepers().members().size()) {
         List<ServiceStatus> storing =
             online.stream().filter(s -> !set.witnesses().contains(s.record().node())).toList();

@@ -24,6 +24,7 @@ import io.troupe.node.cli.process.TokenFileArgumentExpander;
 import io.troupe.node.cli.process.UnmountCommand;
 import io.troupe.node.cli.snapshot.SnapshotCommand;
 import io.troupe.node.cli.volume.ChangeVolumeCommand;
+import io.troupe.node.cli.volume.CodeVolumeCommand;
 import io.troupe.node.cli.volume.FileInfoCommand;
 import io.troupe.node.cli.volume.ListVolumesCommand;
 import io.troupe.node.cli.volume.MakeVolumeCommand;
@@ -77,6 +78,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ScrubCommand.class,
       PartitionAdminCommand.class,
       ReplicaCountCommand.class,
+      CodeVolumeCommand.class,
       SnapshotCommand.class,
       DirMembershipCommand.class,
       OsdAdminCommand.class,

@@ -17,6 +17,7 @@ import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
+import io.troupe.node.cli.output.ProgressBar;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;

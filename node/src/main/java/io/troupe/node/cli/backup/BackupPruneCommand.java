@@ -7,6 +7,7 @@ import io.troupe.backup.repository.Repository;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
+import io.troupe.node.cli.output.ProgressBar;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;

@@ -23,6 +23,7 @@ import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
+import io.troupe.node.cli.output.ProgressBar;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.time.ZoneId;

@@ -6,6 +6,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.FileNameTextEncoding;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.VolumeFeature;
 import java.util.LinkedHashMap;
@@ -31,6 +32,14 @@ public final class JsonOutput {
     if (!valid.equals(path)) {
       object.put(key + "Escaped", FileNameTextEncoding.escape(path));
     }
+  }
+
+  /**
+   * Adds {@code replicas}, which is always a number of copies, and {@code code} if there is one.
+   */
+  public static void putRedundancy(Map<String, Object> object, Redundancy redundancy) {
+    object.put("replicas", redundancy.copies());
+    redundancy.code().ifPresent(code -> object.put("code", code.toString()));
   }
 
   public static Map<String, Object> volume(VolumeRecord v) {

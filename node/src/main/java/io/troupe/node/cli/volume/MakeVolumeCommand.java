@@ -4,6 +4,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
@@ -65,6 +67,16 @@ public final class MakeVolumeCommand implements Callable<Integer> {
   private @Nullable Integer replicas;
 
   @Option(
+      names = "--code",
+      paramLabel = "K+M",
+      converter = ErasureCodeConverter.class,
+      description =
+          "store file data with an erasure code instead of replicas: K data shards (2 to 16)"
+              + " and M parity shards (1 or 2), which tolerates the loss of M OSDs;"
+              + " needs K+M OSDs, and at least 5 if M is 2")
+  private @Nullable ErasureCode code;
+
+  @Option(
       names = "--metadata-replicas",
       paramLabel = "N",
       description =
@@ -114,6 +126,9 @@ public final class MakeVolumeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    if (code != null && replicas != null) {
+      throw new CommandFailedException("give either --replicas or --code, not both");
+    }
     Config config = CommonOptions.of(parent).load(ConfigFactory.empty());
     ProcessUser user = ProcessUser.current();
     VolumePolicy policy;
@@ -141,30 +156,38 @@ public final class MakeVolumeCommand implements Callable<Integer> {
     try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
       OptionalInt metadata =
           metadataReplicas != null ? OptionalInt.of(metadataReplicas) : OptionalInt.empty();
-      VolumeRecord v = troupe.await(troupe.admin().createVolume(name, policy, metadata, parts));
-      System.out.println(describe(v));
-      System.err.println(faultTolerance(troupe, v)); // scripts parse standard output
+      VolumeRecord v =
+          troupe.await(
+              code != null
+                  ? troupe.admin().createVolume(name, policy, code, metadata, parts)
+                  : troupe.admin().createVolume(name, policy, metadata, parts));
+      Redundancy redundancy =
+          code != null ? Redundancy.of(code) : new Redundancy(v.policy().replicas());
+      System.out.println(describe(v, redundancy));
+      System.err.println(faultTolerance(troupe, v, redundancy)); // scripts parse standard output
     }
     return 0;
   }
 
   /** Describes the new volume, distinguishing metadata replicas from data replicas. */
-  static String describe(VolumeRecord v) {
+  static String describe(VolumeRecord v, Redundancy redundancy) {
     return "volume %s  object size %s, width %d, %s of content, metadata in %s on %s"
         .formatted(
             v.name(),
             ByteSize.format(v.policy().striping().objectSizeBytes()),
             v.policy().striping().width(),
-            v.policy().replicas() == 1 ? "1 copy" : v.policy().replicas() + " copies",
+            redundancy,
             Pluralizer.count(v.partitions().size(), "partition"),
             Pluralizer.count(v.members().size(), "MRC"));
   }
 
   /** The volume exists, so a DIR that fails now must not fail the command. */
-  private static String faultTolerance(CliConnection troupe, VolumeRecord volume)
+  private static String faultTolerance(
+      CliConnection troupe, VolumeRecord volume, Redundancy redundancy)
       throws InterruptedException {
     try {
-      return FaultToleranceSummary.of(volume, troupe.awaitWithRetry(troupe.admin()::status));
+      return FaultToleranceSummary.of(
+          volume, redundancy, troupe.awaitWithRetry(troupe.admin()::status));
     } catch (FsException | CommandFailedException | IllegalStateException e) {
       return "The DIR did not report where the replicas are: see troupe status";
     }

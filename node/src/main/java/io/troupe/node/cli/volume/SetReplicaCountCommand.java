@@ -7,6 +7,8 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.cli.cluster.FaultToleranceSummary;
@@ -35,11 +37,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code troupe replicas set PATH N}. */
+/** {@code troupe replicas set PATH N} and {@code troupe replicas set PATH --code K+M}. */
 @Command(
     name = "set",
     description =
-        "Set the number of replicas of a file, which can stay in use, or of the files"
+        "Set the number of replicas or the erasure code of a file, which can stay in use, or of the files"
             + " created in a directory from now on. Interrupting the command is safe:"
             + " copies in progress finish, and running it again resumes the rest.",
     mixinStandardHelpOptions = true)
@@ -60,8 +62,19 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
       description = "file or directory in a mounted volume")
   private Path path = Path.of("");
 
-  @Parameters(index = "1", paramLabel = "N", description = "number of replicas, 1 to 7")
-  private int copies;
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "N",
+      description = "number of replicas, 1 to 7")
+  private @Nullable Integer copies;
+
+  @Option(
+      names = "--code",
+      paramLabel = "K+M",
+      converter = ErasureCodeConverter.class,
+      description = "use an erasure code with K data and M parity shards instead of N replicas")
+  private @Nullable ErasureCode code;
 
   @Option(
       names = {"-r", "--recursive"},
@@ -80,10 +93,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (copies < 1 || copies > 7) {
-      throw new CommandFailedException("the number of replicas must be 1 to 7, not " + copies);
-    }
-
+    Redundancy redundancy = redundancy();
     Path real = path.toRealPath();
     if (!Files.isDirectory(real) && !Files.isRegularFile(real)) {
       throw new CommandFailedException(path + " is neither a regular file nor a directory");
@@ -98,9 +108,12 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
       Attributes top = mounted.verifyAndStat(troupe, volume);
       DirectoryView view = troupe.awaitWithRetry(troupe.client()::status);
       requireProtocol(
-          view, top.isDirectory() ? ProtocolVersions.DIRECTORY_REPLICAS : ProtocolVersions.MOVES);
-      var unused = troupe.awaitWithRetry(() -> fs.prepareReplicas(copies)).orThrow();
-      FaultToleranceSummary.warning(copies, view).ifPresent(System.err::println);
+          view,
+          code != null
+              ? ProtocolVersions.CODES
+              : top.isDirectory() ? ProtocolVersions.DIRECTORY_REPLICAS : ProtocolVersions.MOVES);
+      var unused = troupe.awaitWithRetry(() -> fs.prepareReplicas(redundancy.number())).orThrow();
+      FaultToleranceSummary.warning(redundancy.copies(), view).ifPresent(System.err::println);
       if (!top.isDirectory()) {
         startFile(fs, top.inode(), real.toString());
       } else if (recursive) {
@@ -147,7 +160,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
           printProgress();
         };
     var unused =
-        outcome(fs.setReplicas(inode, copies, progress))
+        outcome(fs.setReplicas(inode, redundancy().number(), progress))
             .thenAccept(
                 result -> {
                   recordResult(name, done, result);
@@ -163,7 +176,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
     recordResult(
         name,
         directories,
-        DirectoryTreeWalker.await(outcome(fs.setNewFileReplicas(inode, copies))));
+        DirectoryTreeWalker.await(outcome(fs.setNewFileReplicas(inode, redundancy().number()))));
   }
 
   /** Turns an exception into a result, so that one file's failure does not abort the others. */
@@ -195,24 +208,33 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
     }
     String made =
         directories.get() == 1
-            ? "new files in this directory will have " + copies()
+            ? "new files in this directory will have " + redundancy()
             : "new files in these %d directories will have %s"
-                .formatted(directories.get(), copies());
+                .formatted(directories.get(), redundancy());
     return recursive ? files() + "; " + made : made;
   }
 
   private String files() {
-    return Pluralizer.count(done.get(), "file") + " with " + copies();
+    return Pluralizer.count(done.get(), "file") + " with " + redundancy();
   }
 
-  private String copies() {
-    return copies == 1 ? "1 copy" : copies + " copies";
+  private Redundancy redundancy() {
+    if (code != null && copies == null) {
+      return Redundancy.of(code);
+    }
+    if (code != null || copies == null) {
+      throw new CommandFailedException("give either a number of replicas or --code K+M");
+    }
+    if (copies < 1 || copies > Redundancy.MAX_COPIES) {
+      throw new CommandFailedException("the number of replicas must be 1 to 7, not " + copies);
+    }
+    return new Redundancy(copies);
   }
 
   private void printSummary() {
     if (json) {
       Map<String, Object> all = new LinkedHashMap<>();
-      all.put("replicas", copies);
+      JsonOutput.putRedundancy(all, redundancy());
       all.put("files", done.get());
       all.put("directories", directories.get());
       all.put("failed", failed.get());

@@ -12,6 +12,7 @@ import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
@@ -40,11 +41,11 @@ final class MakeVolumeCommandTest {
 
   @Test
   void reportsDataAndMetadataReplicasSeparately() {
-    assertThat(MakeVolumeCommand.describe(volume(1, 3)))
+    assertThat(MakeVolumeCommand.describe(volume(1, 3), new Redundancy(1)))
         .isEqualTo(
             "volume v  object size 4.0 KiB, width 1, 1 copy of content, metadata in 1 partition on"
                 + " 3 MRCs");
-    assertThat(MakeVolumeCommand.describe(volume(3, 1)))
+    assertThat(MakeVolumeCommand.describe(volume(3, 1), new Redundancy(3)))
         .isEqualTo(
             "volume v  object size 4.0 KiB, width 1, 3 copies of content, metadata in 1 partition"
                 + " on 1 MRC");

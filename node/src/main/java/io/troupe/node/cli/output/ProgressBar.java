@@ -1,8 +1,6 @@
-package io.troupe.node.cli.backup;
+package io.troupe.node.cli.output;
 
 import io.troupe.backup.Progress;
-import io.troupe.node.cli.output.ByteSize;
-import io.troupe.node.cli.output.Pluralizer;
 import java.io.Console;
 import java.io.PrintStream;
 import java.util.Optional;
@@ -13,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * Shows the progress of an operation that takes longer than two seconds, on standard error: as a
  * bar on a terminal, and otherwise as a line every minute.
  */
-final class ProgressBar implements AutoCloseable {
+public final class ProgressBar implements AutoCloseable {
   private static final int WIDTH = 24;
   private static final long FIRST_DELAY_MILLIS = 2_000;
   private static final long TERMINAL_MILLIS = 500;
@@ -33,7 +31,7 @@ final class ProgressBar implements AutoCloseable {
    *
    * @param item what {@link Progress#files} counts, such as "file"
    */
-  static ProgressBar start(String activity, String item, boolean isSilent) {
+  public static ProgressBar start(String activity, String item, boolean isSilent) {
     ProgressBar bar = new ProgressBar();
     if (!isSilent) {
       Thread.ofPlatform()
@@ -44,7 +42,7 @@ final class ProgressBar implements AutoCloseable {
     return bar;
   }
 
-  Progress progress() {
+  public Progress progress() {
     return progress;
   }
 

@@ -1,0 +1,133 @@
+package io.troupe.gateway.client;
+
+import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.Redundancy;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.RetryExecutor;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.UpgradeRequired;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** Sends the administrative requests about erasure codes, with retries. Any thread may call it. */
+record CodingRpcClient(ClusterRpcClient cluster, Timer timer) {
+  /** Outlasts the election of a master. */
+  private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(15);
+
+  /** Short, because {@code troupe status} waits this long for a set without a master. */
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
+
+  private static final Duration STATUS_ATTEMPT_TIMEOUT = Duration.ofSeconds(2);
+
+  private static final Set<Errno> TRANSIENT_ERRORS =
+      EnumSet.of(Errno.EBUSY, Errno.EREMCHG, Errno.ETIMEDOUT, Errno.EIO);
+
+  /**
+   * Has the DIR create the coded sets of a new volume. Sets are permanent, so a name that is taken
+   * is refused first.
+   */
+  CompletionStage<Result<Done>> prepare(
+      DirectoryView view, String volume, ErasureCode code, int width) {
+    if (view.protocol() < ProtocolVersions.CODES) {
+      return UpgradeRequired.refusal();
+    }
+    if (view.volume(volume).filter(v -> v.state() != VolumeRecord.State.REMOVING).isPresent()) {
+      return AsyncResultCombinators.failed(Errno.EEXIST, "volume " + volume + " exists");
+    }
+    return retry(
+        CHANGE_TIMEOUT,
+        () ->
+            cluster.askDirectory(
+                r -> new DirServiceCommand.MakeSets(Redundancy.of(code).number(), width, r)));
+  }
+
+  /** Gives the root directory of a new volume its code. */
+  CompletionStage<Result<Attributes>> setRootCode(VolumeRecord volume, ErasureCode code) {
+    AttributeChange change = AttributeChange.NONE.withNewFileReplicas(Redundancy.of(code).number());
+    CompletionStage<Result<Attributes>> changed =
+        retry(
+            CHANGE_TIMEOUT,
+            () ->
+                afterRefresh(
+                    () ->
+                        cluster.askVolume(
+                            new PartitionId(volume.id(), 0),
+                            r ->
+                                new VolumeCommand.Durable(
+                                    new VolumeCommand.SetAttributes(
+                                        FileId.ROOT_INODE, change, r)))));
+    return changed.thenApply(
+        result ->
+            result instanceof Result.Failed<Attributes> f
+                ? Result.failed(
+                    f.errno(),
+                    "volume %s was created with copies only (%s); mount it and run troupe replicas set PATH --code %s"
+                        .formatted(volume.name(), f.detail(), code))
+                : result);
+  }
+
+  CompletionStage<Result<CodingStatus>> status(int set, int codeBelow) {
+    if (OsdSet.codeOf(set).isEmpty()) {
+      return AsyncResultCombinators.failed(
+          Errno.EINVAL, "replica set " + set + " has no erasure code");
+    }
+    Supplier<CompletionStage<Result<CodingStatus>>> ask =
+        () ->
+            cluster.askReplica(
+                OsdId.ofSet(set),
+                ReplicaCommand.Coding.file(set),
+                r -> new ReplicaCommand.Coding(codeBelow, r),
+                STATUS_ATTEMPT_TIMEOUT);
+    return retry(
+        STATUS_TIMEOUT, () -> cluster.view().set(set).isPresent() ? ask.get() : afterRefresh(ask));
+  }
+
+  /** Requests are routed by the cached view, which may not have a new volume or set yet. */
+  private <T> CompletionStage<Result<T>> afterRefresh(
+      Supplier<CompletionStage<Result<T>>> request) {
+    return cluster
+        .refresh()
+        .handle((view, failure) -> failure == null)
+        .thenCompose(
+            isFresh ->
+                isFresh
+                    ? request.get()
+                    : AsyncResultCombinators.failed(
+                        Errno.EAGAIN, "the DIR did not answer in time"));
+  }
+
+  private <T> CompletionStage<Result<T>> retry(
+      Duration timeout, Supplier<CompletionStage<Result<T>>> attempt) {
+    return new RetryExecutor(timer, timeout)
+        .whileUnanswered(
+            () ->
+                attempt
+                    .get()
+                    .thenApply(
+                        result ->
+                            result instanceof Result.Failed<T> f
+                                    && TRANSIENT_ERRORS.contains(f.errno())
+                                ? Result.failed(Errno.EAGAIN, f.detail())
+                                : result));
+  }
+}

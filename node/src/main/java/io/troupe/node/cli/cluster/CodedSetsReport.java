@@ -1,0 +1,128 @@
+package io.troupe.node.cli.cluster;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.node.cli.connection.CliConnection;
+import io.troupe.node.cli.output.ByteSize;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntUnaryOperator;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/**
+ * The state of the cluster's coded replica sets, as their masters report it.
+ *
+ * @param answered by set
+ * @param unanswered the sets whose state is unknown, with the cause. They may have shards on any
+ *     OSD
+ */
+public record CodedSetsReport(
+    Map<Integer, CodingStatus> answered, Map<Integer, String> unanswered) {
+  /** The report of a cluster without erasure codes. */
+  public static final CodedSetsReport EMPTY = new CodedSetsReport(Map.of(), Map.of());
+
+  public CodedSetsReport {
+    answered = Collections.unmodifiableMap(new TreeMap<>(answered));
+    unanswered = Collections.unmodifiableMap(new TreeMap<>(unanswered));
+  }
+
+  /** Asks all masters at once, which takes a few seconds at most. */
+  public static CodedSetsReport fetch(CliConnection troupe, DirectoryView view)
+      throws InterruptedException {
+    return fetch(troupe, view, set -> 0);
+  }
+
+  /**
+   * Asks all masters at once, and has them code their segments.
+   *
+   * @param codeBelow by set; see {@link ReplicaCommand.Coding}
+   */
+  public static CodedSetsReport fetch(
+      CliConnection troupe, DirectoryView view, IntUnaryOperator codeBelow)
+      throws InterruptedException {
+    Map<Integer, CodingStatus> answered = new TreeMap<>();
+    Map<Integer, String> unanswered = new TreeMap<>();
+    Map<Integer, CompletionStage<CodingStatus>> asked = new TreeMap<>();
+    for (OsdSet set : view.sets()) {
+      if (set.redundancy().code().isEmpty() || set.begins()) {
+        continue;
+      }
+      if (view.spare(set) < 0) {
+        unanswered.put(set.number(), "most of its members are offline");
+      } else {
+        asked.put(
+            set.number(),
+            troupe.admin().codingStatus(set.number(), codeBelow.applyAsInt(set.number())));
+      }
+    }
+    for (Map.Entry<Integer, CompletionStage<CodingStatus>> reply : asked.entrySet()) {
+      try {
+        answered.put(reply.getKey(), troupe.await(reply.getValue()));
+      } catch (FsException e) {
+        unanswered.put(reply.getKey(), e.detail());
+      }
+    }
+    return new CodedSetsReport(answered, unanswered);
+  }
+
+  public boolean isEmpty() {
+    return answered.isEmpty() && unanswered.isEmpty();
+  }
+
+  /** Sums a size over the sets that have answered. */
+  public long sum(ToLongFunction<CodingStatus> bytes) {
+    return answered.values().stream().mapToLong(bytes).sum();
+  }
+
+  /** Returns the raw space of all shards. */
+  public long shardBytes() {
+    return shards().mapToLong(CodingStatus.ShardUsage::bytes).sum();
+  }
+
+  /** Returns the raw space of the known shards on one OSD. */
+  long shardBytes(NodeId osd) {
+    return shards()
+        .filter(s -> s.osd().equals(osd))
+        .mapToLong(CodingStatus.ShardUsage::bytes)
+        .sum();
+  }
+
+  private Stream<CodingStatus.ShardUsage> shards() {
+    return answered.values().stream().flatMap(s -> s.shards().stream());
+  }
+
+  /** Returns the distinct reasons why sets make no progress. */
+  List<String> blocked() {
+    return answered.values().stream().flatMap(s -> s.blocked().stream()).distinct().toList();
+  }
+
+  public Map<String, Object> json() {
+    Map<String, Object> all = new LinkedHashMap<>();
+    all.put("waitingBytes", sum(CodingStatus::waitingBytes));
+    all.put("codedBytes", sum(CodingStatus::codedBytes));
+    all.put("shardBytes", shardBytes());
+    all.put("degradedBytes", sum(CodingStatus::degradedBytes));
+    all.put("unreadableBytes", sum(CodingStatus::unreadableBytes));
+    all.put("blocked", blocked());
+    all.put("unansweredSets", List.copyOf(unanswered.keySet()));
+    return all;
+  }
+
+  /** Returns the sizes in one line. */
+  public String text() {
+    return "%s coded in %s of shards, %s waiting in copies"
+        .formatted(
+            ByteSize.format(sum(CodingStatus::codedBytes)),
+            ByteSize.format(shardBytes()),
+            ByteSize.format(sum(CodingStatus::waitingBytes)));
+  }
+}
