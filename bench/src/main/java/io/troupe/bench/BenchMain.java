@@ -1,5 +1,6 @@
 package io.troupe.bench;
 
+import io.troupe.bench.codes.ErasureCodeBench;
 import io.troupe.bench.datareplication.DataReplicationBench;
 import io.troupe.bench.engine.LsmCommitBench;
 import io.troupe.bench.engine.LsmLookupBench;
@@ -37,6 +38,7 @@ import picocli.CommandLine.Command;
       FileCountScalingBench.class,
       DataReplicationBench.class,
       SnapshotBench.class,
+      ErasureCodeBench.class,
       FaultInjectionBench.class
     })
 public final class BenchMain implements Runnable {

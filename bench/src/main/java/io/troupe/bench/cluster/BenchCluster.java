@@ -1,5 +1,6 @@
 package io.troupe.bench.cluster;
 
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.actors.time.Deadline;
 import io.troupe.bench.report.DataMismatchException;
@@ -21,7 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A benchmark cluster of DIR and MRC nodes, four OSDs and mounts, each in its own process. */
+/** A benchmark cluster of DIR and MRC nodes, OSDs and mounts, each in its own process. */
 public final class BenchCluster implements AutoCloseable {
   private static final int FIRST_PORT = 2551;
   private static final int OSDS = 4;
@@ -48,6 +49,23 @@ public final class BenchCluster implements AutoCloseable {
     FOR_FAULTS,
     /** One metadata node. All processes share a host, and rebalancing is off. */
     FOR_SPEED
+  }
+
+  /** The number of OSDs, and their settings as {@code KEY=VALUE} below {@code troupe.osd}. */
+  public record OsdSetup(int count, List<String> settings) {
+    public OsdSetup {
+      settings = List.copyOf(settings);
+    }
+
+    /** Four OSDs with the default settings. */
+    public static OsdSetup standard() {
+      return new OsdSetup(OSDS, List.of());
+    }
+
+    /** One OSD more than a code needs, so that any OSD can be drained or replaced. */
+    public static OsdSetup forCode(ErasureCode code, String... settings) {
+      return new OsdSetup(code.minOsds() + 1, List.of(settings));
+    }
   }
 
   private final Layout layout;
@@ -89,6 +107,12 @@ public final class BenchCluster implements AutoCloseable {
    */
   public static BenchCluster start(Layout layout, boolean isSecured, Path root)
       throws IOException, InterruptedException {
+    return start(layout, isSecured, root, OsdSetup.standard());
+  }
+
+  /** Like {@link #start(Layout, boolean, Path)}, with other OSDs. */
+  public static BenchCluster start(Layout layout, boolean isSecured, Path root, OsdSetup osds)
+      throws IOException, InterruptedException {
     String prefix = "troupe-" + ProcessHandle.current().pid() + "-";
     ClusterCleanupWatchdog watchdog = ClusterCleanupWatchdog.start(prefix, root);
     ShellProcessLauncher shell = ShellProcessLauncher.open();
@@ -96,7 +120,7 @@ public final class BenchCluster implements AutoCloseable {
       BenchCluster cluster =
           new BenchCluster(
               layout, isSecured, root, shell, VirtualNetwork.create(shell, prefix), watchdog);
-      cluster.startNodes();
+      cluster.startNodes(osds);
       return cluster;
     } catch (IOException | InterruptedException | RuntimeException e) {
       shell.close();
@@ -105,7 +129,7 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  private void startNodes() throws IOException, InterruptedException {
+  private void startNodes(OsdSetup setup) throws IOException, InterruptedException {
     int metadataNodes = layout == Layout.FOR_FAULTS ? 3 : 1;
     for (int i = 0; i < metadataNodes; i++) {
       seeds.add(host("meta" + i).address() + ":" + (FIRST_PORT + i));
@@ -113,8 +137,9 @@ public final class BenchCluster implements AutoCloseable {
     for (int i = 0; i < metadataNodes; i++) {
       metadata.add(node("meta" + i, "dir,mrc", List.of()));
     }
-    for (int i = 0; i < OSDS; i++) {
-      osds.add(node("osd" + i, "osd", List.of()));
+    for (int i = 0; i < setup.count(); i++) {
+      osds.add(
+          node("osd" + i, "osd", setup.settings().stream().map(s -> "-Dtroupe.osd." + s).toList()));
     }
     if (isSecured) {
       bootstrapAuthority(metadata.getFirst());

@@ -81,6 +81,13 @@ public final class TimedProcess implements AutoCloseable {
     return new Outcome(seconds, hasEnded, output);
   }
 
+  /** Whether a program is on the PATH. */
+  public static boolean isInstalled(String program) throws IOException, InterruptedException {
+    return !run(Path.of("/"), List.of("sh", "-c", "command -v $0 || :", program))
+        .output()
+        .isEmpty();
+  }
+
   public boolean isAlive() {
     return process.isAlive();
   }

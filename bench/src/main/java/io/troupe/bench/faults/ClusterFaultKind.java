@@ -2,6 +2,7 @@ package io.troupe.bench.faults;
 
 import io.troupe.bench.cluster.BenchCluster;
 import io.troupe.bench.cluster.BenchNodeProcess;
+import io.troupe.bench.cluster.StoredFiles;
 import io.troupe.bench.cluster.VirtualNetwork;
 import io.troupe.bench.report.BenchTempDirectory;
 import java.io.IOException;
@@ -131,7 +132,34 @@ enum ClusterFaultKind {
     @Override
     void inject(BenchCluster cluster, FaultRandomizer faultRandomizer) throws Exception {
       cluster.awaitFullReplication();
-      BitRotInjector.corrupt(faultRandomizer.pick(cluster.osds()).data(), faultRandomizer.random());
+      BitRotInjector.corruptCopies(faultRandomizer.pick(cluster.osds()), faultRandomizer);
+    }
+  },
+
+  /** Returns when the scrub or a read has found every flipped bit, and the shard is replaced. */
+  ROT("bits are flipped in the data and parity shards of M OSDs") {
+    @Override
+    void inject(BenchCluster cluster, FaultRandomizer faultRandomizer) throws Exception {
+      BitRotInjector.corruptShards(faultRandomizer.pickTolerated(cluster.osds()), faultRandomizer);
+    }
+  },
+
+  /** The OSDs stay down for a whole outage, so that reads have to reconstruct data. */
+  MANY("kill -9 of M OSDs together") {
+    @Override
+    void inject(BenchCluster cluster, FaultRandomizer faultRandomizer) throws Exception {
+      cluster.awaitFullReplication();
+      List<BenchNodeProcess> victims = faultRandomizer.pickTolerated(cluster.osds());
+      for (BenchNodeProcess victim : victims) {
+        victim.kill();
+      }
+      sleepSeconds(faultRandomizer.outageSeconds());
+      for (BenchNodeProcess victim : victims) {
+        victim.launch();
+      }
+      for (BenchNodeProcess victim : victims) {
+        victim.awaitRunning();
+      }
     }
   },
   /** Destroys an OSD's disk. Recovery must finish before another OSD is lost. */
@@ -147,7 +175,7 @@ enum ClusterFaultKind {
       cluster.awaitFullReplication();
     }
   },
-  /** Deletes an OSD's blocks, but keeps its index. */
+  /** Deletes an OSD's copies and shards, but keeps its index. */
   EMPTY("an OSD is killed, and restarts without its data blocks") {
     @Override
     void inject(BenchCluster cluster, FaultRandomizer faultRandomizer) throws Exception {
@@ -155,6 +183,7 @@ enum ClusterFaultKind {
       BenchNodeProcess victim = faultRandomizer.pick(cluster.osds());
       victim.kill();
       BenchTempDirectory.delete(victim.data().resolve("objects/sets"));
+      BenchTempDirectory.delete(StoredFiles.shardDirectory(victim));
       victim.launch();
       victim.awaitRunning();
     }
@@ -232,6 +261,16 @@ enum ClusterFaultKind {
 
   String description() {
     return description;
+  }
+
+  /** Whether the fault applies only to a coded volume. */
+  boolean needsCode() {
+    return this == ROT || this == MANY;
+  }
+
+  /** Whether the fault destroys shards, which must then be rebuilt. */
+  boolean destroysShards() {
+    return EnumSet.of(ROT, EMPTY, LOSE).contains(this);
   }
 
   /** Whether the fault ends the mounts, so that calls in flight fail. */

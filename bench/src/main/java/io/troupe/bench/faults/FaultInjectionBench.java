@@ -1,8 +1,11 @@
 package io.troupe.bench.faults;
 
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.bench.cluster.BenchCluster;
+import io.troupe.bench.cluster.TimedProcess;
 import io.troupe.bench.report.BenchTempDirectory;
 import io.troupe.bench.report.DataMismatchException;
+import io.troupe.node.cli.volume.ErasureCodeConverter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -12,7 +15,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -20,7 +22,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /**
  * {@code bench faults}: checks that no operation is lost or applied twice, and measures how long
@@ -62,9 +67,8 @@ public final class FaultInjectionBench implements Callable<Integer> {
       names = "--kinds",
       split = ",",
       description =
-          "fault kinds; repeat one to make it more likely: ${COMPLETION-CANDIDATES} (default: all but LOAD)")
-  private List<ClusterFaultKind> kinds =
-      List.copyOf(EnumSet.complementOf(EnumSet.of(ClusterFaultKind.LOAD)));
+          "fault kinds; repeat one to make it more likely: ${COMPLETION-CANDIDATES} (default: all but LOAD; ROT and MANY need --code)")
+  private List<ClusterFaultKind> kinds = List.of();
 
   @Option(names = "--between", description = "seconds between faults (default: ${DEFAULT-VALUE})")
   private int between = 6;
@@ -109,22 +113,42 @@ public final class FaultInjectionBench implements Callable<Integer> {
   @Option(names = "--no-snapshots", description = "take no snapshots and make no backups")
   private boolean skipsSnapshots;
 
+  @Option(
+      names = "--code",
+      paramLabel = "K+M",
+      converter = ErasureCodeConverter.class,
+      description = "use an erasure-coded volume, whose data is coded within seconds")
+  private Optional<ErasureCode> code = Optional.empty();
+
+  @Option(
+      names = "--fsx",
+      paramLabel = "OPERATIONS",
+      description = "also run fsx of xfstests, again and again with this many operations")
+  private int fsxOperations;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
   @Override
   public Integer call() throws Exception {
+    checkOptions();
     long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
     System.out.printf("seed %d%n", seed);
     Path place =
         Files.createTempDirectory(Files.createDirectories(dir.toAbsolutePath()), "troupe-faults-");
     FaultRoundResults faultRoundResults = new FaultRoundResults();
     boolean passed = false;
-    try (BenchCluster cluster = BenchCluster.start(BenchCluster.Layout.FOR_FAULTS, closed, place)) {
+    try (BenchCluster cluster =
+        BenchCluster.start(
+            BenchCluster.Layout.FOR_FAULTS,
+            closed,
+            place,
+            code.map(CodedVolumeChecker::osdsFor).orElseGet(BenchCluster.OsdSetup::standard))) {
       cluster.run(
           "mkvol",
           VOLUME,
           "--width",
           "2",
-          "--replicas",
-          "3",
+          code.isPresent() ? "--code=" + code.get() : "--replicas=3",
           "--metadata-replicas",
           "3",
           "--partitions",
@@ -141,9 +165,16 @@ public final class FaultInjectionBench implements Callable<Integer> {
       }
       cluster.mountByNode(VOLUME);
       cluster.mountByClient(VOLUME);
-      try (SnapshotBackupChecker checker = new SnapshotBackupChecker(cluster, VOLUME, place)) {
+      try (SnapshotBackupChecker checker = new SnapshotBackupChecker(cluster, VOLUME, place);
+          CodedVolumeChecker coding = code.isPresent() ? new CodedVolumeChecker(cluster) : null) {
         passed =
-            run(cluster, Optional.of(checker).filter(_ -> !skipsSnapshots), faultRoundResults, end);
+            run(
+                cluster,
+                Optional.of(checker).filter(_ -> !skipsSnapshots),
+                Optional.ofNullable(coding),
+                faultRoundResults,
+                place,
+                end);
       }
     } catch (DataMismatchException | IOException | IllegalStateException e) {
       System.out.println("WRONG: " + e.getMessage());
@@ -160,6 +191,25 @@ public final class FaultInjectionBench implements Callable<Integer> {
             ? "no call failed, and no change was lost or applied twice"
             : "the run failed; see the errors above");
     return passed ? 0 : 1;
+  }
+
+  private void checkOptions() throws IOException, InterruptedException {
+    if (kinds.isEmpty()) {
+      kinds =
+          Stream.of(ClusterFaultKind.values())
+              .filter(
+                  kind -> kind != ClusterFaultKind.LOAD && (code.isPresent() || !kind.needsCode()))
+              .toList();
+    }
+    if (code.isEmpty() && kinds.stream().anyMatch(ClusterFaultKind::needsCode)) {
+      throw new ParameterException(
+          spec.commandLine(), "the kinds ROT and MANY need a coded volume; add --code K+M");
+    }
+    if (fsxOperations > 0 && !TimedProcess.isInstalled(FsxWorkload.PROGRAM)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "fsx is not on the PATH; build ltp/fsx of xfstests, or leave out --fsx");
+    }
   }
 
   /**
@@ -182,7 +232,9 @@ public final class FaultInjectionBench implements Callable<Integer> {
   private boolean run(
       BenchCluster cluster,
       Optional<SnapshotBackupChecker> snapshots,
+      Optional<CodedVolumeChecker> coding,
       FaultRoundResults faultRoundResults,
+      Path place,
       long end)
       throws Exception {
     Random random = new Random(seed);
@@ -217,13 +269,32 @@ public final class FaultInjectionBench implements Callable<Integer> {
                 QuotaFillWorkload.start(onEachMount(cluster, "quota"), Duration.ofSeconds(1)))
             : Optional.empty();
     filling.ifPresent(workloads::add);
-    FaultRandomizer faultRandomizer = new FaultRandomizer(random, away);
+    Optional<FsxWorkload> fsx =
+        fsxOperations > 0
+            ? Optional.of(
+                FsxWorkload.start(
+                    cluster.mounts().getFirst().resolve("fsx"),
+                    place,
+                    fsxOperations,
+                    random.nextLong()))
+            : Optional.empty();
+    fsx.ifPresent(workloads::add);
+    if (coding.isPresent()) {
+      workloads.add(
+          ColdFilesWorkload.start(
+              cluster.mounts().getLast().resolve("cold"), random.nextLong(), thinkTime));
+    }
+    FaultRandomizer faultRandomizer =
+        new FaultRandomizer(random, away, code.map(ErasureCode::parityShards).orElse(1));
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
       TimeUnit.SECONDS.sleep(between);
 
       ClusterFaultKind fault = faultRandomizer.pick(kinds);
       if (fault.endsMounts()) { // afterwards, a loss of unsynced data could not be attributed
-        verify(cluster, workloads, Optional.empty());
+        verify(cluster, workloads, Optional.empty(), Optional.empty());
+      }
+      if (coding.isPresent()) {
+        coding.get().beforeFault(fault);
       }
       if (snapshots.isPresent()) {
         if (round == 1) {
@@ -243,17 +314,21 @@ public final class FaultInjectionBench implements Callable<Integer> {
         awaitProgress(
             workloads.stream().filter(a -> a.measuresPauses() || fault.endsMounts()).toList());
       }
+      if (coding.isPresent()) {
+        coding.get().afterFault(fault);
+      }
       reportRound(round, begun, fault, workloads, faultRoundResults);
       if (snapshots.isPresent()) {
         int finished = round;
         whilePaused(workloads, () -> snapshots.get().afterFault(finished));
       }
       if (round % Math.max(1, compareEvery) == 0 && round < rounds) {
-        verify(cluster, workloads, snapshots);
+        verify(cluster, workloads, snapshots, coding);
       }
     }
     workloads.forEach(SelfVerifyingMountWorkload::stop);
-    verify(cluster, workloads, snapshots);
+    verify(cluster, workloads, snapshots, coding);
+    fsx.ifPresent(work -> System.out.println("fsx: " + work.summary()));
     if (snapshots.isPresent()) {
       System.out.println("snapshots: " + snapshots.get().finish());
     }
@@ -261,6 +336,10 @@ public final class FaultInjectionBench implements Callable<Integer> {
     System.out.println("copies: " + cluster.scrubUntilConsistent(VOLUME));
     workloads.forEach(
         a -> a.failures().forEach(f -> System.out.println("final verification: " + f)));
+    if (coding.isPresent()) {
+      System.out.println("codes: " + coding.get().summary());
+      coding.get().requireCoverage(kinds.stream().anyMatch(ClusterFaultKind::destroysShards));
+    }
     return faultRoundResults.failed()
             + workloads.stream().mapToInt(SelfVerifyingMountWorkload::failed).sum()
         == 0;
@@ -310,11 +389,15 @@ public final class FaultInjectionBench implements Callable<Integer> {
   private static void verify(
       BenchCluster cluster,
       List<SelfVerifyingMountWorkload> workloads,
-      Optional<SnapshotBackupChecker> snapshots)
+      Optional<SnapshotBackupChecker> snapshots,
+      Optional<CodedVolumeChecker> coding)
       throws Exception {
     whilePaused(
         workloads,
         () -> {
+          if (coding.isPresent()) {
+            coding.get().codeAll();
+          }
           for (SelfVerifyingMountWorkload a : workloads) {
             for (Path mount : a.mountsToVerify(cluster.mounts())) {
               a.verify(mount);

@@ -71,7 +71,7 @@ final class IncrementalBackupWorkload {
                 "."),
             limit);
     requireCount(restic, "Files: +0 new, +([0-9]+) changed", changed);
-    ResultPrinter.against(what, ours, "restic", restic, FLOOR, GOAL);
+    PeerComparison.print(what, ours, "restic", restic, FLOOR, GOAL);
     TimedProcess.Outcome rsync =
         TimedProcess.run(
             mount,
@@ -79,7 +79,7 @@ final class IncrementalBackupWorkload {
                 "rsync", "-a", "--delete", "--stats", "--no-human-readable", "./", mirror + "/"),
             limit);
     requireCount(rsync, "regular files transferred: ([0-9]+)", changed);
-    ResultPrinter.against(what, ours, "rsync", rsync, FLOOR, GOAL);
+    PeerComparison.print(what, ours, "rsync", rsync, FLOOR, GOAL);
   }
 
   /** The local tree consists of hard links, which rsync replaces when it copies a file. */

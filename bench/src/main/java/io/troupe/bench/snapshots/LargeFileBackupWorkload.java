@@ -33,7 +33,7 @@ final class LargeFileBackupWorkload {
         PageCacheEvictor.drop(GeneratedFiles.file(mount.path(), i));
       }
       double backup = context.backUp(volume, destination);
-      ResultPrinter.against(
+      PeerComparison.print(
           "first backup of %,d MiB".formatted(FILES * mib),
           backup,
           "restic",
@@ -44,7 +44,7 @@ final class LargeFileBackupWorkload {
       // Troupe's restore ends with the data on disk, so restic's has to.
       List<String> command = new ArrayList<>(List.of("sh", "-c", "\"$@\" && sync restic/*", "sh"));
       command.addAll(context.restic(repository, "restore", "latest", "--target", "restic"));
-      ResultPrinter.against(
+      PeerComparison.print(
           "restore of %,d MiB".formatted(FILES * mib),
           restore,
           "restic",

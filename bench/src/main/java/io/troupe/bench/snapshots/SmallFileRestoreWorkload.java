@@ -41,7 +41,7 @@ final class SmallFileRestoreWorkload {
               mount.path(),
               context.restic(repository, "restore", "latest", "--target", "restic"),
               context.peerLimit(ours, FLOOR));
-      ResultPrinter.against(
+      PeerComparison.print(
           "restore of %,d small files".formatted(directories * GeneratedFiles.PER_DIRECTORY),
           ours,
           "restic",

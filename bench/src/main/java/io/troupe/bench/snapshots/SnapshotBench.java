@@ -149,9 +149,7 @@ public final class SnapshotBench implements Callable<Integer> {
           });
     }
     for (String program : programs) {
-      if (TimedProcess.run(Path.of("/"), List.of("sh", "-c", "command -v $0 || :", program))
-          .output()
-          .isEmpty()) {
+      if (!TimedProcess.isInstalled(program)) {
         throw new ParameterException(
             spec.commandLine(),
             program

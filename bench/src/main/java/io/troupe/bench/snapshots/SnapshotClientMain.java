@@ -2,6 +2,7 @@ package io.troupe.bench.snapshots;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.bench.cluster.ConnectedClientProcess;
 import io.troupe.bench.report.DataMismatchException;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
 import io.troupe.node.cli.connection.CliConnection;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Mixin;
  */
 @Command(name = "snapshot-client")
 public final class SnapshotClientMain implements Callable<Integer> {
-  static final String REPLY = "nanos=";
+
   @Mixin private final CommonOptions common = new CommonOptions();
   @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
 
@@ -55,7 +56,7 @@ public final class SnapshotClientMain implements Callable<Integer> {
         } else {
           clear(troupe, snapshots);
         }
-        System.out.println(REPLY + (System.nanoTime() - start));
+        System.out.println(ConnectedClientProcess.REPLY + (System.nanoTime() - start));
       }
     }
     return 0;

@@ -1,6 +1,7 @@
 package io.troupe.bench.snapshots;
 
 import io.troupe.bench.cluster.BenchCluster;
+import io.troupe.bench.report.ResultPrinter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

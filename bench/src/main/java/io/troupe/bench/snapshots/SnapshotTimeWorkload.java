@@ -1,6 +1,7 @@
 package io.troupe.bench.snapshots;
 
 import io.troupe.bench.report.DataMismatchException;
+import io.troupe.bench.report.ResultPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +42,7 @@ final class SnapshotTimeWorkload {
         0.3);
     if (hasPeer) {
       try (MooseFsPeer peer = new MooseFsPeer(context)) {
-        ResultPrinter.against(what, median, "mfsmakesnapshot", peer.timeSnapshot(volume), 0, 10);
+        PeerComparison.print(what, median, "mfsmakesnapshot", peer.timeSnapshot(volume), 0, 10);
       }
     }
   }

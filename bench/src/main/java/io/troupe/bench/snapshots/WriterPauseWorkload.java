@@ -3,6 +3,7 @@ package io.troupe.bench.snapshots;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.bench.cluster.TimedProcess;
 import io.troupe.bench.report.BenchTempDirectory;
+import io.troupe.bench.report.ResultPrinter;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
