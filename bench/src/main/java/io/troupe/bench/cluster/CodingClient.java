@@ -8,7 +8,6 @@ import java.time.Duration;
 /** Observes and requests erasure coding through a {@link CodingClientMain}. */
 public final class CodingClient implements AutoCloseable {
   private static final Duration WAIT_LIMIT = Duration.ofMinutes(5);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /**
    * The sums over all coded replica sets.
@@ -46,9 +45,16 @@ public final class CodingClient implements AutoCloseable {
   }
 
   private final BenchCluster cluster;
+  private final Duration pollInterval;
   private final ConnectedClientProcess process;
 
-  public CodingClient(BenchCluster cluster) throws IOException {
+  /**
+   * Starts the client.
+   *
+   * @param pollInterval the precision of waits; each poll costs the masters some CPU time
+   */
+  public CodingClient(BenchCluster cluster, Duration pollInterval) throws IOException {
+    this.pollInterval = pollInterval;
     this.cluster = cluster;
     this.process = new ConnectedClientProcess(cluster, CodingClientMain.class);
   }
@@ -88,7 +94,7 @@ public final class CodingClient implements AutoCloseable {
         throw new DataMismatchException(
             failure + " after " + WAIT_LIMIT.toSeconds() + " s: " + state);
       }
-      Thread.sleep(POLL_INTERVAL);
+      Thread.sleep(pollInterval);
       state = state();
     }
     return state;

@@ -15,6 +15,7 @@ import java.util.List;
 /** A mounted, erasure-coded volume in a running cluster. */
 final class CodedVolume implements AutoCloseable {
   private static final String NAME = "coded";
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /** Members delete their copies shortly after a stripe is committed. */
   private static final Duration QUIET = Duration.ofSeconds(1);
@@ -29,7 +30,7 @@ final class CodedVolume implements AutoCloseable {
     this.code = code;
     cluster.run("mkvol", NAME, "--code", code.toString());
     this.mount = cluster.mountTemporarily(NAME).path();
-    this.client = new CodingClient(cluster);
+    this.client = new CodingClient(cluster, POLL_INTERVAL);
   }
 
   BenchCluster cluster() {

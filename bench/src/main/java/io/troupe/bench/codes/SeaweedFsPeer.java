@@ -101,10 +101,9 @@ final class SeaweedFsPeer implements AutoCloseable {
         .forEach(file -> volumeBytes.put(volumeOf(file), file.toFile().length()));
     DataMismatchException.throwUnless(
         bytesOf(volumeBytes.keySet()) >= files.bytes(), "SeaweedFS has not stored all data");
-    Thread.sleep(HEARTBEAT_WAIT);
-  }
+    System.out.printf("  SeaweedFS has volumes of %s MiB%n", volumeBytes.values().stream().map(bytes -> bytes / StampedFiles.MIB).toList()); Thread.sleep(HEARTBEAT_WAIT); }
 
-  CodingWork encode() throws IOException, InterruptedException {
+CodingWork encode() throws IOException, InterruptedException {
     double seconds =
         time("ec.encode -collection=" + COLLECTION + " -fullPercent=0.0001 -quietFor=1s");
     List<Path> shards = shards(disk);
@@ -214,7 +213,7 @@ final class SeaweedFsPeer implements AutoCloseable {
   }
 
   /**
-   * The master creates as many volumes as there are servers, and ec.encode codes them in parallel.
+   * The master may create as many volumes as there are servers, and ec.encode codes them in parallel.
    */
   private List<String> weed(String... arguments) {
     return cluster.onFirstHost(

@@ -8,6 +8,7 @@ import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import java.util.Set;
  */
 final class CodedVolumeChecker implements AutoCloseable {
   private static final double MIB = 1 << 20;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
   private final BenchCluster cluster;
   private final CodingClient client;
   private Map<Path, StoredFiles.Content> shardsBefore = Map.of();
@@ -33,7 +35,7 @@ final class CodedVolumeChecker implements AutoCloseable {
 
   CodedVolumeChecker(BenchCluster cluster) throws IOException {
     this.cluster = cluster;
-    this.client = new CodingClient(cluster);
+    this.client = new CodingClient(cluster, POLL_INTERVAL);
   }
 
   /** Returns OSDs that code and scrub within seconds. */

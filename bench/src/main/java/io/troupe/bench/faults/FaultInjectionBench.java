@@ -239,6 +239,13 @@ public final class FaultInjectionBench implements Callable<Integer> {
       throws Exception {
     Random random = new Random(seed);
     List<SelfVerifyingMountWorkload> workloads = new ArrayList<>();
+    Duration thinkTime =
+        Duration.ofMillis(Math.min(TOOL_THINK_FACTOR * think, MAX_TOOL_THINK_MILLIS));
+    if (coding.isPresent()) { // first, because its setup is slow under load
+      workloads.add(
+          ColdFilesWorkload.start(
+              cluster.mounts().getLast().resolve("cold"), random.nextLong(), thinkTime));
+    }
     for (Path mount : cluster.mounts()) {
       for (int i = 0; i < PER_MOUNT; i++) {
         Path root = mount.resolve("work" + workloads.size());
@@ -255,8 +262,6 @@ public final class FaultInjectionBench implements Callable<Integer> {
             UnsyncedWritesWorkload.start(root, files, random.nextLong(), Duration.ofMillis(think)));
       }
     }
-    Duration thinkTime =
-        Duration.ofMillis(Math.min(TOOL_THINK_FACTOR * think, MAX_TOOL_THINK_MILLIS));
     workloads.addAll(SqliteInsertWorkload.start(onEachMount(cluster, "sqlite"), thinkTime));
     workloads.add(GitCommitWorkload.start(onEachMount(cluster, "git").reversed(), thinkTime));
     workloads.add(
@@ -279,11 +284,6 @@ public final class FaultInjectionBench implements Callable<Integer> {
                     random.nextLong()))
             : Optional.empty();
     fsx.ifPresent(workloads::add);
-    if (coding.isPresent()) {
-      workloads.add(
-          ColdFilesWorkload.start(
-              cluster.mounts().getLast().resolve("cold"), random.nextLong(), thinkTime));
-    }
     FaultRandomizer faultRandomizer =
         new FaultRandomizer(random, away, code.map(ErasureCode::parityShards).orElse(1));
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
