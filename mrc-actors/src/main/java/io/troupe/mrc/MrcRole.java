@@ -17,7 +17,6 @@ import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.file.FileEntity;
 import io.troupe.mrc.namespace.SnapshotRecords;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
 import io.troupe.mrc.read.CrossPartitionStaleReader;
 import io.troupe.mrc.read.LsmMetadataReader;
@@ -184,14 +183,7 @@ public final class MrcRole {
     GroupLeadershipTerm leadership = new GroupLeadershipTerm(group.get(), clock);
     Behavior<VolumeCommand> volume =
         VolumeEntity.create(
-            partition,
-            settings,
-            entities(),
-            store,
-            new FreeSpacePlacement(),
-            directories(partition),
-            leadership,
-            clock);
+            partition, settings, entities(), store, directories(partition), leadership, clock);
     return partitionLimit.admit(
         partition, leadership.isSole() ? volume : withFollowerReads(volume, partition, leadership));
   }

@@ -30,7 +30,6 @@ import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.mrc.volume.MrcSettings;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.Entities;
@@ -241,7 +240,6 @@ final class LateCommitTest {
                 SETTINGS,
                 entities,
                 node.store(),
-                new FreeSpacePlacement(),
                 DirectoryPlacement.WITH_PARENT,
                 new GroupLeadershipTerm(joined.follow(PARTITION, false), Clock.systemUTC()),
                 Clock.systemUTC()));

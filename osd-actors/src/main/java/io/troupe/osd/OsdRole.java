@@ -31,11 +31,13 @@ import io.troupe.osd.replica.SmallIoBatchRequest;
 import io.troupe.osd.replicaset.ReadLoadBalancer;
 import io.troupe.osd.replicaset.RecoveryThrottle;
 import io.troupe.osd.replicaset.ReplicaSetHost;
+import io.troupe.osd.replicaset.VolumeReplicaSelector;
 import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.HostedEntitySpec;
+import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.ShardedEntityIds;
 import io.troupe.sharding.ShardedEntityTypes;
 import io.troupe.sharding.group.GroupMembershipReconciler;
@@ -265,6 +267,8 @@ public final class OsdRole implements AutoCloseable {
             system.dispatchers().lookup(DispatcherSelector.blocking()),
             scrubber,
             readBalancer,
+            VolumeReplicaSelector.of(system),
+            PlacementEvaluator.get(system),
             healingPace());
     if (!store.hasIndexLoss() && LsmStores.get(system).store().losses("").isEmpty()) {
       all.deleteOrphanedReplicas();

@@ -58,6 +58,12 @@ public record ClusterPolicies(
     return "";
   }
 
+  /** Whether some volume has this placement policy. The default always counts as used. */
+  public boolean isPlacementUsed(String placement) {
+    return placement.isEmpty()
+        || volumes.stream().anyMatch(v -> v.names().placement().equals(placement));
+  }
+
   /** Returns a copy with a node's report replaced. */
   public ClusterPolicies with(NodePolicies report) {
     List<NodePolicies> next = new ArrayList<>(nodes);

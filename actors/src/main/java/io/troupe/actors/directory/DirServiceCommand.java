@@ -3,6 +3,8 @@ package io.troupe.actors.directory;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
@@ -59,6 +61,7 @@ public sealed interface DirServiceCommand {
    * @param partitions over how many partitions its directories are spread, 1..64
    * @param requestId random, or 0. From {@link ProtocolVersions#RESILIENCE} on, a request that
    *     repeats it gets the same volume instead of EEXIST
+   * @param policies only from {@link ProtocolVersions#CODES} on; checked as by {@link ChangePolicy}
    */
   record CreateVolume(
       String name,
@@ -66,8 +69,20 @@ public sealed interface DirServiceCommand {
       int metadataReplicas,
       int partitions,
       ActorRef<Result<VolumeRecord>> replyTo,
-      @AddedInLaterRelease long requestId)
+      @AddedInLaterRelease long requestId,
+      @AddedInLaterRelease Optional<VolumePolicyNames> policies)
       implements DirServiceCommand {
+    /** Requests a volume with the default policies. */
+    public CreateVolume(
+        String name,
+        VolumePolicy policy,
+        int metadataReplicas,
+        int partitions,
+        ActorRef<Result<VolumeRecord>> replyTo,
+        long requestId) {
+      this(name, policy, metadataReplicas, partitions, replyTo, requestId, Optional.empty());
+    }
+
     /** A request that must not be repeated. */
     public CreateVolume(
         String name,
@@ -152,8 +167,40 @@ public sealed interface DirServiceCommand {
    *
    * @param replicas 1..7
    * @param width over how many sets a file is striped
+   * @param volume the volume whose placement policy the sets need
    */
-  record MakeSets(int replicas, int width, ActorRef<Result<Done>> replyTo)
+  record MakeSets(
+      int replicas,
+      int width,
+      ActorRef<Result<Done>> replyTo,
+      @AddedInLaterRelease Optional<VolumeId> volume)
+      implements DirServiceCommand {
+    /** Requests sets for an existing volume. */
+    public MakeSets(VolumeId volume, int replicas, int width, ActorRef<Result<Done>> replyTo) {
+      this(replicas, width, replyTo, Optional.of(volume));
+    }
+
+    /** Requests sets with the default placement policy. */
+    public MakeSets(int replicas, int width, ActorRef<Result<Done>> replyTo) {
+      this(replicas, width, replyTo, Optional.empty());
+    }
+  }
+
+  /**
+   * Changes one of a volume's policies, and creates the replica sets that a new placement policy
+   * needs. Fails with ENOENT if the volume does not exist, EINVAL if a node lacks the policy or it
+   * allows too few OSDs, and EAGAIN if too few of those are online.
+   *
+   * @param policy as in {@link VolumePolicyNames}
+   * @param rootRedundancy the {@link io.troupe.actors.fs.Redundancy#number} of new files in the
+   *     root directory; 0 for the volume's replica count
+   */
+  record ChangePolicy(
+      String volume,
+      PolicyKind kind,
+      String policy,
+      int rootRedundancy,
+      ActorRef<Result<Done>> replyTo)
       implements DirServiceCommand {}
 
   /** Requests the nodes' labels and plug-ins, and the policies of volumes and sets. */

@@ -1,5 +1,13 @@
 package io.troupe.actors.directory;
 
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.Redundancy;
+import io.troupe.actors.policy.FreeSpacePlacement;
+import io.troupe.actors.policy.LocalFirstReplicaSelection;
+import io.troupe.actors.policy.PolicyKind;
+import java.util.List;
+import java.util.Optional;
+
 /**
  * The policies that a volume names. Each is {@code NAME} or {@code NAME:ARGUMENT}, and empty for
  * the default.
@@ -7,20 +15,40 @@ package io.troupe.actors.directory;
  * @param placement chooses the OSDs of its data
  * @param replicaSelection chooses the copy that a client reads
  * @param authorization may refuse requests; by default there is none
+ * @param code the erasure code that the volume was created with. It replaces the replica count as
+ *     the default of new files, and never changes, because clients reserve places for files in
+ *     advance
  */
-public record VolumePolicyNames(String placement, String replicaSelection, String authorization) {
+public record VolumePolicyNames(
+    String placement, String replicaSelection, String authorization, Optional<ErasureCode> code) {
   public static final VolumePolicyNames DEFAULT = new VolumePolicyNames("", "", "");
 
+  /** Names the policies of a volume without an erasure code. */
+  public VolumePolicyNames(String placement, String replicaSelection, String authorization) {
+    this(placement, replicaSelection, authorization, Optional.empty());
+  }
+
+  public VolumePolicyNames withCode(ErasureCode other) {
+    return new VolumePolicyNames(placement, replicaSelection, authorization, Optional.of(other));
+  }
+
+  /**
+   * Returns the {@link Redundancy#number} of new files in directories that have none of their own.
+   */
+  public int defaultRedundancy(int replicas) {
+    return code.map(c -> Redundancy.of(c).number()).orElse(replicas);
+  }
+
   public VolumePolicyNames withPlacement(String other) {
-    return new VolumePolicyNames(other, replicaSelection, authorization);
+    return new VolumePolicyNames(other, replicaSelection, authorization, code);
   }
 
   public VolumePolicyNames withReplicaSelection(String other) {
-    return new VolumePolicyNames(placement, other, authorization);
+    return new VolumePolicyNames(placement, other, authorization, code);
   }
 
   public VolumePolicyNames withAuthorization(String other) {
-    return new VolumePolicyNames(placement, replicaSelection, other);
+    return new VolumePolicyNames(placement, replicaSelection, other, code);
   }
 
   /** Returns the part of {@code NAME:ARGUMENT} before the colon. */
@@ -33,5 +61,39 @@ public record VolumePolicyNames(String placement, String replicaSelection, Strin
   public static String argumentOf(String policy) {
     int colon = policy.indexOf(':');
     return colon < 0 ? "" : policy.substring(colon + 1);
+  }
+
+  /** The kinds of policies that a volume names. */
+  public static final List<PolicyKind> KINDS =
+      List.of(PolicyKind.PLACEMENT, PolicyKind.REPLICA_SELECTION, PolicyKind.AUTHORIZATION);
+
+  /** Returns the policy of one of the {@link #KINDS}. */
+  public String of(PolicyKind kind) {
+    return switch (kind) {
+      case PLACEMENT -> placement;
+      case REPLICA_SELECTION -> replicaSelection;
+      case AUTHORIZATION -> authorization;
+      case AUTHENTICATION, USER_MAPPING -> throw notOfVolumes(kind);
+    };
+  }
+
+  /** Returns a copy with another policy of one of the {@link #KINDS}. */
+  public VolumePolicyNames with(PolicyKind kind, String policy) {
+    return switch (kind) {
+      case PLACEMENT -> withPlacement(policy);
+      case REPLICA_SELECTION -> withReplicaSelection(policy);
+      case AUTHORIZATION -> withAuthorization(policy);
+      case AUTHENTICATION, USER_MAPPING -> throw notOfVolumes(kind);
+    };
+  }
+
+  /** Returns the name of the default policy of one of the {@link #KINDS}. */
+  public static String defaultName(PolicyKind kind) {
+    return new VolumePolicyNames(FreeSpacePlacement.NAME, LocalFirstReplicaSelection.NAME, "none")
+        .of(kind);
+  }
+
+  private static IllegalArgumentException notOfVolumes(PolicyKind kind) {
+    return new IllegalArgumentException("a volume has no " + kind.label() + " policy");
   }
 }

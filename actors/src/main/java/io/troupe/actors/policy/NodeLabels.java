@@ -20,8 +20,7 @@ public final class NodeLabels {
   private NodeLabels() {}
 
   /**
-   * Returns this node's labels as {@code key=value}, sorted by key. The setting is a list, or a
-   * string with commas.
+   * Returns this node's labels as {@code key=value}, sorted by key.
    *
    * @throws IllegalArgumentException if they are malformed
    */
@@ -29,11 +28,8 @@ public final class NodeLabels {
     if (!config.hasPath(SETTING)) {
       return List.of();
     }
-    List<String> labels =
-        config.getValue(SETTING).valueType() == com.typesafe.config.ConfigValueType.STRING
-            ? split(config.getString(SETTING))
-            : config.getStringList(SETTING);
-    return parse(labels, SETTING).entrySet().stream()
+
+    return parse(split(config.getString(SETTING)), SETTING).entrySet().stream()
         .map(e -> e.getKey() + "=" + e.getValue())
         .toList();
   }
@@ -69,5 +65,15 @@ public final class NodeLabels {
       }
     }
     return Collections.unmodifiableMap(values);
+  }
+
+  /** Returns the values of labels that their node has validated. */
+  public static Map<String, String> byKey(List<String> labels) {
+    Map<String, String> values = new TreeMap<>();
+    for (String label : labels) {
+      int equals = label.indexOf('=');
+      values.put(label.substring(0, equals), label.substring(equals + 1));
+    }
+    return values;
   }
 }

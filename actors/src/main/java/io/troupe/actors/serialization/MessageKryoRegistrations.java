@@ -39,6 +39,7 @@ import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
@@ -492,6 +493,8 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         PolicyKind.class,
         VolumePolicyNames.class,
         ClusterUpdate.class,
-        DirServiceCommand.GetPolicies.class);
+        DirServiceCommand.GetPolicies.class,
+        DirServiceCommand.ChangePolicy.class,
+        ErasureCode.class);
   }
 }

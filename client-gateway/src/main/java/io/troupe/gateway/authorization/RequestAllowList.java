@@ -150,6 +150,7 @@ final class RequestAllowList {
           DirServiceCommand.ChangePartition _,
           DirServiceCommand.GetPartitions _,
           DirServiceCommand.GetPolicies _,
+          DirServiceCommand.ChangePolicy _,
           DirServiceCommand.ChangeKeepers _,
           DirServiceCommand.MakeSets _ ->
           RequiredPrivilege.UNLIMITED_GUEST;

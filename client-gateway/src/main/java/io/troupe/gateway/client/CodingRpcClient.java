@@ -1,12 +1,8 @@
 package io.troupe.gateway.client;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
-import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -22,7 +18,6 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.rpc.ClusterRpcClient;
-import io.troupe.gateway.rpc.UpgradeRequired;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
@@ -42,26 +37,7 @@ record CodingRpcClient(ClusterRpcClient cluster, Timer timer) {
   private static final Set<Errno> TRANSIENT_ERRORS =
       EnumSet.of(Errno.EBUSY, Errno.EREMCHG, Errno.ETIMEDOUT, Errno.EIO);
 
-  /**
-   * Has the DIR create the coded sets of a new volume. Sets are permanent, so a name that is taken
-   * is refused first.
-   */
-  CompletionStage<Result<Done>> prepare(
-      DirectoryView view, String volume, ErasureCode code, int width) {
-    if (view.protocol() < ProtocolVersions.CODES) {
-      return UpgradeRequired.refusal();
-    }
-    if (view.volume(volume).filter(v -> v.state() != VolumeRecord.State.REMOVING).isPresent()) {
-      return AsyncResultCombinators.failed(Errno.EEXIST, "volume " + volume + " exists");
-    }
-    return retry(
-        CHANGE_TIMEOUT,
-        () ->
-            cluster.askDirectory(
-                r -> new DirServiceCommand.MakeSets(Redundancy.of(code).number(), width, r)));
-  }
-
-  /** Gives the root directory of a new volume its code. */
+  /** Gives the root directory of a new volume its code, from where listings and backups take it. */
   CompletionStage<Result<Attributes>> setRootCode(VolumeRecord volume, ErasureCode code) {
     AttributeChange change = AttributeChange.NONE.withNewFileReplicas(Redundancy.of(code).number());
     CompletionStage<Result<Attributes>> changed =
@@ -81,7 +57,7 @@ record CodingRpcClient(ClusterRpcClient cluster, Timer timer) {
             result instanceof Result.Failed<Attributes> f
                 ? Result.failed(
                     f.errno(),
-                    "volume %s was created with copies only (%s); mount it and run troupe replicas set PATH --code %s"
+                    "volume %s was created, but its root directory does not record the code (%s); mount it and run troupe replicas set PATH --code %s"
                         .formatted(volume.name(), f.detail(), code))
                 : result);
   }

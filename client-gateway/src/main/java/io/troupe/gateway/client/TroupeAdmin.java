@@ -10,6 +10,7 @@ import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -20,6 +21,7 @@ import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.AttributesAndLayout;
@@ -36,6 +38,7 @@ import io.troupe.gateway.rpc.SuspendExcludingClock;
 import io.troupe.gateway.rpc.UpgradeRequired;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -94,13 +97,33 @@ public final class TroupeAdmin implements AutoCloseable {
    */
   public CompletionStage<VolumeRecord> createVolume(
       String name, VolumePolicy policy, OptionalInt metadataReplicas, int partitions) {
+    return createVolume(name, policy, metadataReplicas, partitions, VolumePolicyNames.DEFAULT);
+  }
+
+  /**
+   * Creates a volume that names policies. Fails with EINVAL if a node lacks one of them, or if the
+   * placement policy allows too few OSDs.
+   */
+  public CompletionStage<VolumeRecord> createVolume(
+      String name,
+      VolumePolicy policy,
+      OptionalInt metadataReplicas,
+      int partitions,
+      VolumePolicyNames policies) {
     RetryingVolumeCreator.Request request =
         (view, id) -> {
+          Optional<VolumePolicyNames> named =
+              Optional.of(policies).filter(p -> !p.equals(VolumePolicyNames.DEFAULT));
+          if (named.isPresent() && view.protocol() < ProtocolVersions.CODES) {
+            return UpgradeRequired.refusal(); // an older DIR would ignore them
+          }
           DefaultReplicaCounts defaults = DefaultReplicaCounts.of(config);
           VolumePolicy decided = policy.withReplicas(defaults.dataReplicas(policy, view));
           int metadata = metadataReplicas.orElseGet(() -> defaults.metadataReplicas(policy, view));
           return cluster.askDirectory(
-              r -> new DirServiceCommand.CreateVolume(name, decided, metadata, partitions, r, id));
+              r ->
+                  new DirServiceCommand.CreateVolume(
+                      name, decided, metadata, partitions, r, id, named));
         };
     return unwrap(new RetryingVolumeCreator(cluster::refresh, request, clock::nanos).run());
   }
@@ -117,13 +140,24 @@ public final class TroupeAdmin implements AutoCloseable {
       ErasureCode code,
       OptionalInt metadataReplicas,
       int partitions) {
-    return unwrap(
-            freshView()
-                .thenCompose(view -> coding.prepare(view, name, code, policy.striping().width())))
-        .thenCompose(
-            ready ->
-                createVolume(
-                    name, policy.withReplicas(code.copies()), metadataReplicas, partitions))
+    return createVolume(
+        name, policy, code, metadataReplicas, partitions, VolumePolicyNames.DEFAULT);
+  }
+
+  /** Creates an erasure-coded volume that names policies. */
+  public CompletionStage<VolumeRecord> createVolume(
+      String name,
+      VolumePolicy policy,
+      ErasureCode code,
+      OptionalInt metadataReplicas,
+      int partitions,
+      VolumePolicyNames policies) {
+    return createVolume(
+            name,
+            policy.withReplicas(code.copies()),
+            metadataReplicas,
+            partitions,
+            policies.withCode(code))
         .thenCompose(volume -> unwrap(coding.setRootCode(volume, code)).thenApply(root -> volume));
   }
 
@@ -183,6 +217,38 @@ public final class TroupeAdmin implements AutoCloseable {
         freshView()
             .thenCompose(
                 view -> VolumeFeatureSwitch.change(cluster, volume, VolumeFeature.AUDIT, isOn)));
+  }
+
+  /**
+   * Changes a volume's placement, replica selection or authorization policy. Existing files stay
+   * where they are. Fails with EINVAL if a node lacks the policy, or if a placement policy allows
+   * too few OSDs.
+   *
+   * @param policy {@code NAME} or {@code NAME:ARGUMENT}; empty for the default
+   */
+  public CompletionStage<Done> changePolicy(String volume, PolicyKind kind, String policy) {
+    return unwrap(
+        freshView()
+            .thenCompose(
+                view -> {
+                  if (view.protocol() < ProtocolVersions.CODES) {
+                    return UpgradeRequired.<Done>refusal();
+                  }
+                  CompletionStage<Integer> root =
+                      view.volume(volume)
+                          .filter(
+                              v ->
+                                  kind == PolicyKind.PLACEMENT
+                                      && v.state() == VolumeRecord.State.ACTIVE)
+                          .map(v -> rootRedundancy(v).thenApply(Redundancy::number))
+                          .orElseGet(() -> CompletableFuture.completedFuture(0));
+                  return root.thenCompose(
+                      redundancy ->
+                          cluster.<Done>askDirectory(
+                              r ->
+                                  new DirServiceCommand.ChangePolicy(
+                                      volume, kind, policy, redundancy, r)));
+                }));
   }
 
   /** See {@link TroupeClient#removeVolume(String)}. */

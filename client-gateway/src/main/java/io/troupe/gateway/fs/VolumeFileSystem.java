@@ -493,7 +493,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             return UpgradeRequired.refusal();
           }
           int width = known.get().policy().striping().width();
-          return cluster.askDirectory(r -> new DirServiceCommand.MakeSets(copies, width, r));
+          return cluster.askDirectory(
+              r -> new DirServiceCommand.MakeSets(volume, copies, width, r));
         });
   }
 

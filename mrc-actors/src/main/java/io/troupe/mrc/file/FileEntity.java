@@ -13,9 +13,9 @@ import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.pekko.Fenced;
 import io.troupe.mrc.namespace.PersistenceIds;
-import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.PlacementEvaluator;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -95,7 +95,7 @@ public final class FileEntity {
               new FileMigrationDriver(
                   truncateProtocol,
                   ClusterViewCache.get(context.getSystem()),
-                  new FreeSpacePlacement());
+                  PlacementEvaluator.get(context.getSystem()));
           return new FileBehavior(
               context, file, truncateProtocol, fileMigrationDriver, masterEpoch);
         });

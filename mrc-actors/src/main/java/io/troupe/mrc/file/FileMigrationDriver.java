@@ -18,9 +18,10 @@ import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.placement.PlacementCandidates;
-import io.troupe.mrc.placement.PlacementPolicy;
-import io.troupe.mrc.placement.PlacementPolicy.Candidate;
+import io.troupe.mrc.placement.PlacementCandidates.Candidate;
+import io.troupe.mrc.placement.RendezvousPlacement;
 import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.PlacementEvaluator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +35,7 @@ import java.util.concurrent.CompletionStage;
  * queried again.
  */
 record FileMigrationDriver(
-    TruncateCoordinator file, ClusterViewCache dirViewCache, PlacementPolicy policy) {
+    TruncateCoordinator file, ClusterViewCache dirViewCache, PlacementEvaluator placement) {
   /** Handles an OSD's notification that its data has migrated. */
   CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from) {
     return describe()
@@ -98,10 +99,8 @@ record FileMigrationDriver(
    *     data
    */
   private record PlacementGoal(int copies, Optional<OsdId> only) {
-    boolean isReached(DirectoryView view, OsdId osd) {
-      return only.isPresent()
-          ? !only.get().equals(osd)
-          : PlacementCandidates.satisfies(view, osd, copies);
+    boolean isReached(PlacementCandidates candidates, OsdId osd) {
+      return only.isPresent() ? !only.get().equals(osd) : candidates.satisfies(osd, copies);
     }
   }
 
@@ -134,6 +133,10 @@ record FileMigrationDriver(
                 });
   }
 
+  private PlacementCandidates candidates() {
+    return PlacementCandidates.of(dirViewCache, placement, file.file().volume());
+  }
+
   private static <T> CompletionStage<T> done(T result) {
     return CompletableFuture.completedFuture(result);
   }
@@ -144,12 +147,13 @@ record FileMigrationDriver(
 
   private CompletionStage<Result<ReplicasStatus>> migrateTo(
       PlacementGoal goal, ReplicaLocationList xlocs, long sizeBytes) {
-    DirectoryView view = dirViewCache.view();
+    PlacementCandidates candidates = candidates();
+    DirectoryView view = candidates.view();
     List<OsdId> osds = xlocs.first().osds();
     if (osds.stream().anyMatch(o -> o.isSet() && view.set(o.set()).isEmpty())) {
       return failed(Errno.EAGAIN, "this MRC does not know the file's replica set yet");
     }
-    List<OsdId> left = osds.stream().filter(o -> !goal.isReached(view, o)).toList();
+    List<OsdId> left = osds.stream().filter(o -> !goal.isReached(candidates, o)).toList();
     int placed = osds.size() - left.size();
     if (left.isEmpty()) {
       return done(Result.ok(new ReplicasStatus(osds.size(), placed, 0)));
@@ -195,8 +199,7 @@ record FileMigrationDriver(
   private CompletionStage<Long> requiredBytes(
       OsdId from, ReplicaLocation now, int copies, long sizeBytes) {
     long upperBound = sizeBytes / now.osds().size() + now.striping().objectSizeBytes();
-    if (PlacementCandidates.of(dirViewCache.view(), copies).stream()
-        .anyMatch(c -> c.freeBytes() > upperBound)) {
+    if (candidates().list(copies).stream().anyMatch(c -> c.freeBytes() > upperBound)) {
       return done(upperBound);
     }
     CompletionStage<Result<ReplicaObjectSummary>> described =
@@ -224,9 +227,7 @@ record FileMigrationDriver(
       long requiredBytes,
       Map<OsdId, Result<FileMigrationProgress>> refused) {
     List<Candidate> all =
-        PlacementCandidates.of(dirViewCache.view(), copies).stream()
-            .filter(c -> !now.osds().contains(c.osd()))
-            .toList();
+        candidates().list(copies).stream().filter(c -> !now.osds().contains(c.osd())).toList();
     if (all.isEmpty()) {
       return failed(Errno.EAGAIN, "no other OSD is available for the file");
     }
@@ -251,7 +252,7 @@ record FileMigrationDriver(
                           + " to"));
     }
     StripingPolicy unstriped = new StripingPolicy(now.striping().objectSizeBytes(), 1);
-    return switch (policy.place(unstriped, others, file.file().inode())) {
+    return switch (RendezvousPlacement.place(unstriped, others, file.file().inode())) {
       case Result.Failed<ReplicaLocationList> f -> done(f.as());
       case Result.Ok<ReplicaLocationList>(ReplicaLocationList x) -> {
         OsdId to = x.first().osds().getFirst();

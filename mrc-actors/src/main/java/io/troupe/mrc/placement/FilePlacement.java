@@ -1,6 +1,7 @@
 package io.troupe.mrc.placement;
 
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.ReplicaLocationList;
 
 /** Chooses the OSDs for a new file's data from the current cluster state. */
@@ -13,4 +14,12 @@ public interface FilePlacement {
    * @param replicas the directory's replica count; 0 for the volume's default
    */
   Result<ReplicaLocationList> place(long inode, int replicas);
+
+  /**
+   * Returns the {@link Redundancy#number} of the volume's default if that is an erasure code, and
+   * otherwise 0.
+   */
+  default int defaultCode() {
+    return 0;
+  }
 }

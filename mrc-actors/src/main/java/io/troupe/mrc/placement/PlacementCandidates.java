@@ -1,66 +1,105 @@
 package io.troupe.mrc.placement;
 
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.OsdId;
-import io.troupe.mrc.placement.PlacementPolicy.Candidate;
-import java.util.ArrayList;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.PlacementEvaluator;
+import io.troupe.sharding.PlacementWeights;
 import java.util.List;
+import java.util.Optional;
 
-/** Selects the OSDs and replica sets in a DIR view that can receive data. Pure. */
-public final class PlacementCandidates {
-  private PlacementCandidates() {}
+/**
+ * Selects the OSDs and replica sets of a DIR view that can receive a volume's data. Pure.
+ *
+ * @param placement the volume's placement policy
+ * @param weights that policy's answer
+ */
+public record PlacementCandidates(
+    DirectoryView view, ClusterPolicies policies, String placement, PlacementWeights weights) {
+  /** A set with a member that the policy excludes gets files only if no other set can. */
+  private static final double LAST_RESORT_WEIGHT = 1e-200;
 
   /**
-   * Returns single OSDs for one replica, and otherwise the replica sets with that {@link
+   * An OSD or a replica set that can receive data.
+   *
+   * @param freeBytes the free space in its last report
+   * @param weight positive; its share of new files is proportional to this
+   */
+  public record Candidate(OsdId osd, long freeBytes, double weight) {}
+
+  /** Returns the candidates in the node's current view. */
+  public static PlacementCandidates of(
+      ClusterViewCache cluster, PlacementEvaluator evaluator, VolumeId volume) {
+    DirectoryView view = cluster.view();
+    ClusterPolicies policies = cluster.policies();
+    String placement = policies.volume(volume).placement();
+    return new PlacementCandidates(
+        view, policies, placement, evaluator.weights(view, policies, placement));
+  }
+
+  /**
+   * Returns single OSDs for one replica, and otherwise the policy's replica sets with that {@link
    * Redundancy#number}.
    */
-  public static List<Candidate> of(DirectoryView view, int replicas) {
+  public List<Candidate> list(int replicas) {
     return replicas == 1
         ? view.online(Role.OSD).stream()
             .filter(s -> !s.drains())
-            .map(
-                s ->
-                    new Candidate(
-                        OsdId.of(s.record().node()),
-                        s.record().freeBytes(),
-                        s.record().loadMibPerSecond()))
+            .map(ServiceStatus::record)
+            .filter(s -> weights.allows(s.node()))
+            .map(s -> new Candidate(OsdId.of(s.node()), s.freeBytes(), weights.of(s.node())))
             .toList()
-        : sets(view, replicas);
+        : view.sets().stream()
+            .filter(set -> !set.begins() && matches(set, replicas))
+            .flatMap(set -> candidate(set).stream())
+            .toList();
   }
 
   /** Whether data on this OSD or set has the given {@link Redundancy#number} and may stay there. */
-  public static boolean satisfies(DirectoryView view, OsdId osd, int replicas) {
+  public boolean satisfies(OsdId osd, int replicas) {
     return osd.isSet()
-        ? view.set(osd.set()).filter(s -> s.redundancy().number() == replicas).isPresent()
-        : replicas == 1 && view.service(osd.node()).filter(ServiceStatus::drains).isEmpty();
+        ? view.set(osd.set()).filter(set -> matches(set, replicas)).isPresent()
+        : replicas == 1
+            && view.service(osd.node())
+                .filter(s -> s.drains() || (!placement.isEmpty() && !weights.allows(osd.node())))
+                .isEmpty();
+  }
+
+  /** Whether the DIR has yet to create the policy's sets with that {@link Redundancy#number}. */
+  public boolean lacksSets(int replicas) {
+    return replicas != 1 && view.sets().stream().noneMatch(set -> matches(set, replicas));
+  }
+
+  private boolean matches(OsdSet set, int replicas) {
+    return set.redundancy().number() == replicas
+        && policies.placementOfSet(set.number()).equals(placement);
   }
 
   /**
-   * Returns the initialized sets of this redundancy with a majority online. A set's free space is
-   * the minimum of its online members, excluding witnesses.
+   * A set needs a majority online. Each write goes to all replicas, so the set has their lowest
+   * free space and weight.
    */
-  private static List<Candidate> sets(DirectoryView view, int replicas) {
-    List<Candidate> candidates = new ArrayList<>();
-    for (OsdSet set : view.sets()) {
-      List<ServiceStatus> online =
-          set.keepers().members().stream()
-              .flatMap(n -> view.service(n).stream())
-              .filter(ServiceStatus::online)
-              .toList();
-      if (!set.begins()
-          && set.redundancy().number() == replicas
-          && 2 * online.size() > set.keepers().members().size()) {
-        List<ServiceStatus> storing =
-            online.stream().filter(s -> !set.witnesses().contains(s.record().node())).toList();
-        long free = storing.stream().mapToLong(s -> s.record().freeBytes()).min().orElse(0);
-        int load = storing.stream().mapToInt(s -> s.record().loadMibPerSecond()).max().orElse(0);
-        candidates.add(new Candidate(set.osd(), free, load));
-      }
+  private Optional<Candidate> candidate(OsdSet set) {
+    List<ServiceRecord> online =
+        set.keepers().members().stream()
+            .flatMap(n -> view.service(n).stream())
+            .filter(ServiceStatus::online)
+            .map(ServiceStatus::record)
+            .toList();
+    if (2 * online.size() <= set.keepers().members().size()) {
+      return Optional.empty();
     }
-    return candidates;
+    List<ServiceRecord> storing =
+        online.stream().filter(s -> !set.witnesses().contains(s.node())).toList();
+    long free = storing.stream().mapToLong(ServiceRecord::freeBytes).min().orElse(0);
+    double weight = storing.stream().mapToDouble(s -> weights.of(s.node())).min().orElse(0);
+    return Optional.of(new Candidate(set.osd(), free, Math.max(weight, LAST_RESORT_WEIGHT)));
   }
 }

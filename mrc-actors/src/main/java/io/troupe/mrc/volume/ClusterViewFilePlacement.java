@@ -1,33 +1,112 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.time.Deadline;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.placement.FilePlacement;
 import io.troupe.mrc.placement.PlacementCandidates;
-import io.troupe.mrc.placement.PlacementPolicy;
-import io.troupe.mrc.placement.PlacementPolicy.Candidate;
+import io.troupe.mrc.placement.PlacementCandidates.Candidate;
+import io.troupe.mrc.placement.RendezvousPlacement;
 import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.Entities;
+import io.troupe.sharding.PlacementEvaluator;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
-/** Chooses the OSDs of new files from the registry's current view. */
-record ClusterViewFilePlacement(
-    PartitionId partition,
-    MetadataKeyValueReader records,
-    ClusterViewCache dirViewCache,
-    PlacementPolicy policy)
-    implements FilePlacement {
+/**
+ * Chooses the OSDs of new files from the registry's current view. Only the Volume entity uses it.
+ */
+final class ClusterViewFilePlacement implements FilePlacement {
+  private static final Duration SET_REQUEST_INTERVAL = Duration.ofSeconds(1);
+
+  private final PartitionId partition;
+  private final MetadataKeyValueReader records;
+  private final ClusterViewCache dirViewCache;
+  private final PlacementEvaluator evaluator;
+  private final Entities entities;
+
+  /** The candidates by redundancy, for as long as {@link #source} is current. */
+  private final Map<Integer, List<Candidate>> cached = new HashMap<>();
+
+  private Optional<PlacementCandidates> source = Optional.empty();
+  private Deadline nextSetRequest = Deadline.after(Duration.ZERO);
+
+  ClusterViewFilePlacement(
+      PartitionId partition,
+      MetadataKeyValueReader records,
+      ClusterViewCache dirViewCache,
+      PlacementEvaluator evaluator,
+      Entities entities) {
+    this.partition = partition;
+    this.records = records;
+    this.dirViewCache = dirViewCache;
+    this.evaluator = evaluator;
+    this.entities = entities;
+  }
+
   @Override
   public Result<ReplicaLocationList> place(long inode, int wanted) {
-    DirectoryView view = dirViewCache.view();
+    PlacementCandidates candidates =
+        PlacementCandidates.of(dirViewCache, evaluator, partition.volume());
+    if (source.filter(candidates::equals).isEmpty()) {
+      cached.clear();
+    }
+    source = Optional.of(candidates);
     int replicas =
-        wanted > 0
-            ? wanted
-            : view.volume(partition.volume()).map(v -> v.policy().replicas()).orElse(1);
-    List<Candidate> online = PlacementCandidates.of(view, replicas);
-    return policy.place(NamespaceWriter.striping(partition, records), online, inode);
+        wanted > 0 ? wanted : defaultRedundancy(candidates.view(), candidates.policies());
+    StripingPolicy striping = NamespaceWriter.striping(partition, records);
+    Result<ReplicaLocationList> placed =
+        RendezvousPlacement.place(
+            striping, cached.computeIfAbsent(replicas, candidates::list), inode);
+    if (!(placed instanceof Result.Failed<ReplicaLocationList>(Errno errno, String detail))) {
+      return placed;
+    }
+    if (candidates.view().protocol() >= ProtocolVersions.CODES && candidates.lacksSets(replicas)) {
+      requestSets(replicas, striping.width());
+    }
+    return candidates.placement().isEmpty()
+        ? placed
+        : Result.failed(errno, detail + " under placement policy " + candidates.placement());
+  }
+
+  @Override
+  public int defaultCode() {
+    return dirViewCache.policies().volume(partition.volume()).defaultRedundancy(0);
+  }
+
+  private int defaultRedundancy(DirectoryView view, ClusterPolicies policies) {
+    return policies
+        .volume(partition.volume())
+        .defaultRedundancy(
+            view.volume(partition.volume()).map(v -> v.policy().replicas()).orElse(1));
+  }
+
+  /**
+   * When a volume's placement policy changes, the DIR does not know the replica counts of its
+   * subdirectories. The client repeats its create.
+   */
+  private void requestSets(int replicas, int width) {
+    if (nextSetRequest.hasExpired()) {
+      nextSetRequest = Deadline.after(SET_REQUEST_INTERVAL);
+      var unused =
+          entities
+              .<Result<Done>>ask(
+                  r -> new DirServiceCommand.MakeSets(partition.volume(), replicas, width, r),
+                  SET_REQUEST_INTERVAL)
+              .thenRun(entities::askForNewer);
+    }
   }
 }

@@ -19,10 +19,10 @@ import io.troupe.mrc.journal.MetadataBatchCommitter;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import io.troupe.mrc.placement.PlacementPolicy;
 import io.troupe.mrc.read.LsmMetadataReader;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import java.time.Clock;
 import java.time.Duration;
@@ -119,7 +119,6 @@ public final class VolumeEntity {
       MrcSettings settings,
       Entities entities,
       Store store,
-      PlacementPolicy policy,
       DirectoryPlacement directories,
       PartitionLeadership leadership,
       PartitionLease lease,
@@ -153,7 +152,11 @@ public final class VolumeEntity {
             settings,
             records,
             new ClusterViewFilePlacement(
-                partition, records, ClusterViewCache.get(context.getSystem()), policy),
+                partition,
+                records,
+                ClusterViewCache.get(context.getSystem()),
+                PlacementEvaluator.get(context.getSystem()),
+                entities),
             directories,
             leadership,
             clock,
@@ -178,7 +181,6 @@ public final class VolumeEntity {
       MrcSettings settings,
       Entities entities,
       Store store,
-      PlacementPolicy policy,
       DirectoryPlacement directories,
       GroupLeadershipTerm groupLeadership,
       Clock clock) {
@@ -209,7 +211,6 @@ public final class VolumeEntity {
                                       settings,
                                       entities,
                                       store,
-                                      policy,
                                       directories,
                                       leadership,
                                       lease,

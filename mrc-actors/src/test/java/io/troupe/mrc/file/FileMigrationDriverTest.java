@@ -29,8 +29,8 @@ import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
-import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.ShardedEntityIds;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,7 +75,7 @@ final class FileMigrationDriverTest {
         new TruncateCoordinator(FILE, entityProbes.entities(), Duration.ofSeconds(30));
     fileMigrationDriver =
         new FileMigrationDriver(
-            file, ClusterViewCache.get(node.system()), new FreeSpacePlacement());
+            file, ClusterViewCache.get(node.system()), PlacementEvaluator.get(node.system()));
   }
 
   private static ServiceStatus osd(OsdId id, long freeBytes, boolean drains) {

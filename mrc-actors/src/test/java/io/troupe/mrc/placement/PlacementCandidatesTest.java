@@ -2,7 +2,9 @@ package io.troupe.mrc.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
@@ -12,7 +14,10 @@ import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.mrc.placement.PlacementPolicy.Candidate;
+import io.troupe.actors.policy.PolicyRegistry;
+import io.troupe.mrc.placement.PlacementCandidates.Candidate;
+import io.troupe.sharding.PlacementEvaluator;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -56,25 +61,71 @@ final class PlacementCandidatesTest {
         List.of(sets));
   }
 
+  private static final ClusterPolicies LABELS =
+      ClusterPolicies.NONE
+          .with(new NodePolicies(node(1), List.of("disk=ssd"), List.of()))
+          .with(new NodePolicies(node(2), List.of("disk=ssd"), List.of()));
+  private static final String SSD = "label:disk=ssd";
+
+  private static PlacementCandidates candidates(
+      DirectoryView view, ClusterPolicies policies, String placement) {
+    return new PlacementCandidates(
+        view,
+        policies,
+        placement,
+        new PlacementEvaluator(PolicyRegistry.withBuiltIn(List.of()), () -> 0)
+            .weights(view, policies, placement));
+  }
+
+  private static PlacementCandidates candidates(DirectoryView view) {
+    return candidates(view, ClusterPolicies.NONE, "");
+  }
+
   @Test
   void setGetsFilesOnceInitialized() {
-    assertThat(PlacementCandidates.of(view(set(1, 1, 2), set(2, 2, 3).beginning(true)), 2))
+    assertThat(candidates(view(set(1, 1, 2), set(2, 2, 3).beginning(true))).list(2))
         .extracting(Candidate::osd)
         .containsExactly(OsdId.ofSet(1));
-    assertThat(PlacementCandidates.of(view(set(1, 1, 2), set(2, 2, 3)), 2))
+    assertThat(candidates(view(set(1, 1, 2), set(2, 2, 3))).list(2))
         .extracting(Candidate::osd)
         .containsExactly(OsdId.ofSet(1), OsdId.ofSet(2));
   }
 
   @Test
   void aSetIsAsBusyAsItsBusiestMember() {
-    DirectoryView view = view(set(1, 1, 2), set(2, 3, 2));
+    PlacementCandidates candidates = candidates(view(set(1, 1, 2), set(2, 3, 2)));
 
-    assertThat(PlacementCandidates.of(view, 1))
-        .extracting(Candidate::loadMibPerSecond)
-        .containsExactly(10, 20, 30);
-    assertThat(PlacementCandidates.of(view, 2))
-        .extracting(Candidate::loadMibPerSecond)
-        .containsExactly(20, 30);
+    List<Double> single = candidates.list(1).stream().map(Candidate::weight).toList();
+
+    assertThat(single).isSortedAccordingTo(Comparator.reverseOrder()).doesNotHaveDuplicates();
+    assertThat(candidates.list(2))
+        .extracting(Candidate::weight)
+        .containsExactly(single.get(1), single.get(2));
+  }
+
+  @Test
+  void singleCopiesBelongOnlyOnOsdsThatThePolicyAllows() {
+    PlacementCandidates candidates = candidates(view(), LABELS, SSD);
+
+    assertThat(candidates.list(1))
+        .extracting(Candidate::osd)
+        .containsExactly(OsdId.of(node(1)), OsdId.of(node(2)));
+    assertThat(candidates.satisfies(OsdId.of(node(2)), 1)).isTrue();
+    assertThat(candidates.satisfies(OsdId.of(node(3)), 1)).isFalse();
+  }
+
+  @Test
+  void aVolumeUsesOnlyTheSetsOfItsPolicy() {
+    DirectoryView view = view(set(1, 1, 2), set(2, 1, 2));
+    ClusterPolicies policies = LABELS.withSets(List.of(set(2, 1, 2)), SSD);
+
+    assertThat(candidates(view, policies, "").list(2))
+        .extracting(Candidate::osd)
+        .containsExactly(OsdId.ofSet(1));
+    assertThat(candidates(view, policies, SSD).list(2))
+        .extracting(Candidate::osd)
+        .containsExactly(OsdId.ofSet(2));
+    assertThat(candidates(view, policies, SSD).satisfies(OsdId.ofSet(1), 2)).isFalse();
+    assertThat(candidates(view, policies, SSD).lacksSets(3)).isTrue();
   }
 }

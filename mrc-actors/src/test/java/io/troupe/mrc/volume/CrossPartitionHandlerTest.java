@@ -26,7 +26,6 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.ShardedEntityIds;
 import io.troupe.sharding.ShardedEntityTypes;
@@ -120,7 +119,6 @@ final class CrossPartitionHandlerTest {
                       SETTINGS,
                       entities,
                       node.store(),
-                      new FreeSpacePlacement(),
                       BY_LETTER,
                       leadership(number == 0 ? ReplicationGroup.SOLE : new ElectedMember()),
                       CLOCK)));

@@ -21,7 +21,6 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.nio.file.Path;
@@ -72,7 +71,6 @@ final class StartupRequestStashTest {
                       SETTINGS,
                       entityProbes.entities(),
                       node.store(),
-                      new FreeSpacePlacement(),
                       DirectoryPlacement.WITH_PARENT,
                       GroupLeadershipTerm.inCurrentEpoch(ReplicationGroup.SOLE),
                       clock));

@@ -24,7 +24,6 @@ import io.troupe.lsm.KeyRange;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import io.troupe.mrc.placement.FreeSpacePlacement;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.time.Clock;
@@ -97,7 +96,6 @@ final class VolumeEntityFixture implements AutoCloseable {
                 settings,
                 probes.entities(),
                 node.store(),
-                new FreeSpacePlacement(),
                 DirectoryPlacement.WITH_PARENT,
                 GroupLeadershipTerm.inCurrentEpoch(ReplicationGroup.SOLE),
                 Clock.fixed(now, ZoneOffset.UTC)));

@@ -1,20 +1,22 @@
 package io.troupe.osd.replicaset;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.ReplicaSelectionPolicy;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * Chooses the replica that serves a read: one on the reader's host, or all in turn while several
- * clients are reading. A lone reader stays with the master, because redirects would add a message
- * per read and break sequential disk access. A member with twice the master's read load refuses,
- * and gets no redirects for a while.
+ * Tracks an OSD's read load and unresponsive members, and lets a volume's {@link
+ * ReplicaSelectionPolicy} choose among the others. A member with twice the master's read load
+ * refuses, and gets no redirects for a while.
  *
  * <p>One instance serves all sets of an OSD. Callers pass times from {@link System#nanoTime}.
  * Thread-safe.
@@ -61,7 +63,7 @@ public final class ReadLoadBalancer {
   private long sharedAt;
 
   private boolean wasShared;
-  private int turn;
+  private final AtomicLong sequence = new AtomicLong();
   private final Map<Long, Long> backoffUntil = new HashMap<>();
   private final LongAdder redirectedReads = new LongAdder();
 
@@ -93,37 +95,40 @@ public final class ReadLoadBalancer {
    * @return empty to read locally
    */
   Optional<RedirectTarget> choose(
-      ReadRedirectRequestFields reader, int bytes, Supplier<List<NodeId>> candidates, long now) {
-    boolean isShared = isShared(reader.client(), now);
-    return !isEnabled || (reader.about() == 0 && !isShared)
-        ? Optional.empty()
-        : choose(reader, bytes, isShared, candidates.get(), now);
-  }
-
-  private synchronized Optional<RedirectTarget> choose(
+      VolumeReplicaSelector selector,
+      VolumeId volume,
       ReadRedirectRequestFields reader,
       int bytes,
-      boolean isShared,
-      List<NodeId> candidates,
+      Supplier<List<NodeId>> candidates,
       long now) {
-    List<NodeId> others = candidates.stream().filter(m -> !isBackedOff(m, now)).toList();
-    Optional<RedirectTarget> choice =
+    boolean isShared = isShared(reader.client(), now);
+    boolean hasDefaultPolicy = selector.hasDefaultPolicy(volume);
+    if (!isEnabled || (hasDefaultPolicy && reader.about() == 0 && !isShared)) {
+      return Optional.empty(); // saves the search for candidates
+    }
+    List<NodeId> others = responsive(candidates.get(), now);
+    Optional<NodeId> local =
         others.stream()
             .filter(m -> reader.about() == ReadRedirectRequestFields.number(m))
-            .map(m -> new RedirectTarget(m, UNLIMITED_LOAD))
             .findFirst();
-    if (choice.isEmpty() && isShared) {
-      turn = (turn + 1) % (others.size() + 1);
-      choice =
-          turn == 0
-              ? Optional.empty()
-              : Optional.of(new RedirectTarget(others.get(turn - 1), (long) load(now)));
-    }
-    if (choice.isPresent()) {
-      load = Math.max(0, load(now) - bytes); // it was counted, and is not read here
-      loadAt = now;
-    }
-    return choice;
+    // A member may refuse only its turn, not the choice of a plug-in or a read from its own host.
+    boolean mayRefuse = hasDefaultPolicy && local.isEmpty();
+    return selector
+        .select(volume, others, local, bytes, isShared, sequence.getAndIncrement())
+        .map(member -> redirectTo(member, mayRefuse, bytes, now));
+  }
+
+  private synchronized List<NodeId> responsive(List<NodeId> members, long now) {
+    return members.stream().filter(m -> !isBackedOff(m, now)).toList();
+  }
+
+  private synchronized RedirectTarget redirectTo(
+      NodeId member, boolean mayRefuse, int bytes, long now) {
+    RedirectTarget target =
+        new RedirectTarget(member, mayRefuse ? (long) load(now) : UNLIMITED_LOAD);
+    load = Math.max(0, load(now) - bytes); // it was counted, and is not read here
+    loadAt = now;
+    return target;
   }
 
   /** Whether a read may be redirected to the only OSD that has the data. */

@@ -32,6 +32,7 @@ import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.group.DamagedGroupMemberTracker;
 import io.troupe.sharding.group.GroupMembershipReconciler;
 import io.troupe.sharding.group.ReplicationGroupHandle;
@@ -97,6 +98,8 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
 
   private final BackgroundDataScrubber scrubber;
   private final ReadLoadBalancer sharing;
+  private final VolumeReplicaSelector selector;
+  private final PlacementEvaluator placement;
   private final LocalReplicaRegistry members;
   private final RecoveryThrottle pace;
   private final ShardBufferPool shardBuffers = new ShardBufferPool();
@@ -124,7 +127,9 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
    *
    * @param directory holds the segments of all sets
    * @param scrubber scrubs this node's replicas
-   * @param sharing chooses the replica that serves a read
+   * @param sharing spreads reads over the members
+   * @param selector chooses the replica that serves a read
+   * @param placement chooses the OSDs that may get shards
    */
   public ReplicaSetHost(
       Path directory,
@@ -137,6 +142,8 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       Executor blocking,
       BackgroundDataScrubber scrubber,
       ReadLoadBalancer sharing,
+      VolumeReplicaSelector selector,
+      PlacementEvaluator placement,
       RecoveryThrottle pace) {
     this.directory = directory;
     this.records = records;
@@ -148,6 +155,8 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     this.blocking = blocking;
     this.scrubber = scrubber;
     this.sharing = sharing;
+    this.selector = selector;
+    this.placement = placement;
     this.pace = pace;
     this.members =
         new LocalReplicaRegistry(
@@ -245,7 +254,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   private Optional<ReadRedirect> redirect(
       ReplicaSetMaster master, ObjectReadPlan range, ReadRedirectRequestFields reader) {
     if (reader.step() == ReadRedirectRequestFields.Step.ASKS) {
-      return master.redirect(range, reader, sharing);
+      return master.redirect(range, reader, sharing, selector);
     }
     if (reader.about() != 0) {
       sharing.redirectFailed(reader.about(), System.nanoTime());
@@ -458,7 +467,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
               scrubber,
               new SetCoder.Environment(
                   settings,
-                  new StreamShardClient(set, peers, dirViewCache, entities),
+                  new StreamShardClient(set, peers, dirViewCache, entities, placement),
                   shardBuffers,
                   pace));
       serving.enableReplayWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.REWRITES);

@@ -227,7 +227,10 @@ final class ReplicaSetMaster {
 
   /** See {@link ObjectStoreWithLeadership.ReadRedirector}. */
   Optional<ReadRedirect> redirect(
-      ObjectReadPlan range, ReadRedirectRequestFields reader, ReadLoadBalancer sharing) {
+      ObjectReadPlan range,
+      ReadRedirectRequestFields reader,
+      ReadLoadBalancer sharing,
+      VolumeReplicaSelector selector) {
     Optional<List<ReadRedirect.BlockRun>> runs = range.segmentRuns();
     if (runs.isEmpty()) {
       return Optional.empty();
@@ -241,7 +244,13 @@ final class ReplicaSetMaster {
             .max()
             .orElse(0);
     return sharing
-        .choose(reader, range.length(), () -> disk.membersHolding(below), System.nanoTime())
+        .choose(
+            selector,
+            range.owner().file().volume(),
+            reader,
+            range.length(),
+            () -> disk.membersHolding(below),
+            System.nanoTime())
         .map(c -> new ReadRedirect(c.member(), c.load(), range.replyMetadata(), runs.get()));
   }
 

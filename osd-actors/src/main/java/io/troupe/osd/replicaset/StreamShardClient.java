@@ -1,5 +1,6 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -15,6 +16,8 @@ import io.troupe.osd.coding.ShardHost;
 import io.troupe.osd.coding.Stripe;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.PlacementEvaluator;
+import io.troupe.sharding.PlacementWeights;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +27,11 @@ import java.util.concurrent.CompletionStage;
 
 /** Accesses a set's shard files in the way that its segments are accessed. */
 record StreamShardClient(
-    int set, StreamPeerSegmentClient segments, ClusterViewCache dirViewCache, Entities entities)
+    int set,
+    StreamPeerSegmentClient segments,
+    ClusterViewCache dirViewCache,
+    Entities entities,
+    PlacementEvaluator placement)
     implements ShardClient {
   /** An OSD with less than this fraction of its capacity free gets no shards. */
   private static final int MIN_FREE_DIVISOR = 50;
@@ -34,32 +41,36 @@ record StreamShardClient(
 
   @Override
   public List<ShardHost> hosts() {
-    return dirViewCache.view().services().stream()
+    DirectoryView view = dirViewCache.view();
+    PlacementWeights weights = placement.weightsOfSet(view, dirViewCache.policies(), set);
+    return view.services().stream()
         .filter(s -> s.record().has(Role.OSD) || s.record().isGivenUp())
-        .map(StreamShardClient::host)
+        .map(s -> host(s, weights))
         .toList();
   }
 
-  private static ShardHost host(ServiceStatus status) {
+  private static ShardHost host(ServiceStatus status, PlacementWeights weights) {
     ServiceRecord osd = status.record();
     return new ShardHost(
         osd.node(),
-        state(status),
+        state(status, weights),
         osd.host(),
         osd.zone(),
         osd.freeBytes() - osd.capacityBytes() / MIN_FREE_DIVISOR,
-        true,
+        weights.allows(osd.node()),
         osd.stream().hashCode());
   }
 
-  private static ShardHost.State state(ServiceStatus status) {
+  private static ShardHost.State state(ServiceStatus status, PlacementWeights weights) {
     if (status.record().isGivenUp()) {
       return ShardHost.State.REMOVED;
     }
     if (!status.online()) {
       return status.gone() ? ShardHost.State.GONE : ShardHost.State.AWAY;
     }
-    return status.drains() || status.record().storageFault().isPresent()
+    return status.drains()
+            || status.record().storageFault().isPresent()
+            || weights.evicts(status.record().node())
         ? ShardHost.State.LEAVING
         : ShardHost.State.UP;
   }

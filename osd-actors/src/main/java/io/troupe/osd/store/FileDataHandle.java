@@ -856,4 +856,8 @@ public final class FileDataHandle {
       store.left(file, record.hasPendingWork());
     }
   }
+
+  public FileId file() {
+    return file;
+  }
 }

@@ -2,14 +2,27 @@ package io.troupe.osd.replicaset;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.LoadedPolicy;
+import io.troupe.actors.policy.OsdInfo;
+import io.troupe.actors.policy.PolicyKind;
+import io.troupe.actors.policy.PolicyRegistry;
+import io.troupe.actors.policy.ReplicaSelectionPolicy;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests which replica serves a read. */
@@ -21,12 +34,91 @@ final class ReadLoadBalancerTest {
   private static final int ANOTHER = 8;
 
   private final ReadLoadBalancer sharing = new ReadLoadBalancer(true);
+  private static final NodeId SELF = new NodeId(new UUID(0, 3));
+  private static final VolumeId VOLUME = new VolumeId(new UUID(0, 9));
+  private PolicyRegistry registry = PolicyRegistry.withBuiltIn(List.of());
+  private VolumeReplicaSelector selector = selector("", Duration.ZERO);
   private long now = -1L << 60; // System.nanoTime may be negative
+
+  private VolumeReplicaSelector selector(String policy, Duration maxWait) {
+    Map<NodeId, OsdInfo> osds =
+        Stream.of(SELF, ONE, TWO)
+            .collect(
+                Collectors.toMap(n -> n, n -> new OsdInfo(n, "h", "", Map.of(), 1, 1, 0, true)));
+    return new VolumeReplicaSelector(
+        SELF,
+        () ->
+            ClusterPolicies.NONE.with(
+                VOLUME, VolumePolicyNames.DEFAULT.withReplicaSelection(policy)),
+        () -> osds,
+        registry,
+        maxWait);
+  }
+
+  private void usePlugin(Duration maxWait, Function<List<OsdInfo>, OsdInfo> choice) {
+    ReplicaSelectionPolicy plugin =
+        new ReplicaSelectionPolicy() {
+          @Override
+          public String name() {
+            return "test";
+          }
+
+          @Override
+          public OsdInfo select(Read read, List<OsdInfo> replicas, String argument) {
+            return choice.apply(replicas);
+          }
+        };
+    registry =
+        new PolicyRegistry(
+            List.of(
+                new LoadedPolicy(PolicyKind.REPLICA_SELECTION, "test", plugin, "Test.java", "")),
+            Duration.ofMinutes(1),
+            System::nanoTime);
+    selector = selector("test", maxWait);
+  }
+
+  @Test
+  void aPluginMayRedirectALoneReader() {
+    usePlugin(Duration.ofMinutes(1), List::getLast);
+
+    assertThat(read(READER, 0, ONE, TWO)).contains(TWO);
+  }
+
+  @Test
+  void anInvalidChoiceIsReportedAndReplacedByTheDefault() {
+    usePlugin(
+        Duration.ofMinutes(1),
+        replicas -> new OsdInfo(TWO, "elsewhere", "", Map.of(), 0, 0, 0, true));
+
+    assertThat(read(READER, 1, ONE, TWO)).contains(ONE);
+    assertThat(registry.list().getFirst().fault()).contains("chose an OSD that it was not given");
+  }
+
+  @Test
+  void readsDoNotWaitForAPluginThatHangs() {
+    CompletableFuture<Boolean> released = new CompletableFuture<>();
+    AtomicInteger calls = new AtomicInteger();
+    usePlugin(
+        Duration.ZERO,
+        replicas -> {
+          calls.incrementAndGet();
+          return released.thenApply(done -> replicas.getLast()).join();
+        });
+
+    for (int i = 0; i < 100; i++) {
+      assertThat(read(READER, 1, ONE, TWO)).contains(ONE);
+    }
+
+    assertThat(calls).hasValueLessThanOrEqualTo(1);
+    released.complete(true);
+  }
 
   private Optional<NodeId> read(ReadLoadBalancer by, int client, long near, NodeId... candidates) {
     now += 1_000_000;
     by.recordRead(BYTES, now);
     return by.choose(
+            selector,
+            VOLUME,
             new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.ASKS, client, near),
             BYTES,
             () -> List.of(candidates),
@@ -101,6 +193,8 @@ final class ReadLoadBalancerTest {
   void candidateLookupDoesNotBlockTheReceiverThread() {
     Optional<ReadLoadBalancer.RedirectTarget> choice =
         sharing.choose(
+            selector,
+            VOLUME,
             new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.ASKS, READER, 2),
             BYTES,
             () -> {

@@ -4,12 +4,12 @@ import com.typesafe.config.Config;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -17,12 +17,14 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.Fenced;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.joining.FencedNodes;
 import java.time.Clock;
@@ -99,6 +101,9 @@ final class ClusterCatalogBehavior
             ? new DirServiceStateMachine(limits, clock.instant())
             : new DirServiceStateMachine(
                 limits, clock.instant(), ClusterViewCache.get(context.getSystem()).view());
+    // Not the node's evaluator, whose cache follows another view.
+    core.usePlacement(
+        new PlacementEvaluator(PolicyRegistry.get(context.getSystem()), System::nanoTime));
     this.masterBalancer = new MasterBalancer(limits.balanceInterval(), clock.instant());
     this.leadership = leadership;
     this.clock = clock;
@@ -166,6 +171,9 @@ final class ClusterCatalogBehavior
             (state, c) ->
                 persistAndReply(state.changed(c.volume(), c.feature(), c.isOn()), c.replyTo()))
         .onCommand(DirServiceCommand.MakeSets.class, this::makeSets)
+        .onCommand(
+            DirServiceCommand.ChangePolicy.class,
+            (state, c) -> persistAndReply(core.changePolicy(state, c, time.instant()), c.replyTo()))
         .onCommand(DirServiceCommand.ChangePartition.class, this::change)
         .onCommand(DirServiceCommand.ReportPartitions.class, this::onMasterReport)
         .onCommand(
@@ -317,13 +325,19 @@ final class ClusterCatalogBehavior
     if (!LsmStores.get(context.getSystem()).store().hasRoom() || !leadership.group().hasSpace()) {
       return Effect().reply(command.replyTo(), noSpace());
     }
-    Result<List<OsdSet>> sets = core.planSets(state, command.policy(), time.instant());
-    if (!(sets instanceof Result.Ok<List<OsdSet>>(List<OsdSet> missing))) {
-      return Effect().reply(command.replyTo(), ((Result.Failed<List<OsdSet>>) sets).as());
+    Result<VolumePolicyNames> checked =
+        VolumePolicyValidator.check(state, command.policies().orElse(VolumePolicyNames.DEFAULT));
+    if (!(checked instanceof Result.Ok<VolumePolicyNames>(VolumePolicyNames names))) {
+      return Effect().reply(command.replyTo(), ((Result.Failed<VolumePolicyNames>) checked).as());
+    }
+    Result<ClusterCatalogState> sets =
+        core.withSets(state, names, command.policy(), time.instant());
+    if (!(sets instanceof Result.Ok<ClusterCatalogState>(ClusterCatalogState withSets))) {
+      return Effect().reply(command.replyTo(), ((Result.Failed<ClusterCatalogState>) sets).as());
     }
     Result<VolumeRecord> plan =
         core.planVolume(
-            state.with(missing),
+            withSets,
             command.name(),
             withDefaultDurability(command.policy()),
             command.metadataReplicas(),
@@ -334,7 +348,7 @@ final class ClusterCatalogBehavior
       case Result.Failed<VolumeRecord> f -> Effect().reply(command.replyTo(), f);
       case Result.Ok<VolumeRecord>(VolumeRecord volume) ->
           Effect()
-              .persist(state.with(missing).with(volume))
+              .persist(withSets.with(volume).with(withSets.policies().with(volume.id(), names)))
               .thenRun(
                   next -> {
                     creators.add(volume.id(), command.replyTo());
@@ -367,16 +381,12 @@ final class ClusterCatalogBehavior
 
   private Effect<ClusterCatalogState> makeSets(
       ClusterCatalogState state, DirServiceCommand.MakeSets command) {
-    return switch (core.planSets(state, command.replicas(), command.width(), time.instant())) {
-      case Result.Failed<List<OsdSet>> f -> Effect().reply(command.replyTo(), f.as());
-      case Result.Ok<List<OsdSet>>(List<OsdSet> missing) when missing.isEmpty() ->
-          Effect().reply(command.replyTo(), Result.ok(Done.DONE));
-      case Result.Ok<List<OsdSet>>(List<OsdSet> missing) ->
-          Effect()
-              .persist(state.with(missing))
-              .thenRun(this::publish)
-              .thenReply(command.replyTo(), next -> Result.ok(Done.DONE));
-    };
+    VolumePolicyNames names =
+        command.volume().map(state.policies()::volume).orElse(VolumePolicyNames.DEFAULT);
+    return persistAndReply(
+        core.withSets(state, names.placement(), command.replicas(), command.width(), time.instant())
+            .map(next -> Optional.of(next).filter(n -> !n.equals(state))),
+        command.replyTo());
   }
 
   private Result<VolumeRecord> noSpace() {

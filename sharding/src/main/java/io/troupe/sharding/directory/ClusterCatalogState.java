@@ -231,6 +231,11 @@ public record ClusterCatalogState(
         services, volumes, dirGroup, protocol, next, draining, storedPolicies);
   }
 
+  /** Adds replica sets that belong to a placement policy. */
+  ClusterCatalogState withNewSets(List<OsdSet> created, String placement) {
+    return with(created).with(policies().withSets(created, placement));
+  }
+
   ClusterCatalogState withServices(List<ServiceRecord> others) {
     Set<NodeId> present =
         others.stream()

@@ -2,6 +2,7 @@ package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.NodePolicies;
@@ -11,13 +12,18 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.PolicyKind;
+import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.PlacementEvaluator;
+import io.troupe.sharding.PlacementWeights;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,6 +37,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /** The DIR's decision logic, without Pekko, clock or I/O. */
 final class DirServiceStateMachine {
@@ -77,6 +84,8 @@ final class DirServiceStateMachine {
   private final Optional<DirectoryView> inheritedView;
 
   private Instant nextMove = Instant.MIN;
+  private PlacementEvaluator placement =
+      new PlacementEvaluator(PolicyRegistry.withBuiltIn(List.of()), () -> 0);
   private final ClusterViewDeltaTracker history = new ClusterViewDeltaTracker();
   private final WitnessPlacement witnesses = new WitnessPlacement();
 
@@ -116,6 +125,11 @@ final class DirServiceStateMachine {
     this.limits = limits;
     this.started = started;
     this.inheritedView = inheritedView;
+  }
+
+  /** Replaces the evaluator that knows only the built-in placement policies. */
+  void usePlacement(PlacementEvaluator evaluator) {
+    placement = evaluator;
   }
 
   /** Views given out from now on are newer than all of earlier incarnations. */
@@ -266,7 +280,12 @@ final class DirServiceStateMachine {
     List<ServiceRecord> eligibleOsds = eligibleOsds(state, now);
     List<OsdSet> healed =
         ReplicaSetPlacement.repair(
-            state.sets(), online, eligibleOsds, node -> needsReplacement(state, node, now), bytes);
+            rules(state, now),
+            state.sets(),
+            online,
+            eligibleOsds,
+            node -> needsReplacement(state, node, now),
+            bytes);
     if (!healed.isEmpty()) {
       return Optional.of(state.with(healed));
     }
@@ -278,7 +297,7 @@ final class DirServiceStateMachine {
     if (now.isBefore(nextMove) || !ReplicaSetPlacement.isStable(state.sets(), online)) {
       return Optional.empty();
     }
-    Optional<OsdSet> moved = move(state, online, bytes);
+    Optional<OsdSet> moved = move(state, online, bytes, now);
     if (moved.isEmpty() || state.draining().isEmpty()) {
       // drains are not paced, since an operator may be waiting
       nextMove = now.plus(MOVE_INTERVAL);
@@ -287,10 +306,14 @@ final class DirServiceStateMachine {
   }
 
   private Optional<OsdSet> move(
-      ClusterCatalogState state, List<ServiceRecord> online, ToLongFunction<OsdSet> bytes) {
+      ClusterCatalogState state,
+      List<ServiceRecord> online,
+      ToLongFunction<OsdSet> bytes,
+      Instant now) {
     Set<NodeId> leaving = new HashSet<>(state.draining());
     online.stream().filter(s -> s.storageFault().isPresent()).forEach(s -> leaving.add(s.node()));
     return ReplicaSetPlacement.move(
+        rules(state, now),
         state.sets(),
         online,
         leaving::contains,
@@ -313,12 +336,67 @@ final class DirServiceStateMachine {
         && !steady.stream().allMatch(s -> isOnlineFor(s, MAX_GROWTH_DELAY, now))) {
       return Optional.empty();
     }
-    List<OsdSet> more =
-        WitnessPlacement.forNew(
-            state, ReplicaSetPlacement.additionalSets(state.sets(), steady), steady);
-    return more.isEmpty()
-        ? Optional.empty()
-        : Optional.of(state.with(more)).filter(s -> !isFull(s) && isRebalanced(state, bytes, now));
+    ClusterCatalogState next = state;
+    for (String policy : usedPlacements(state)) {
+      SetPlacementRules rules = rules(next, now);
+      Optional<OsdSet> sample =
+          next.sets().stream()
+              .filter(rules.hasPlacement(policy))
+              .findFirst()
+              .filter(rules::mayRebalance);
+      if (sample.isPresent()) {
+        List<OsdSet> more =
+            ReplicaSetPlacement.additionalSets(
+                next.sets(), rules.hasPlacement(policy), rules.allowed(sample.get(), steady));
+        next = next.withNewSets(WitnessPlacement.forNew(next, more, steady), policy);
+      }
+    }
+    return Optional.of(next)
+        .filter(
+            s ->
+                s.sets().size() > state.sets().size()
+                    && !isFull(s)
+                    && isRebalanced(state, bytes, now));
+  }
+
+  private static List<String> usedPlacements(ClusterCatalogState state) {
+    return Stream.concat(
+            Stream.of(""), state.policies().volumes().stream().map(v -> v.names().placement()))
+        .distinct()
+        .toList();
+  }
+
+  private SetPlacementRules rules(ClusterCatalogState state, Instant now) {
+    if (state.policies().sets().isEmpty()) {
+      return SetPlacementRules.DEFAULT;
+    }
+    DirectoryView osds = osdView(state, now);
+    ClusterPolicies policies = state.policies();
+    return new SetPlacementRules(
+        policies,
+        set ->
+            policies.placementOfSet(set.number()).isEmpty()
+                ? Optional.empty()
+                : Optional.of(placement.weightsOfSet(osds, policies, set.number())));
+  }
+
+  /**
+   * The current services. Unlike {@link #view}, it may be called for a state that is not stored
+   * yet.
+   */
+  private DirectoryView osdView(ClusterCatalogState state, Instant now) {
+    return new DirectoryView(
+        ViewVersion.NONE, state.services().stream().map(s -> status(s, now)).toList(), List.of());
+  }
+
+  /** Returns the OSDs among these that a placement policy allows. */
+  private List<ServiceRecord> allowed(
+      ClusterCatalogState state, String policy, List<ServiceRecord> osds, Instant now) {
+    if (policy.isEmpty()) {
+      return osds;
+    }
+    PlacementWeights weights = placement.weights(osdView(state, now), state.policies(), policy);
+    return osds.stream().filter(s -> weights.allows(s.node())).toList();
   }
 
   /**
@@ -334,7 +412,7 @@ final class DirServiceStateMachine {
         && state.sets().stream()
             .flatMap(s -> s.keepers().keepers().stream())
             .allMatch(n -> onlineNodes.contains(n) || needsReplacement(state, n, now))
-        && move(state, online, bytes).isEmpty();
+        && move(state, online, bytes, now).isEmpty();
   }
 
   private boolean isOnlineFor(ServiceRecord online, Duration minDuration, Instant now) {
@@ -402,6 +480,10 @@ final class DirServiceStateMachine {
       return Result.ok(Optional.empty());
     }
     ClusterCatalogState next = state.draining(node, drains);
+    Optional<String> shortage = drains ? drainShortage(next, node, now) : Optional.empty();
+    if (shortage.isPresent()) {
+      return Result.failed(Errno.EINVAL, shortage.get());
+    }
     int left = eligibleOsds(next, now).size();
     Optional<VolumeRecord> tooWide =
         state.volumes().stream()
@@ -413,6 +495,36 @@ final class DirServiceStateMachine {
             "new files of volume %s need %d OSDs, and only %d others are available: start another OSD first"
                 .formatted(tooWide.get().name(), tooWide.get().policy().striping().width(), left))
         : Result.ok(Optional.of(next));
+  }
+
+  /** Says which placement policy would have too few OSDs without the draining one, if any. */
+  private Optional<String> drainShortage(ClusterCatalogState state, NodeId draining, Instant now) {
+    for (VolumeRecord volume : state.volumes()) {
+      String policy = state.policies().volume(volume.id()).placement();
+      if (policy.isEmpty()
+          || allowed(
+                  state,
+                  policy,
+                  ReplicaSetPlacement.records(state.services(), List.of(draining)),
+                  now)
+              .isEmpty()) {
+        continue;
+      }
+      int needed =
+          state.sets().stream()
+              .filter(s -> state.policies().placementOfSet(s.number()).equals(policy))
+              .mapToInt(s -> s.redundancy().minOsds())
+              .reduce(
+                  volume.policy().replicas() == 1 ? volume.policy().striping().width() : 1,
+                  Math::max);
+      int left = allowed(state, policy, eligibleOsds(state, now), now).size();
+      if (left < needed) {
+        return Optional.of(
+            "placement policy %s of volume %s needs %d OSDs, and allows only %d others: start another such OSD first, or change the policy with troupe chvol"
+                .formatted(policy, volume.name(), needed, left));
+      }
+    }
+    return Optional.empty();
   }
 
   /** The OSDs that are online, not draining and without a storage fault. */
@@ -592,20 +704,99 @@ final class DirServiceStateMachine {
         : planned;
   }
 
-  /**
-   * Plans the additional replica sets that a new volume needs, or returns the error that prevents
-   * them.
-   */
-  Result<List<OsdSet>> planSets(ClusterCatalogState state, VolumePolicy policy, Instant now) {
-    return policy.replicas() > Redundancy.MAX_COPIES
-        ? invalidReplicas(policy.replicas())
-        : planSets(state, policy.replicas(), policy.striping().width(), now);
+  /** Adds the replica sets that a new volume needs, or returns the error that prevents them. */
+  Result<ClusterCatalogState> withSets(
+      ClusterCatalogState state, VolumePolicyNames names, VolumePolicy volume, Instant now) {
+    return volume.replicas() > Redundancy.MAX_COPIES
+        ? invalidReplicas(volume.replicas())
+        : withSets(
+            state,
+            names.placement(),
+            names.defaultRedundancy(volume.replicas()),
+            volume.striping().width(),
+            now);
   }
 
-  /** Plans the additional replica sets for a {@link Redundancy#number} and stripe width. */
-  Result<List<OsdSet>> planSets(ClusterCatalogState state, int replicas, int width, Instant now) {
+  /** Adds the sets that {@link #planSets} finds missing. */
+  Result<ClusterCatalogState> withSets(
+      ClusterCatalogState state, String policy, int replicas, int width, Instant now) {
+    return planSets(state, policy, replicas, width, now)
+        .map(missing -> state.withNewSets(missing, policy));
+  }
+
+  /** Changes a volume's policy, and adds the sets that it then needs; empty if nothing changes. */
+  Result<Optional<ClusterCatalogState>> changePolicy(
+      ClusterCatalogState state, DirServiceCommand.ChangePolicy change, Instant now) {
+    Optional<VolumeRecord> found =
+        state.volume(change.volume()).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
+    if (found.isEmpty()) {
+      return Result.failed(Errno.ENOENT, "no volume " + change.volume());
+    }
+    VolumeRecord volume = found.get();
+    int byDefault =
+        state.policies().volume(volume.id()).defaultRedundancy(volume.policy().replicas());
+    Result<String> checked = VolumePolicyValidator.check(state, change.kind(), change.policy());
+    if (!(checked instanceof Result.Ok<String>(String policy))) {
+      return ((Result.Failed<String>) checked).as();
+    }
+    ClusterCatalogState next =
+        state.with(
+            state
+                .policies()
+                .with(
+                    volume.id(), state.policies().volume(volume.id()).with(change.kind(), policy)));
+    if (change.kind() == PolicyKind.PLACEMENT) {
+      for (int replicas :
+          List.of(change.rootRedundancy() > 0 ? change.rootRedundancy() : byDefault, byDefault)) {
+        Result<ClusterCatalogState> withSets =
+            withSets(next, policy, replicas, volume.policy().striping().width(), now);
+        if (withSets instanceof Result.Failed<ClusterCatalogState> f) {
+          return f.as();
+        }
+        next = withSets.orThrow();
+      }
+    }
+    return next.sizeBytes() > state.sizeBytes() && isFull(next)
+        ? Result.failed(Errno.ENOSPC, "the cluster registry (DIR) is full; remove unused volumes")
+        : Result.ok(Optional.of(next).filter(n -> !n.equals(state)));
+  }
+
+  /** Returns the error if a placement policy allows fewer OSDs than needed. */
+  private <T> Optional<Result<T>> shortage(
+      ClusterCatalogState state, String policy, int needed, String requirement, Instant now) {
+    int online = allowed(state, policy, eligibleOsds(state, now), now).size();
+    if (online >= needed) {
+      return Optional.empty();
+    }
+    int registered =
+        allowed(state, policy, state.services().stream().filter(s -> s.has(Role.OSD)).toList(), now)
+            .size();
+    String message =
+        policy.isEmpty()
+            ? "%s, but only %d of %d are online".formatted(requirement, online, registered)
+            : "%s, but placement policy %s allows only %d (%d online); see the labels in troupe osd list"
+                .formatted(requirement, policy, registered, online);
+    return Optional.of(Result.failed(registered < needed ? Errno.EINVAL : Errno.EAGAIN, message));
+  }
+
+  /**
+   * Plans the additional replica sets for a placement policy, a {@link Redundancy#number} and a
+   * stripe width.
+   */
+  Result<List<OsdSet>> planSets(
+      ClusterCatalogState state, String policy, int replicas, int width, Instant now) {
     if (replicas == 1) {
-      return Result.ok(List.of());
+      return policy.isEmpty()
+          ? Result.ok(List.of())
+          : this.<List<OsdSet>>shortage(
+                  state,
+                  policy,
+                  width,
+                  width == 1
+                      ? "a file needs 1 OSD"
+                      : "stripe width " + width + " needs as many OSDs",
+                  now)
+              .orElse(Result.ok(List.of()));
     }
     if (!Redundancy.isValid(replicas)) {
       return invalidReplicas(replicas);
@@ -622,16 +813,20 @@ final class DirServiceStateMachine {
           "replicas need a newer version of Troupe than some of the registered nodes run");
     }
     List<ServiceRecord> online = eligibleOsds(state, now);
-    if (online.size() < redundancy.minOsds()) {
-      long registered = state.services().stream().filter(s -> s.has(Role.OSD)).count();
-      return Result.failed(
-          registered < redundancy.minOsds() ? Errno.EINVAL : Errno.EAGAIN,
-          "%s, but only %d of %d are online"
-              .formatted(requirement(redundancy), online.size(), registered));
-    }
-    return Result.ok(
-        WitnessPlacement.forNew(
-            state, ReplicaSetPlacement.missing(state.sets(), redundancy, online, width), online));
+    return this.<List<OsdSet>>shortage(
+            state, policy, redundancy.minOsds(), requirement(redundancy), now)
+        .orElseGet(
+            () ->
+                Result.ok(
+                    WitnessPlacement.forNew(
+                        state,
+                        ReplicaSetPlacement.missing(
+                            state.sets(),
+                            rules(state, now).hasPlacement(policy),
+                            redundancy,
+                            allowed(state, policy, online, now),
+                            width),
+                        online)));
   }
 
   private static String requirement(Redundancy redundancy) {
@@ -640,7 +835,7 @@ final class DirServiceStateMachine {
         : redundancy.copies() + " replicas need as many OSDs";
   }
 
-  private static Result<List<OsdSet>> invalidReplicas(int replicas) {
+  private static <T> Result<T> invalidReplicas(int replicas) {
     return Result.failed(
         Errno.EINVAL, "replicas must be 1 to " + Redundancy.MAX_COPIES + ", not " + replicas);
   }

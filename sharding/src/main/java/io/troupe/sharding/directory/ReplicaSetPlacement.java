@@ -36,12 +36,20 @@ final class ReplicaSetPlacement {
    * Plans the additional sets needed for a replica count or an erasure code.
    *
    * @param known all existing sets
+   * @param sharesPolicy selects the sets of the placement policy that needs them
    * @param online the online OSDs, at least as many as a set has members
    * @param minCount the number of sets that one file needs
    */
   static List<OsdSet> missing(
-      List<OsdSet> known, Redundancy redundancy, List<ServiceRecord> online, int minCount) {
-    long present = known.stream().filter(s -> s.redundancy().equals(redundancy)).count();
+      List<OsdSet> known,
+      Predicate<OsdSet> sharesPolicy,
+      Redundancy redundancy,
+      List<ServiceRecord> online,
+      int minCount) {
+    long present =
+        known.stream()
+            .filter(s -> s.redundancy().equals(redundancy) && sharesPolicy.test(s))
+            .count();
     int wanted = Math.max(minCount, Math.min(MAX_SETS, online.size()));
     Map<NodeId, Integer> load = load(known);
     List<OsdSet> all = new ArrayList<>(known);
@@ -61,15 +69,18 @@ final class ReplicaSetPlacement {
    * Plans the additional sets needed after OSDs were added. It covers every existing replica count
    * and code, since only the MRCs know which are in use.
    *
-   * @param staying the eligible OSDs
+   * @param sharesPolicy selects the sets of one placement policy
+   * @param staying the eligible OSDs that the policy allows
    */
-  static List<OsdSet> additionalSets(List<OsdSet> known, List<ServiceRecord> staying) {
+  static List<OsdSet> additionalSets(
+      List<OsdSet> known, Predicate<OsdSet> sharesPolicy, List<ServiceRecord> staying) {
     List<OsdSet> all = new ArrayList<>(known);
     known.stream()
+        .filter(sharesPolicy)
         .map(OsdSet::redundancy)
         .distinct()
         .filter(redundancy -> redundancy.minOsds() <= staying.size())
-        .forEach(redundancy -> all.addAll(missing(all, redundancy, staying, 0)));
+        .forEach(redundancy -> all.addAll(missing(all, sharesPolicy, redundancy, staying, 0)));
     return all.stream().skip(known.size()).map(s -> s.beginning(true)).toList();
   }
 
@@ -84,6 +95,7 @@ final class ReplicaSetPlacement {
    * @param bytes the size of a set, or 0 if unknown
    */
   static List<OsdSet> repair(
+      SetPlacementRules rules,
       List<OsdSet> known,
       List<ServiceRecord> online,
       List<ServiceRecord> targets,
@@ -115,7 +127,7 @@ final class ReplicaSetPlacement {
       boolean isChanging = !set.keepers().isSettled();
       if (isChanging || left > 0) {
         List<ServiceRecord> withSpace =
-            targets.stream()
+            rules.allowed(set, targets).stream()
                 .filter(
                     t ->
                         bytes.applyAsLong(set) == 0
@@ -359,9 +371,9 @@ final class ReplicaSetPlacement {
 
   /**
    * Plans the next move of a healthy replica: first off a draining OSD, then out of a shared host
-   * or zone, then from an overloaded OSD to an underloaded one. One replica moves at a time, and
-   * only while no other change is active. Each move improves the placement, so the process
-   * terminates.
+   * or zone, then from an overloaded OSD to an underloaded one. A replica also leaves an OSD that
+   * has lost a required label. One replica moves at a time, and only while no other change is
+   * active. Each move improves the placement, so the process terminates.
    *
    * @param online the online OSDs
    * @param drains whether an OSD is being drained
@@ -369,6 +381,7 @@ final class ReplicaSetPlacement {
    * @param bytes the size of a set, or 0 if unknown
    */
   static Optional<OsdSet> move(
+      SetPlacementRules rules,
       List<OsdSet> known,
       List<ServiceRecord> online,
       Predicate<NodeId> drains,
@@ -388,10 +401,12 @@ final class ReplicaSetPlacement {
         continue; // do not move a degraded or changing set
       }
       List<ServiceRecord> withSpace =
-          targets.stream().filter(t -> fits(t, set, known.stream(), bytes)).toList();
+          rules.allowed(set, targets).stream()
+              .filter(t -> fits(t, set, known.stream(), bytes))
+              .toList();
       for (ServiceRecord from : records(present, set.replicas())) {
-        boolean leaves = drains.test(from.node());
-        if (leaves || balances) {
+        boolean leaves = drains.test(from.node()) || rules.evicts(set, from.node());
+        if (leaves || (balances && rules.mayRebalance(set))) {
           best = better(best, bestMove(set, present, from, withSpace, load, leaves), drains);
         }
       }

@@ -60,7 +60,7 @@ final class ReplicaSetGrowthTest {
   private void createSetsOnThreeOsds(int... copies) {
     run(3, 2 * STEADY);
     for (int replicas : copies) {
-      state = state.with(core.planSets(state, replicas, 1, now).orThrow());
+      state = core.withSets(state, "", replicas, 1, now).orThrow();
     }
   }
 
@@ -216,11 +216,11 @@ final class ReplicaSetGrowthTest {
     run(3, 1);
     run(2, 10);
 
-    assertThat(core.planSets(state, 4, 1, now))
+    assertThat(core.planSets(state, "", 4, 1, now))
         .isEqualTo(
             Result.failed(
                 Errno.EINVAL, "4 replicas need as many OSDs, but only 2 of 3 are online"));
-    assertThat(core.planSets(state, 3, 1, now))
+    assertThat(core.planSets(state, "", 3, 1, now))
         .isEqualTo(
             Result.failed(
                 Errno.EAGAIN, "3 replicas need as many OSDs, but only 2 of 3 are online"));

@@ -44,14 +44,17 @@ class ReplicaSetPlacementTest {
 
   @Test
   void eachOsdIsInAsManySetsAsTheOthers() {
-    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(7), 1);
+    List<OsdSet> all =
+        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(7), 1);
 
     assertThat(all).hasSize(7);
     for (int n = 1; n <= 7; n++) {
       assertThat(sets(all, n)).isEqualTo(3);
     }
-    assertThat(ReplicaSetPlacement.missing(all, new Redundancy(3), osds(7), 1)).isEmpty();
-    assertThat(ReplicaSetPlacement.missing(all, new Redundancy(2), osds(7), 1)).hasSize(7);
+    assertThat(ReplicaSetPlacement.missing(all, any -> true, new Redundancy(3), osds(7), 1))
+        .isEmpty();
+    assertThat(ReplicaSetPlacement.missing(all, any -> true, new Redundancy(2), osds(7), 1))
+        .hasSize(7);
   }
 
   @Test
@@ -59,24 +62,29 @@ class ReplicaSetPlacementTest {
     List<ServiceRecord> osds =
         List.of(osd(1, "a"), osd(2, "a"), osd(3, "b"), osd(4, "b"), osd(5, "c"));
 
-    for (OsdSet set : ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds, 1)) {
+    for (OsdSet set :
+        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds, 1)) {
       Set<Object> hosts = new HashSet<>();
       set.keepers().members().forEach(m -> hosts.add((m.uuid().getLeastSignificantBits() + 1) / 2));
       assertThat(hosts).hasSize(3);
     }
     // Two members on one host are better than no set.
-    assertThat(ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds.subList(0, 3), 1))
+    assertThat(
+            ReplicaSetPlacement.missing(
+                List.of(), any -> true, new Redundancy(3), osds.subList(0, 3), 1))
         .hasSize(3);
   }
 
   private static List<OsdSet> repair(
       List<OsdSet> known, List<ServiceRecord> online, Predicate<NodeId> gone) {
-    return ReplicaSetPlacement.repair(known, online, online, gone, set -> 0);
+    return ReplicaSetPlacement.repair(
+        SetPlacementRules.DEFAULT, known, online, online, gone, set -> 0);
   }
 
   @Test
   void lostOsdIsReplaced() {
-    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(3), 1);
+    List<OsdSet> all =
+        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(3), 1);
     List<ServiceRecord> online = List.of(osd(2, "h2"), osd(3, "h3"), osd(4, "h4"));
 
     List<OsdSet> healed = repair(all, online, node(1)::equals);
@@ -146,7 +154,9 @@ class ReplicaSetPlacementTest {
         .extracting(OsdSet::number)
         .containsExactly(3);
     List<OsdSet> whole = Stream.concat(stuck.stream(), Stream.of(set(3, 4, 5, 6))).toList();
-    assertThat(ReplicaSetPlacement.move(whole, online, node(4)::equals, false, set -> 0))
+    assertThat(
+            ReplicaSetPlacement.move(
+                SetPlacementRules.DEFAULT, whole, online, node(4)::equals, false, set -> 0))
         .hasValueSatisfying(s -> assertThat(s.number()).isEqualTo(3));
   }
 
@@ -188,14 +198,24 @@ class ReplicaSetPlacementTest {
     List<ServiceRecord> left = online.subList(1, 4);
     Predicate<NodeId> one = node(1)::equals;
 
-    assertThat(ReplicaSetPlacement.repair(all, left, left, one, set -> 293)).isEmpty();
-    assertThat(ReplicaSetPlacement.move(all, online, one, true, set -> 293)).isEmpty();
-    assertThat(ReplicaSetPlacement.repair(all, left, left, one, set -> 60)).hasSize(2);
-    assertThat(ReplicaSetPlacement.move(all, online, one, true, set -> 60)).isPresent();
+    assertThat(
+            ReplicaSetPlacement.repair(SetPlacementRules.DEFAULT, all, left, left, one, set -> 293))
+        .isEmpty();
+    assertThat(
+            ReplicaSetPlacement.move(SetPlacementRules.DEFAULT, all, online, one, true, set -> 293))
+        .isEmpty();
+    assertThat(
+            ReplicaSetPlacement.repair(SetPlacementRules.DEFAULT, all, left, left, one, set -> 60))
+        .hasSize(2);
+    assertThat(
+            ReplicaSetPlacement.move(SetPlacementRules.DEFAULT, all, online, one, true, set -> 60))
+        .isPresent();
 
     // Each set would fit alone, but there is only one OSD for both.
     List<OsdSet> two = List.of(set(1, 1, 2, 3), set(2, 1, 2, 3));
-    assertThat(ReplicaSetPlacement.repair(two, left, left, one, set -> 60)).hasSize(1);
+    assertThat(
+            ReplicaSetPlacement.repair(SetPlacementRules.DEFAULT, two, left, left, one, set -> 60))
+        .hasSize(1);
   }
 
   private static List<NodeId> nodes(int... numbers) {
@@ -209,7 +229,12 @@ class ReplicaSetPlacementTest {
 
     List<OsdSet> healed =
         ReplicaSetPlacement.repair(
-            List.of(moving), osds(5), osdsWithout(5, 4), gone -> false, set -> 0);
+            SetPlacementRules.DEFAULT,
+            List.of(moving),
+            osds(5),
+            osdsWithout(5, 4),
+            gone -> false,
+            set -> 0);
 
     assertThat(healed)
         .singleElement()
@@ -221,7 +246,8 @@ class ReplicaSetPlacementTest {
       List<OsdSet> known, List<ServiceRecord> online, Predicate<NodeId> drains, int atMost) {
     List<OsdSet> all = new ArrayList<>(known);
     for (int moves = 0; ; moves++) {
-      Optional<OsdSet> moved = ReplicaSetPlacement.move(all, online, drains, true, set -> 0);
+      Optional<OsdSet> moved =
+          ReplicaSetPlacement.move(SetPlacementRules.DEFAULT, all, online, drains, true, set -> 0);
       if (moved.isEmpty()) {
         return all;
       }
@@ -231,7 +257,10 @@ class ReplicaSetPlacementTest {
       // No second move starts while one is in progress.
       List<OsdSet> underWay = new ArrayList<>(all);
       underWay.add(moved.get());
-      assertThat(ReplicaSetPlacement.move(underWay, online, drains, true, set -> 0)).isEmpty();
+      assertThat(
+              ReplicaSetPlacement.move(
+                  SetPlacementRules.DEFAULT, underWay, online, drains, true, set -> 0))
+          .isEmpty();
       PartitionRecord k = moved.get().keepers();
       assertThat(k.wanted()).doesNotHaveDuplicates().hasSameSizeAs(k.members());
       all.add(moved.get().keptBy(new PartitionRecord(k.view() + 1, k.wanted(), k.wanted())));
@@ -240,7 +269,8 @@ class ReplicaSetPlacementTest {
 
   @Test
   void newOsdsGetTheirShareAndDrainingOsdIsEmptied() {
-    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(6), 1);
+    List<OsdSet> all =
+        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(6), 1);
 
     List<OsdSet> more = settle(all, osds(8), n -> false, 10);
     for (int n = 1; n <= 8; n++) {
@@ -250,15 +280,22 @@ class ReplicaSetPlacementTest {
     List<OsdSet> drained = settle(more, osds(8), node(2)::equals, 20);
     assertThat(sets(drained, 2)).isZero();
     // Without a replacement, the draining OSD keeps its replicas.
-    List<OsdSet> three = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(3), 1);
-    assertThat(ReplicaSetPlacement.move(three, osds(3), node(1)::equals, true, set -> 0)).isEmpty();
+    List<OsdSet> three =
+        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(3), 1);
+    assertThat(
+            ReplicaSetPlacement.move(
+                SetPlacementRules.DEFAULT, three, osds(3), node(1)::equals, true, set -> 0))
+        .isEmpty();
   }
 
   @Test
   void setWithOfflineMemberIsNotMoved() {
-    List<OsdSet> all = ReplicaSetPlacement.missing(List.of(), new Redundancy(3), osds(3), 1);
+    List<OsdSet> all =
+        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(3), 1);
 
-    assertThat(ReplicaSetPlacement.move(all, osds(9).subList(1, 9), n -> false, true, set -> 0))
+    assertThat(
+            ReplicaSetPlacement.move(
+                SetPlacementRules.DEFAULT, all, osds(9).subList(1, 9), n -> false, true, set -> 0))
         .isEmpty();
   }
 
@@ -293,7 +330,7 @@ class ReplicaSetPlacementTest {
     // The sets were created when there were fewer OSDs.
     List<OsdSet> known =
         ReplicaSetPlacement.missing(
-            List.of(), new Redundancy(members), all.subList(0, members), osds);
+            List.of(), any -> true, new Redundancy(members), all.subList(0, members), osds);
 
     for (OsdSet s : settle(known, all, n -> false, 200)) {
       long used =

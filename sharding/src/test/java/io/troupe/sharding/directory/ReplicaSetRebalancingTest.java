@@ -91,7 +91,7 @@ final class ReplicaSetRebalancingTest {
 
   private void fillThreeOsds() {
     run(1, 3, 1);
-    state = state.with(core.planSets(state, 3, 1, now).orThrow());
+    state = core.withSets(state, "", 3, 1, now).orThrow();
   }
 
   private void assertBalancedWithMinimalMoves() {

@@ -81,7 +81,7 @@ final class WitnessPlacementTest {
 
   private void createOn(int... online) {
     run(online);
-    state = state.with(core.planSets(state, 2, 1, now).orThrow());
+    state = core.withSets(state, "", 2, 1, now).orThrow();
   }
 
   private void assertVoters(int... nodes) {
@@ -111,8 +111,8 @@ final class WitnessPlacementTest {
     PartitionPlacement.partitions(state, 3, 4, core.confirmedOnline(state, Role.MRC, now))
         .orThrow()
         .forEach(WitnessPlacementTest::assertThreeHosts);
-    assertThat(core.planSets(state, 2, 1, now).orThrow()).isEmpty();
-    assertThat(core.planSets(state, 3, 1, now).orThrow()).hasSize(5);
+    assertThat(core.planSets(state, "", 2, 1, now).orThrow()).isEmpty();
+    assertThat(core.planSets(state, "", 3, 1, now).orThrow()).hasSize(5);
   }
 
   @Test

@@ -3,11 +3,16 @@ package io.troupe.node.cli.backup;
 import com.typesafe.config.Config;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.backup.BackupException;
+import io.troupe.backup.catalog.Catalog;
+import io.troupe.backup.catalog.CatalogInode;
+import io.troupe.backup.catalog.LeafCache;
 import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.catalog.ManifestStore;
 import io.troupe.backup.catalog.VolumeDescription;
@@ -24,6 +29,8 @@ import io.troupe.node.cli.output.ErrorMessageFormatter;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.node.cli.output.ProgressBar;
+import io.troupe.node.cli.volume.ErasureCodeConverter;
+import io.troupe.node.cli.volume.VolumePolicyOptions;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.time.ZoneId;
@@ -74,6 +81,13 @@ final class BackupRestoreCommand implements Callable<Integer> {
   private @Nullable Integer replicas;
 
   @Option(
+      names = "--code",
+      paramLabel = "K+M",
+      converter = ErasureCodeConverter.class,
+      description = "erasure code of all file data, instead of --replicas")
+  private @Nullable ErasureCode code;
+
+  @Option(
       names = "--metadata-replicas",
       paramLabel = "N",
       description =
@@ -93,10 +107,15 @@ final class BackupRestoreCommand implements Callable<Integer> {
       description = "number of metadata partitions (default: as in the backed-up volume)")
   private @Nullable Integer partitions;
 
+  @Mixin private final VolumePolicyOptions policies = new VolumePolicyOptions();
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (replicas != null && (replicas < 1 || replicas > 7)) {
       throw new CommandFailedException("the number of replicas must be 1 to 7, not " + replicas);
+    }
+    if (code != null && replicas != null) {
+      throw new CommandFailedException("give either --replicas or --code, not both");
     }
     Config config = BackupCommand.settings(parent);
     try (Destination destination = options.destination(location)) {
@@ -106,7 +125,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
               destination, RepositoryLock.Operation.RESTORE, InstantSource.system())) {
         Manifest manifest = new ManifestStore(repository).find(at, ZoneId.systemDefault());
         try (CliConnection troupe = CliConnection.connect(cluster, config)) {
-          createVolume(troupe, manifest.volume());
+          createVolume(troupe, manifest.volume(), rootCode(repository, manifest));
           print(manifest, fillOrExplain(troupe, config, repository, manifest));
         }
       }
@@ -114,7 +133,20 @@ final class BackupRestoreCommand implements Callable<Integer> {
     return 0;
   }
 
-  private void createVolume(CliConnection troupe, VolumeDescription saved)
+  private boolean keepsRedundancy() {
+    return replicas == null && code == null;
+  }
+
+  private Optional<ErasureCode> rootCode(Repository repository, Manifest manifest) {
+    return keepsRedundancy()
+        ? new Catalog(manifest.shares(), new LeafCache(repository))
+            .inode(FileId.ROOT_INODE)
+            .flatMap(CatalogInode::newFileCode)
+        : Optional.ofNullable(code);
+  }
+
+  private void createVolume(
+      CliConnection troupe, VolumeDescription saved, Optional<ErasureCode> rootCode)
       throws InterruptedException {
     VolumePolicy old = saved.policy();
     // Write-back needs this durability. The saved one, quotas and the audit log are set after the
@@ -131,17 +163,17 @@ final class BackupRestoreCommand implements Callable<Integer> {
     OptionalInt metadata =
         metadataReplicas != null
             ? OptionalInt.of(metadataReplicas)
-            : replicas != null ? OptionalInt.empty() : OptionalInt.of(saved.metadataReplicas());
+            : keepsRedundancy() ? OptionalInt.of(saved.metadataReplicas()) : OptionalInt.empty();
+    int parts = partitions != null ? partitions : saved.partitions();
     try {
       var unused =
           troupe.await(
-              troupe
-                  .admin()
-                  .createVolume(
-                      volume,
-                      policy,
-                      metadata,
-                      partitions != null ? partitions : saved.partitions()));
+              rootCode.isPresent()
+                  ? troupe
+                      .admin()
+                      .createVolume(
+                          volume, policy, rootCode.get(), metadata, parts, policies.names())
+                  : troupe.admin().createVolume(volume, policy, metadata, parts, policies.names()));
     } catch (FsException e) {
       if (e.errno() == Errno.EEXIST) {
         throw new CommandFailedException(
@@ -150,7 +182,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
             e);
       }
       boolean mayBeTooSmall =
-          policy.replicas() > 1 || policy.striping().width() > 1 || metadata.orElse(1) > 1;
+          rootCode.isPresent()
+              || policy.replicas() > 1
+              || policy.striping().width() > 1
+              || metadata.orElse(1) > 1;
       throw new CommandFailedException(
           "cannot create volume %s: %s%s"
               .formatted(
@@ -186,7 +221,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       throws InterruptedException {
     try (VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume));
         ProgressBar bar = ProgressBar.start("restoring", "file", json)) {
-      VolumeRestoreTarget target = new VolumeRestoreTarget(fs, replicas == null);
+      VolumeRestoreTarget target = new VolumeRestoreTarget(fs, keepsRedundancy());
       target.enableWriteBack(troupe.client(), config);
       TreeRestorer.Outcome outcome =
           new TreeRestorer(repository, manifest, target, bar.progress()).run();

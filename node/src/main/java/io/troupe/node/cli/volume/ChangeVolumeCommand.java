@@ -1,11 +1,13 @@
 package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -44,6 +46,8 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
       description = "enable or disable the audit log, which troupe audit prints")
   private @Nullable Switch audit;
 
+  @Mixin private final VolumePolicyOptions policies = new VolumePolicyOptions();
+
   @Spec private CommandSpec spec = CommandSpec.create();
 
   enum Switch {
@@ -53,12 +57,25 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    if (durability == null && audit == null) {
+    if (durability == null && audit == null && policies.given().isEmpty()) {
       throw new ParameterException(
-          spec.commandLine(), "nothing to change: specify --durability or --audit");
+          spec.commandLine(),
+          "nothing to change: specify --durability, --audit, --placement, --replica-selection or --authorization");
     }
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
+      for (Map.Entry<PolicyKind, String> policy : policies.given().entrySet()) {
+        PolicyKind kind = policy.getKey();
+        troupe.awaitWithRetry(() -> troupe.admin().changePolicy(name, kind, policy.getValue()));
+        System.out.printf(
+            "volume %s has %s policy %s%s%n",
+            name,
+            kind.label(),
+            VolumePolicyOptions.displayName(kind, policy.getValue()),
+            kind == PolicyKind.PLACEMENT
+                ? "; existing files stay where they are until you run troupe replicas set -r on them"
+                : "");
+      }
       MetadataDurability wanted = durability;
       if (wanted != null) {
         troupe.awaitWithRetry(() -> troupe.admin().changeDurability(name, wanted));

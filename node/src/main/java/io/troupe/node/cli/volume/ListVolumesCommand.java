@@ -1,14 +1,21 @@
 package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.PolicyKind;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.node.cli.output.TrailingColumn;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -16,7 +23,8 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.function.ToIntFunction;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,41 +47,76 @@ public final class ListVolumesCommand implements Callable<Integer> {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
       List<VolumeRecord> volumes = troupe.await(troupe.admin().volumes());
-      Map<VolumeId, Integer> roots = rootReplicas(troupe, volumes);
-      ToIntFunction<VolumeRecord> replicas = v -> roots.getOrDefault(v.id(), v.policy().replicas());
+      Map<VolumeId, Redundancy> roots = rootRedundancies(troupe, volumes);
+      Function<VolumeRecord, Redundancy> redundancy =
+          v -> roots.getOrDefault(v.id(), new Redundancy(v.policy().replicas()));
+      ClusterPolicies policies = troupe.await(troupe.admin().policies());
       if (json) {
         System.out.println(
-            JsonOutput.of(volumes.stream().map(v -> json(v, replicas.applyAsInt(v))).toList()));
+            JsonOutput.of(
+                volumes.stream()
+                    .map(v -> json(v, redundancy.apply(v), policies.volume(v.id())))
+                    .toList()));
       } else {
-        System.out.printf(
-            "%-24s %-9s %11s %5s %6s %10s  %s%n",
-            "VOLUME", "STATE", "OBJECT SIZE", "WIDTH", "COPIES", "PARTITIONS", "MRCS");
+        List<String> lines = new ArrayList<>();
+        lines.add(
+            String.format(
+                "%-24s %-9s %11s %5s %6s %10s  %s",
+                "VOLUME", "STATE", "OBJECT SIZE", "WIDTH", "COPIES", "PARTITIONS", "MRCS"));
         for (VolumeRecord v : volumes) {
-          System.out.printf(
-              "%-24s %-9s %11s %5d %6d %10d  %s%n",
-              v.name(),
-              v.state().name().toLowerCase(Locale.ROOT),
-              ByteSize.format(v.policy().striping().objectSizeBytes()),
-              v.policy().striping().width(),
-              replicas.applyAsInt(v),
-              v.partitions().size(),
-              String.join(" ", v.members().stream().map(NodeId::toString).toList()));
+          lines.add(
+              String.format(
+                  "%-24s %-9s %11s %5d %6s %10d  %s",
+                  v.name(),
+                  v.state().name().toLowerCase(Locale.ROOT),
+                  ByteSize.format(v.policy().striping().objectSizeBytes()),
+                  v.policy().striping().width(),
+                  copiesColumn(redundancy.apply(v)),
+                  v.partitions().size(),
+                  String.join(" ", v.members().stream().map(NodeId::toString).toList())));
         }
+        System.out.print(
+            TrailingColumn.append(
+                lines,
+                "POLICIES",
+                volumes.stream().map(v -> policiesColumn(policies.volume(v.id()))).toList()));
       }
     }
     return 0;
   }
 
-  private static Map<String, Object> json(VolumeRecord volume, int replicas) {
+  private static String copiesColumn(Redundancy redundancy) {
+    return redundancy
+        .code()
+        .map(ErasureCode::toString)
+        .orElse(Integer.toString(redundancy.copies()));
+  }
+
+  private static String policiesColumn(VolumePolicyNames names) {
+    return VolumePolicyNames.KINDS.stream()
+        .filter(kind -> !names.of(kind).isEmpty())
+        .map(kind -> kind.label() + "=" + names.of(kind))
+        .collect(Collectors.joining(" "));
+  }
+
+  private static Map<String, Object> json(
+      VolumeRecord volume, Redundancy redundancy, VolumePolicyNames names) {
     Map<String, Object> all = new LinkedHashMap<>(JsonOutput.volume(volume));
-    all.put("replicas", replicas);
+    JsonOutput.putRedundancy(all, redundancy);
+    all.put("placement", VolumePolicyOptions.displayName(PolicyKind.PLACEMENT, names.placement()));
+    all.put(
+        "replicaSelection",
+        VolumePolicyOptions.displayName(PolicyKind.REPLICA_SELECTION, names.replicaSelection()));
+    all.put(
+        "authorization",
+        VolumePolicyOptions.displayName(PolicyKind.AUTHORIZATION, names.authorization()));
     return all;
   }
 
   /** Omits the volumes whose root directory cannot be read, so that they are still listed. */
-  private static Map<VolumeId, Integer> rootReplicas(
+  private static Map<VolumeId, Redundancy> rootRedundancies(
       CliConnection troupe, List<VolumeRecord> volumes) throws InterruptedException {
-    Map<VolumeId, Integer> replicas = new ConcurrentHashMap<>();
+    Map<VolumeId, Redundancy> replicas = new ConcurrentHashMap<>();
     Semaphore free = new Semaphore(MAX_CONCURRENT_VOLUMES);
     for (VolumeRecord v : volumes) {
       if (v.state() != VolumeRecord.State.ACTIVE) {
@@ -83,11 +126,11 @@ public final class ListVolumesCommand implements Callable<Integer> {
       var unused =
           troupe
               .admin()
-              .rootReplicas(v)
+              .rootRedundancy(v)
               .whenComplete(
-                  (count, failure) -> {
+                  (redundancy, failure) -> {
                     if (failure == null) {
-                      replicas.put(v.id(), count);
+                      replicas.put(v.id(), redundancy);
                     } else {
                       System.err.printf(
                           "troupe: cannot read the root of %s; showing its initial replica count%n",

@@ -124,6 +124,8 @@ public final class MakeVolumeCommand implements Callable<Integer> {
       description = "group of the root directory (default: the current group)")
   private @Nullable Integer gid;
 
+  @Mixin private final VolumePolicyOptions policies = new VolumePolicyOptions();
+
   @Override
   public Integer call() throws InterruptedException {
     if (code != null && replicas != null) {
@@ -159,8 +161,10 @@ public final class MakeVolumeCommand implements Callable<Integer> {
       VolumeRecord v =
           troupe.await(
               code != null
-                  ? troupe.admin().createVolume(name, policy, code, metadata, parts)
-                  : troupe.admin().createVolume(name, policy, metadata, parts));
+                  ? troupe
+                      .admin()
+                      .createVolume(name, policy, code, metadata, parts, policies.names())
+                  : troupe.admin().createVolume(name, policy, metadata, parts, policies.names()));
       Redundancy redundancy =
           code != null ? Redundancy.of(code) : new Redundancy(v.policy().replicas());
       System.out.println(describe(v, redundancy));

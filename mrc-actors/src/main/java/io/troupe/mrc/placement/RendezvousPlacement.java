@@ -6,29 +6,29 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
+import io.troupe.mrc.placement.PlacementCandidates.Candidate;
 import java.util.Comparator;
 import java.util.List;
 
 /**
  * Places files by weighted rendezvous hashing. Each OSD's score is a hash of its UUID and the
- * inode, scaled by its free space, and the highest scores win. An OSD that fills up only loses
- * files, without reshuffling the others. A busy OSD has a lower weight.
+ * inode, scaled by its weight, and the highest scores win. An OSD whose weight drops only loses
+ * files, without reshuffling the others. Deterministic.
  */
-public final class FreeSpacePlacement implements PlacementPolicy {
+public final class RendezvousPlacement {
   /** With less than this an OSD counts as full. */
   private static final long MIN_FREE_BYTES = 1 << 20;
 
+  private RendezvousPlacement() {}
+
   /**
-   * Divides the weight of the busiest OSD. It still gets some files: load reports are seconds old,
-   * and all MRCs would otherwise choose the same idle OSD.
+   * Chooses distinct OSDs, in stripe order.
+   *
+   * @param inode the new file, whose number spreads files over OSDs
+   * @return EAGAIN if there are fewer candidates than the stripe width, since others may return
+   *     soon; ENOSPC if too few have free space
    */
-  private static final double MAX_LOAD_PENALTY = 4;
-
-  /** Any disk sustains this rate. If all OSDs are below it, load differences count less. */
-  private static final int BUSY_MIB_PER_SECOND = 64;
-
-  @Override
-  public Result<ReplicaLocationList> place(
+  public static Result<ReplicaLocationList> place(
       StripingPolicy striping, List<Candidate> candidates, long inode) {
     int width = striping.width();
     if (candidates.size() < width) {
@@ -37,15 +37,12 @@ public final class FreeSpacePlacement implements PlacementPolicy {
           "a new file needs %d OSDs or replica sets, but only %d can take new files"
               .formatted(width, candidates.size()));
     }
-    int busiest =
-        candidates.stream()
-            .mapToInt(Candidate::loadMibPerSecond)
-            .reduce(BUSY_MIB_PER_SECOND, Math::max);
+
     List<OsdId> chosen =
         candidates.stream()
             .filter(c -> c.freeBytes() >= MIN_FREE_BYTES)
             .sorted(
-                Comparator.comparingDouble((Candidate c) -> score(c, busiest, inode))
+                Comparator.comparingDouble((Candidate c) -> score(c, inode))
                     .reversed()
                     .thenComparing(c -> c.osd().toString()))
             .limit(width)
@@ -57,12 +54,11 @@ public final class FreeSpacePlacement implements PlacementPolicy {
     return Result.ok(new ReplicaLocationList(1, List.of(new ReplicaLocation(striping, chosen))));
   }
 
-  private static double score(Candidate c, int busiest, long inode) {
+  private static double score(Candidate c, long inode) {
     long h = c.osd().uuid().getMostSignificantBits() ^ c.osd().uuid().getLeastSignificantBits();
     h = mix(h ^ mix(inode));
     double uniform = ((h >>> 11) + 0.5) * 0x1.0p-53;
-    double weight = c.freeBytes() / (1 + (MAX_LOAD_PENALTY - 1) * c.loadMibPerSecond() / busiest);
-    return -weight / Math.log(uniform);
+    return -c.weight() / Math.log(uniform);
   }
 
   /** The finalizer of MurmurHash3. */

@@ -7,7 +7,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
-import io.troupe.mrc.placement.PlacementPolicy.Candidate;
+import io.troupe.mrc.placement.PlacementCandidates.Candidate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -18,23 +18,21 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-class FreeSpacePlacementTest {
+class RendezvousPlacementTest {
   private static final long GIB = 1L << 30;
-
-  private final FreeSpacePlacement policy = new FreeSpacePlacement();
 
   private static List<Candidate> candidates(Random random, int count) {
     List<Candidate> all = new ArrayList<>();
     while (all.size() < count) {
       OsdId osd = new OsdId(new UUID(random.nextLong(), random.nextLong()));
-      all.add(new Candidate(osd, GIB + random.nextLong(GIB), 0));
+      all.add(new Candidate(osd, GIB, 1 + random.nextDouble()));
     }
     return all;
   }
 
   private List<OsdId> placed(int width, List<Candidate> candidates, long inode) {
     Result<ReplicaLocationList> r =
-        policy.place(new StripingPolicy(4096, width), candidates, inode);
+        RendezvousPlacement.place(new StripingPolicy(4096, width), candidates, inode);
     return r.orThrow().first().osds();
   }
 
@@ -59,7 +57,8 @@ class FreeSpacePlacementTest {
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 9) int width) {
     List<Candidate> few = candidates(new Random(seed), width - 1);
 
-    Result<ReplicaLocationList> result = policy.place(new StripingPolicy(4096, width), few, 1);
+    Result<ReplicaLocationList> result =
+        RendezvousPlacement.place(new StripingPolicy(4096, width), few, 1);
 
     assertThat(result)
         .isEqualTo(
@@ -72,20 +71,21 @@ class FreeSpacePlacementTest {
   @Example
   void fullOsdsAreNotChosen() {
     List<Candidate> candidates = candidates(new Random(1), 3);
-    candidates.set(1, new Candidate(candidates.get(1).osd(), 1000, 0));
+    candidates.set(1, new Candidate(candidates.get(1).osd(), 1000, 1));
 
     for (long inode = 0; inode < 100; inode++) {
       assertThat(placed(2, candidates, inode)).doesNotContain(candidates.get(1).osd());
     }
-    Result<ReplicaLocationList> three = policy.place(new StripingPolicy(4096, 3), candidates, 1);
+    Result<ReplicaLocationList> three =
+        RendezvousPlacement.place(new StripingPolicy(4096, 3), candidates, 1);
     assertThat(((Result.Failed<ReplicaLocationList>) three).errno()).isEqualTo(Errno.ENOSPC);
   }
 
   @Example
-  void filesSpreadByFreeSpace() {
+  void filesSpreadByWeight() {
     List<Candidate> candidates = candidates(new Random(2), 2);
-    candidates.set(0, new Candidate(candidates.get(0).osd(), 3 * GIB, 0));
-    candidates.set(1, new Candidate(candidates.get(1).osd(), GIB, 0));
+    candidates.set(0, new Candidate(candidates.get(0).osd(), GIB, 3));
+    candidates.set(1, new Candidate(candidates.get(1).osd(), GIB, 1));
     int first = 0;
     for (long inode = 0; inode < 10_000; inode++) {
       first += placed(1, candidates, inode).getFirst().equals(candidates.get(0).osd()) ? 1 : 0;
@@ -93,25 +93,5 @@ class FreeSpacePlacementTest {
 
     // Six standard deviations of a binomial distribution about three quarters.
     assertThat(first).isBetween(7_240, 7_760);
-  }
-
-  /**
-   * Returns how many of 10,000 files a loaded OSD gets, against an idle one with equal free space.
-   */
-  private int filesPlacedAtLoad(int loadMibPerSecond) {
-    List<Candidate> two = candidates(new Random(2), 2);
-    two.set(0, new Candidate(two.get(0).osd(), two.get(1).freeBytes(), loadMibPerSecond));
-    int first = 0;
-    for (long inode = 0; inode < 10_000; inode++) {
-      first += placed(1, two, inode).getFirst().equals(two.get(0).osd()) ? 1 : 0;
-    }
-    return first;
-  }
-
-  @Example
-  void aBusyOsdGetsFewerFilesButNotNone() {
-    assertThat(filesPlacedAtLoad(1)).isBetween(4_600, 5_200);
-    assertThat(filesPlacedAtLoad(64)).isBetween(1_760, 2_240);
-    assertThat(filesPlacedAtLoad(5_000)).isBetween(1_760, 2_240);
   }
 }

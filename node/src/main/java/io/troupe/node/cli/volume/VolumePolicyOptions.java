@@ -1,0 +1,56 @@
+package io.troupe.node.cli.volume;
+
+import io.troupe.actors.directory.VolumePolicyNames;
+import io.troupe.actors.policy.PolicyKind;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options by which {@code mkvol} and {@code chvol} name a volume's policies. */
+public final class VolumePolicyOptions {
+  @Option(
+      names = "--placement",
+      paramLabel = "NAME",
+      description =
+          "policy that chooses the OSDs of new files: free-space (the default), label:KEY=VALUE, or a plug-in")
+  private @Nullable String placement;
+
+  @Option(
+      names = "--replica-selection",
+      paramLabel = "NAME",
+      description =
+          "policy that chooses the copy that a client reads: local-first (the default), or a plug-in")
+  private @Nullable String replicaSelection;
+
+  @Option(
+      names = "--authorization",
+      paramLabel = "NAME",
+      description = "plug-in that may refuse the requests of clients, or none (the default)")
+  private @Nullable String authorization;
+
+  /** Returns the policies that were given. */
+  Map<PolicyKind, String> given() {
+    Map<PolicyKind, String> given = new EnumMap<>(PolicyKind.class);
+    Optional.ofNullable(placement).ifPresent(name -> given.put(PolicyKind.PLACEMENT, name));
+    Optional.ofNullable(replicaSelection)
+        .ifPresent(name -> given.put(PolicyKind.REPLICA_SELECTION, name));
+    Optional.ofNullable(authorization).ifPresent(name -> given.put(PolicyKind.AUTHORIZATION, name));
+    return given;
+  }
+
+  /** Returns the policies of a new volume. */
+  public VolumePolicyNames names() {
+    return new VolumePolicyNames(
+        Objects.requireNonNullElse(placement, ""),
+        Objects.requireNonNullElse(replicaSelection, ""),
+        Objects.requireNonNullElse(authorization, ""));
+  }
+
+  /** Returns a policy's name for output, in which the default has a name too. */
+  static String displayName(PolicyKind kind, String policy) {
+    return policy.isEmpty() ? VolumePolicyNames.defaultName(kind) : policy;
+  }
+}
