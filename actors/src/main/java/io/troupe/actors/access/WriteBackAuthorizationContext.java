@@ -1,5 +1,6 @@
 package io.troupe.actors.access;
 
+import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 
 /**
@@ -8,8 +9,15 @@ import java.util.List;
  *
  * @param grant see {@link ClientKeyPermissions#words}
  * @param reachable existing inodes of the batch that are reachable from the key's root
+ * @param refusal why the volume's authorization policy refuses the whole batch; empty if it does
+ *     not. Since protocol 20
  */
-public record WriteBackAuthorizationContext(String grant, List<Long> reachable) {
+public record WriteBackAuthorizationContext(
+    String grant, List<Long> reachable, @AddedInLaterRelease String refusal) {
+  public WriteBackAuthorizationContext(String grant, List<Long> reachable) {
+    this(grant, reachable, "");
+  }
+
   public WriteBackAuthorizationContext {
     reachable = List.copyOf(reachable);
   }

@@ -1,5 +1,6 @@
 package io.troupe.gateway.authorization;
 
+import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.gateway.io.BackgroundExceptionHandler;
@@ -72,6 +73,7 @@ public final class ClientConnectionHandlerFactory
         TlsContext.of(system),
         signer,
         sessions,
-        searchPermissions);
+        searchPermissions,
+        PolicyRegistry.get(system));
   }
 }

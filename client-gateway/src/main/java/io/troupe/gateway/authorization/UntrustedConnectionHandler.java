@@ -16,6 +16,7 @@ import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
@@ -35,14 +36,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Handles one connection of an untrusted client, enforcing {@link RequestAllowList} and {@link
- * RequestAuthorizer}.
+ * Handles one connection of an untrusted client, enforcing {@link RequestAllowList}, {@link
+ * RequestAuthorizer} and {@link PolicyAuthorizer}.
  */
 record UntrustedConnectionHandler(
     CertificateSubject client,
@@ -52,7 +54,8 @@ record UntrustedConnectionHandler(
     TlsContext tlsContext,
     CapabilitySigner signer,
     SessionProxyRegistry sessions,
-    SearchPermissionCache searchPermissions)
+    SearchPermissionCache searchPermissions,
+    PolicyRegistry policies)
     implements ClientRequestDispatcher.ConnectionHandler {
   /** The client has retried by then. */
   private static final Duration MRC_TIMEOUT = Duration.ofSeconds(5);
@@ -167,7 +170,11 @@ record UntrustedConnectionHandler(
       case ClientRequestEnvelope.ToFile c -> {
         RequestAuthorizer authorizer = authorizer(c.file().partition(), Optional.empty());
         forwardIfAuthorized(
-            authorizer.authorize(c.file().inode(), c.command()),
+            withPolicy(
+                authorizer,
+                authorizer.authorize(c.file().inode(), c.command()),
+                (policy, passed) ->
+                    policy.check(RequestedAccess.of(c.file().inode(), c.command()), 0, passed)),
             passed -> entities.tell(self, c.file(), passed),
             c.file().partition(),
             () -> auditEntry(authorizer, c),
@@ -191,7 +198,17 @@ record UntrustedConnectionHandler(
         orReserved(
                 c.file(),
                 !(c.command() instanceof ReplicaCommand.FindSnapshotExtents),
-                () -> authorizer.authorize(c.file().inode(), c.command()),
+                () ->
+                    withPolicy(
+                        authorizer,
+                        authorizer.authorize(c.file().inode(), c.command()),
+                        (policy, passed) ->
+                            policy.check(
+                                RequestedAccess.of(c.file().inode(), passed),
+                                passed instanceof ReplicaCommand.FindSnapshotExtents find
+                                    ? find.snapshot()
+                                    : 0,
+                                passed)),
                 run -> c.command())
             .thenApply(
                 r ->
@@ -218,11 +235,29 @@ record UntrustedConnectionHandler(
                     authorizer.requester(RequestAuthorizer.uidOf(c.attempt())), c.command())
                 : Optional.empty();
     forwardIfAuthorized(
-        authorizer.authorize(command),
+        withPolicy(
+            authorizer,
+            authorizer.authorize(command),
+            (policy, passed) -> policy.authorize(command, passed)),
         passed -> entities.tell(dirViewCache.self(), partition, passed),
         partition,
         entry,
         replyTo);
+  }
+
+  /** Continues a successful authorization with the volume's policy, if one binds this client. */
+  private <T> CompletionStage<Result<T>> withPolicy(
+      RequestAuthorizer authorizer,
+      CompletionStage<Result<T>> authorized,
+      BiFunction<PolicyAuthorizer, T, CompletionStage<Result<T>>> check) {
+    Optional<VolumeAuthorization> policy =
+        VolumeAuthorization.of(grant(), authorizer.inodeLookup().volume(), dirViewCache, policies);
+    return policy.isEmpty()
+        ? authorized
+        : AsyncResultCombinators.then(
+            authorized,
+            passed ->
+                check.apply(new PolicyAuthorizer(policy.get(), authorizer.inodeLookup()), passed));
   }
 
   private static Optional<AuditEntry> auditEntry(
@@ -248,8 +283,11 @@ record UntrustedConnectionHandler(
             use.file(),
             use.snapshot() == 0,
             () ->
-                authorizer
-                    .authorize(use)
+                withPolicy(
+                        authorizer,
+                        authorizer.authorize(use),
+                        (policy, xlocs) ->
+                            policy.check(RequestedAccess.of(use), use.snapshot(), xlocs))
                     .thenApply(
                         r ->
                             r.map(

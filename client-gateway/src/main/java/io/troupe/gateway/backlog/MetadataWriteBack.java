@@ -219,6 +219,10 @@ public final class MetadataWriteBack {
     if (capacity.isPresent()) {
       return capacity.get().thenCompose(waited -> attempt(request, tries - 1));
     }
+    ReservedInodePool numbers = request.partitionState().numbers();
+    if (mayHaveAuthorizationPolicy() && !numbers.isWriteBackPermitted()) {
+      return tries == 1 ? none() : retryIfGranted(numbers.requestMore(), request, tries);
+    }
     AtomicBoolean lacksNumbers = new AtomicBoolean();
     Supplier<Optional<MetadataChangePredictor.Place>> places =
         () -> {
@@ -252,16 +256,33 @@ public final class MetadataWriteBack {
         || !(lacksNumbers.get() || outcome instanceof DelegationClient.Deferral.Unclaimed)) {
       return none();
     }
-    return (outcome instanceof DelegationClient.Deferral.Unclaimed missing
-            ? claim(request.partition(), missing)
-            : request.partitionState().numbers().requestMore())
-        .thenCompose(
-            isAnswered -> {
-              if (!isAnswered) {
-                flusher.pause();
-              }
-              return isAnswered ? attempt(request, tries - 1) : none();
-            });
+    return retryIfGranted(
+        outcome instanceof DelegationClient.Deferral.Unclaimed missing
+            ? claim(request, missing)
+            : numbers.requestMore(),
+        request,
+        tries);
+  }
+
+  private CompletionStage<Optional<PredictedMetadataChange>> retryIfGranted(
+      CompletionStage<Boolean> granted, ChangeRequest request, int tries) {
+    return granted.thenCompose(
+        isGranted -> {
+          if (!isGranted) {
+            request.partitionState().flusher().pause();
+          }
+          return isGranted ? attempt(request, tries - 1) : none();
+        });
+  }
+
+  /**
+   * A client cannot predict an authorization policy, which would refuse a buffered change after its
+   * system call has returned. The gate refuses reservations in such a volume, so a restricted key
+   * obtains one before it buffers anything.
+   */
+  private boolean mayHaveAuthorizationPolicy() {
+    return context.cluster().grant().filter(ClientKeyPermissions::isLimited).isPresent()
+        && context.cluster().view().protocol() >= ProtocolVersions.CODES;
   }
 
   /**
@@ -292,13 +313,14 @@ public final class MetadataWriteBack {
   }
 
   private CompletionStage<Boolean> claim(
-      PartitionId partition, DelegationClient.Deferral.Unclaimed missing) {
+      ChangeRequest request, DelegationClient.Deferral.Unclaimed missing) {
     Instant requestedAt = context.clock().localInstant();
     return context
         .holder()
-        .claim(partition, missing)
+        .claim(request.partition(), missing)
         .thenApply(
             result -> {
+              request.partitionState().numbers().noteRefusal(result);
               if (result
                   instanceof
                   Result.Ok<ExclusiveDelegationGrant>(ExclusiveDelegationGrant claimed)) {

@@ -1,6 +1,7 @@
 package io.troupe.gateway.backlog;
 
 import io.troupe.actors.delegation.ReservedInodeRange;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
@@ -34,6 +35,7 @@ final class ReservedInodePool {
   private Optional<Run> next = Optional.empty();
   private int usedCount;
   private boolean hasPrefetched;
+  private boolean isWriteBackPermitted;
   private CompletableFuture<Boolean> pendingRequest = CompletableFuture.completedFuture(true);
 
   ReservedInodePool(MetadataWriteBack.WriteBackContext context, PartitionId partition) {
@@ -55,6 +57,18 @@ final class ReservedInodePool {
     return Optional.of(
         new MetadataChangePredictor.Place(
             current.first() + usedCount - 1, current.placements().get(usedCount - 1)));
+  }
+
+  /** Whether a reservation has been granted, and the gate has not refused write-back since. */
+  boolean isWriteBackPermitted() {
+    return isWriteBackPermitted;
+  }
+
+  /** Notes the reply to a request that prepares write-back. */
+  void noteRefusal(Result<?> reply) {
+    if (reply instanceof Result.Failed<?> f && f.errno() == Errno.EOPNOTSUPP) {
+      isWriteBackPermitted = false;
+    }
   }
 
   private boolean hasFresh() {
@@ -95,6 +109,9 @@ final class ReservedInodePool {
               if (result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange granted)) {
                 context.clock().onReply(when, granted.at());
                 next = Optional.of(new Run(granted.first(), granted.places(), nanos));
+                isWriteBackPermitted = true;
+              } else if (result != null) {
+                noteRefusal(result);
               }
               answered.complete(result instanceof Result.Ok<ReservedInodeRange>);
             });

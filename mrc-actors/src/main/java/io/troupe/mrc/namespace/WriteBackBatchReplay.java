@@ -262,6 +262,11 @@ final class WriteBackBatchReplay {
    */
   private Optional<String> refusalReason(
       List<BufferedMetadataChange> changes, Optional<WriteBackAuthorizationContext> restriction) {
+    Optional<String> byPolicy =
+        restriction.map(WriteBackAuthorizationContext::refusal).filter(reason -> !reason.isEmpty());
+    if (byPolicy.isPresent()) {
+      return byPolicy;
+    }
     if (owner.isEvicted()) {
       return Optional.of("the mount was evicted: it did not flush in time, or a change failed");
     }

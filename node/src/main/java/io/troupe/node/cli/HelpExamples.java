@@ -13,6 +13,7 @@ final class HelpExamples {
       troupe node replace node3:2551 node4:2551
       troupe recover --data /data/troupe node1:2551 node2:2551
       troupe mkvol home --replicas 3 --node head
+      troupe mkvol archive --code 4+1
       troupe lsvol --node head
       troupe chvol home --audit on
       troupe rmvol scratch
@@ -35,6 +36,8 @@ final class HelpExamples {
       troupe partition remove home node3:2551
       troupe partition replace home node3:2551 node4:2551
       troupe replicas set -r /mnt/home/physics 3
+      troupe replicas set -r /mnt/home/archive --code 4+1
+      troupe code archive
       troupe directory list
       troupe directory move node2:2551
       troupe directory add node4:2551
@@ -61,6 +64,8 @@ final class HelpExamples {
       troupe backup verify /backup/home
       troupe backup prune /backup/home --keep 24h,7d,4w
       troupe backup restore /backup/home home2 --at 2030-01-31T18:00
+      troupe plugins list --node head
+      troupe plugins check /etc/troupe/plugins
       troupe status --node head
       troupe doctor --data /data/troupe
       troupe config --changed --config troupe.conf

@@ -29,9 +29,20 @@ final class HelpLayout {
           new Group("Run", List.of("up", "node", "mount", "umount", "remount")),
           new Group(
               "Volumes and files",
-              List.of("mkvol", "lsvol", "chvol", "rmvol", "replicas", "quota", "info", "watch")),
+              List.of(
+                  "mkvol",
+                  "lsvol",
+                  "chvol",
+                  "rmvol",
+                  "replicas",
+                  "code",
+                  "quota",
+                  "info",
+                  "watch")),
           new Group("Snapshots and backup", List.of("snapshot", "backup")),
-          new Group("Cluster", List.of("status", "osd", "partition", "directory", "decommission")),
+          new Group(
+              "Cluster",
+              List.of("status", "osd", "partition", "directory", "decommission", "plugins")),
           new Group("Access", List.of("invite", "login", "client", "key", "audit")),
           new Group(
               "Diagnosis and repair", List.of("doctor", "config", "check", "recover", "lsm")));

@@ -15,6 +15,7 @@ import io.troupe.node.cli.keys.LoginCommand;
 import io.troupe.node.cli.lsm.OfflineLsmToolsCommand;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
+import io.troupe.node.cli.plugins.PluginsCommand;
 import io.troupe.node.cli.process.DoctorCommand;
 import io.troupe.node.cli.process.MountCommand;
 import io.troupe.node.cli.process.RemountCommand;
@@ -91,6 +92,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       KeyManagementCommand.class,
       QuotaListCommand.class,
       PrintAuditLogCommand.class,
+      PluginsCommand.class,
       StatusCommand.class,
       DoctorCommand.class,
       ShowConfigCommand.class,

@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.time.Instant;
 
 /**
- * A plug-in that authenticates users. It is found by {@link java.util.ServiceLoader}, and used if
- * {@code troupe.login.authentication} lists its name.
+ * A plug-in that authenticates users. A node loads it from the directory {@code troupe.plugins},
+ * and uses it if {@code troupe.login.authentication} lists its name.
  */
 public interface Authentication {
   String name();

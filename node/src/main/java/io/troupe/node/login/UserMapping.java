@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * A plug-in that maps a user name to a uid and groups in the cluster. It is found by {@link
- * java.util.ServiceLoader}, and used if {@code troupe.login.mapping} is its name.
+ * A plug-in that maps a user name to a uid and groups in the cluster. A node loads it from the
+ * directory {@code troupe.plugins}, and uses it if {@code troupe.login.mapping} is its name.
  */
 public interface UserMapping {
   String name();

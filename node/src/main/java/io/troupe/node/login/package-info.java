@@ -1,7 +1,7 @@
 /**
  * The API for login plug-ins: an {@link io.troupe.node.login.Authentication} identifies a user, and
  * a {@link io.troupe.node.login.UserMapping} supplies that user's uid and groups. The built-in
- * plug-ins are in the subpackages. Only nodes with role dir load plug-ins; other nodes see only the
+ * plug-ins are in the subpackages. Only nodes with role dir call them; other nodes see only the
  * resulting key.
  */
 @NullMarked

@@ -16,6 +16,7 @@ import io.troupe.node.keys.KeyRegistryGossip;
 import io.troupe.node.keys.LoginKeyIssuer;
 import io.troupe.node.keys.LoginRequestHandler;
 import io.troupe.node.login.LoginSettings;
+import io.troupe.node.login.NodePlugins;
 import io.troupe.node.login.Plugins;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.NodeAddresses;
@@ -76,8 +77,10 @@ final class NodeCertificateServices implements AutoCloseable {
   }
 
   /** Obtains the node's key, before the node opens its port. */
-  static NodeCertificateServices of(NodeOptions options, DataDirectory data) throws IOException {
-    Optional<Plugins> plugins = plugins(options);
+  static NodeCertificateServices of(NodeOptions options, DataDirectory data, NodePlugins loaded)
+      throws IOException {
+    Optional<Plugins> plugins =
+        servesLogins(options) ? Optional.of(loaded.openLogins(options.config())) : Optional.empty();
     NodeKeyEnrolment enrolment = new NodeKeyEnrolment(options, data.root(), data.node());
     SecurityMode mode = enrolment.mode();
     TlsContext tlsContext =
@@ -98,14 +101,12 @@ final class NodeCertificateServices implements AutoCloseable {
   }
 
   /**
-   * Loads the plug-ins only on DIR nodes. Other nodes may share the settings, but need nothing that
-   * they refer to.
+   * Only DIR nodes serve logins. Other nodes may share the settings, but need nothing that they
+   * refer to.
    */
-  private static Optional<Plugins> plugins(NodeOptions options) throws IOException {
+  static boolean servesLogins(NodeOptions options) {
     SettingsSection.LOGIN.check(options.config());
-    return options.roles().contains(Role.DIR) && LoginSettings.of(options.config()).isOn()
-        ? Optional.of(Plugins.open(options.config()))
-        : Optional.empty();
+    return options.roles().contains(Role.DIR) && LoginSettings.of(options.config()).isOn();
   }
 
   TlsContext security() {

@@ -17,6 +17,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
+import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.actors.volume.MetadataDurability;
@@ -35,6 +36,7 @@ import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.MrcRole;
 import io.troupe.node.config.SettingsSection;
+import io.troupe.node.login.NodePlugins;
 import io.troupe.node.metrics.MetricsServer;
 import io.troupe.node.metrics.QuotaMetricsFetcher;
 import io.troupe.osd.OsdRole;
@@ -190,10 +192,23 @@ public final class NodeRuntime implements AutoCloseable {
             config);
     // After a full outage, the other nodes may be started much later.
     Duration limit = known.isEmpty() ? config.getDuration("troupe.node.join-timeout") : FOREVER;
-    NodeCertificateServices keys = NodeCertificateServices.of(options, data);
+    // A broken plug-in prevents the start, as an invalid setting does.
+    NodePlugins plugins =
+        NodePlugins.load(options.config(), NodeCertificateServices.servesLogins(options));
+    plugins.loaded().stream()
+        .filter(p -> !p.isBuiltIn())
+        .forEach(
+            p ->
+                LOG.info(
+                    "kind={} policy={} source={} hash={} event=plugin-loaded",
+                    p.kind().label(),
+                    p.name(),
+                    p.source(),
+                    p.hash()));
+    NodeCertificateServices keys = NodeCertificateServices.of(options, data, plugins);
     Optional<ActorSystem<SpawnProtocol.Command>> system = Optional.empty();
     try {
-      system = Optional.of(join(settings, keys, data, limit));
+      system = Optional.of(join(settings, keys, plugins.registry(), data, limit));
       return startRoles(options, data, config, clusterPeerStore, keys, system.get());
     } catch (IOException | InterruptedException | RuntimeException e) {
       system.ifPresent(ActorSystem::terminate);
@@ -205,6 +220,7 @@ public final class NodeRuntime implements AutoCloseable {
   private static ActorSystem<SpawnProtocol.Command> join(
       ClusterJoinSettings settings,
       NodeCertificateServices keys,
+      PolicyRegistry policies,
       DataDirectory data,
       Duration limit)
       throws InterruptedException {
@@ -213,6 +229,7 @@ public final class NodeRuntime implements AutoCloseable {
       return ClusterMemberLifecycle.start(
           settings,
           keys.security(),
+          policies,
           limit,
           first -> {
             openStore(first, data, settings.roles());
@@ -472,7 +489,8 @@ public final class NodeRuntime implements AutoCloseable {
                               .orElse(BackgroundDataScrubber.ScrubStats.NOTHING),
                       () -> osd.map(OsdRole::redirectedReadsServed).orElse(0L),
                       ClientOperationMetrics.of(system).orElseThrow(),
-                      new QuotaMetricsFetcher(dirViewCache, entities, SCRAPE_TIMEOUT)::read)));
+                      new QuotaMetricsFetcher(dirViewCache, entities, SCRAPE_TIMEOUT)::read,
+                      () -> osd.map(OsdRole::codingStatus).orElse(Map.of()))));
     }
     return this;
   }

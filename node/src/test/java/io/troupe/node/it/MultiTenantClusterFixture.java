@@ -51,11 +51,17 @@ final class MultiTenantClusterFixture implements AutoCloseable {
   }
 
   MultiTenantClusterFixture(Path dir, NodeLaunchMode headHost) throws IOException {
+    this(dir, headHost, "");
+  }
+
+  /** Creates a fixture whose nodes get further command-line options. */
+  MultiTenantClusterFixture(Path dir, NodeLaunchMode headHost, String nodeOptions)
+      throws IOException {
     this.dir = dir;
     cluster = new SecuredClusterFixture(dir);
     try {
-      head = cluster.startHead(headHost, "is running", "-Dtroupe.security=tls");
-      osd = cluster.node("osd", "--port 0 --join " + cluster.invite("osd"));
+      head = cluster.startHead(headHost, "is running", "-Dtroupe.security=tls " + nodeOptions);
+      osd = cluster.node("osd", "--port 0 --join " + cluster.invite("osd") + " " + nodeOptions);
       operator = cluster.connect(cluster.createClient("operator"));
     } catch (IOException | RuntimeException | AssertionError e) {
       cluster.close();

@@ -16,7 +16,7 @@ final class PackageScriptTest {
     ShellRunner.run(
         dir,
         """
-        mkdir bin docs
+        mkdir bin docs examples
         touch application.conf LICENSE README.md CHANGELOG.md troupe-node-1-all.jar
         touch bin/mount.troupe bin/jlink
         echo "echo java.home = $PWD" >bin/troupe

@@ -75,6 +75,13 @@ final class PackagesTest {
     assertThat(ShellRunner.run(dir, environment() + "opt/troupe-*/bin/troupe --version"))
         .startsWith("troupe ")
         .doesNotContain("not packaged");
+    assertThat(
+            ShellRunner.run(
+                dir,
+                "chmod -R go-w opt && "
+                    + environment()
+                    + "opt/troupe-*/bin/troupe plugins check opt/troupe-*/examples/plugins"))
+        .contains("no-delete", "token-login");
     checkManualAndNotices();
 
     install();

@@ -11,6 +11,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsKeyFile;
+import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
@@ -35,12 +36,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.SpawnProtocol;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** An untrusted client that sends arbitrary requests, without the checks of the client library. */
 final class RawProtocolClient implements AutoCloseable {
@@ -95,6 +99,11 @@ final class RawProtocolClient implements AutoCloseable {
 
   RemoteRpcClient port() {
     return port;
+  }
+
+  /** Returns a session that ignores its events. */
+  ActorRef<SessionEvent> newSession() {
+    return system.systemActorOf(Behaviors.ignore(), "session-" + UUID.randomUUID(), Props.empty());
   }
 
   TlsContext security() {

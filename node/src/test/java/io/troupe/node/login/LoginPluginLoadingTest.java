@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
 import io.troupe.node.config.SettingsSection;
+import io.troupe.node.keys.ClusterKeyFixture;
+import io.troupe.node.plugins.PluginLoader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +100,35 @@ final class LoginPluginLoadingTest {
             "authentication = own, mapping = own, plugins = \"%s\"".formatted(dir))) {
       assertThat(LoginServerFixture.grant(server.byToken("alice"))).contains("users:500:4005");
     }
+  }
+
+  @Test
+  void aFaultyPluginRefusesLoginsAndIsListed() throws IOException {
+    Path source =
+        Files.writeString(
+            dir.resolve("Own.java"),
+            SOURCE
+                .replace(
+                    "new Verdict.Proven(t.text())", "new Verdict.Proven(t.text().substring(3))")
+                .replace("Optional.of(new UserIds(4000 + user.length(), 100, List.of()))", "null"));
+    Files.setPosixFilePermissions(source, PosixFilePermissions.fromString("rw-------"));
+    Config config =
+        LoginServerFixture.config("authentication = own, mapping = own")
+            .withValue(PluginLoader.SETTING, ConfigValueFactory.fromAnyRef(dir.toString()));
+    NodePlugins plugins = NodePlugins.load(config, true);
+
+    try (LoginServerFixture server =
+        new LoginServerFixture(
+            plugins.openLogins(config), "", new ClusterKeyFixture(), Duration.ZERO)) {
+      for (String token : List.of("x", "of-alice")) {
+        assertThatThrownBy(() -> server.byToken(token))
+            .hasMessageContaining("cannot verify logins");
+      }
+    }
+
+    assertThat(plugins.registry().list().stream().flatMap(status -> status.fault().stream()))
+        .containsExactly(
+            "threw java.lang.StringIndexOutOfBoundsException at Own.java:10", "returned null");
   }
 
   @Test

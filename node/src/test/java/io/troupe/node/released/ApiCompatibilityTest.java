@@ -3,8 +3,13 @@ package io.troupe.node.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.policy.AuthorizationPolicy;
+import io.troupe.actors.policy.PlacementPolicy;
+import io.troupe.actors.policy.ReplicaSelectionPolicy;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.node.login.Authentication;
+import io.troupe.node.login.UserMapping;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
@@ -19,12 +24,15 @@ import java.io.File;
 import java.io.IOException;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassFile;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -98,6 +106,36 @@ class ApiCompatibilityTest {
     assertThat(unchosen).isEqualTo(one).hasSameHashCodeAs(one).hasToString(one.toString());
     assertThat(unchosen.with(VolumeFeature.AUDIT, true).hasDefaultReplicas()).isTrue();
     assertThat(one.hasDefaultReplicas()).isFalse();
+  }
+
+  /**
+   * Users implement these interfaces, so the exceptions of {@link #FOR_IMPLEMENTERS} do not apply.
+   */
+  @Test
+  void pluginInterfacesGainNoAbstractMethods() {
+    Map<Class<?>, List<String>> released =
+        Map.of(
+            Authentication.class,
+            List.of("name", "open"),
+            Authentication.Check.class,
+            List.of("of"),
+            UserMapping.class,
+            List.of("name", "open"),
+            UserMapping.Accounts.class,
+            List.of("of"),
+            AuthorizationPolicy.class,
+            List.of("name", "permits"),
+            PlacementPolicy.class,
+            List.of("name", "weigh"),
+            ReplicaSelectionPolicy.class,
+            List.of("name", "select"));
+
+    released.forEach(
+        (type, names) ->
+            assertThat(type.getMethods())
+                .filteredOn(method -> Modifier.isAbstract(method.getModifiers()))
+                .extracting(Method::getName)
+                .containsExactlyInAnyOrderElementsOf(names));
   }
 
   @Test

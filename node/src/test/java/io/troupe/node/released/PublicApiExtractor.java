@@ -26,22 +26,34 @@ import java.util.zip.ZipOutputStream;
 
 /**
  * Writes the public API to a jar without code. The API consists of the public classes of the Java
- * client, the engine and the journal plugins, and the value types in their signatures. It excludes
- * messages and a node's internal wiring.
+ * client, the engine, the journal plugins and the interfaces for plug-ins, and the value types in
+ * their signatures. It excludes messages and a node's internal wiring.
  */
 final class PublicApiExtractor {
   private static final Set<String> PACKAGES =
       Set.of(
           "io.troupe.actors.errors",
+          "io.troupe.node.login",
           "io.troupe.gateway.client",
           "io.troupe.gateway.nio",
           "io.troupe.lsm",
           "io.troupe.lsm.pekko",
           "io.troupe.lsm.pekko.query");
 
+  /** The roots of the policy API. The rest of their package is a node's wiring. */
+  private static final Set<String> POLICIES =
+      Set.of(
+          "AuthorizationPolicy",
+          "PlacementPolicy",
+          "ReplicaSelectionPolicy",
+          "FreeSpacePlacement",
+          "LabelPlacement",
+          "LocalFirstReplicaSelection");
+
   private static final Pattern CLASS = Pattern.compile("L(io/troupe/[\\w/$]+)");
   private static final Pattern VALUE =
-      Pattern.compile("io/troupe/(actors|lsm|gateway/(client|nio|watch))/(?!.*Command).*");
+      Pattern.compile(
+          "io/troupe/(actors|lsm|gateway/(client|nio|watch)|node/login)/(?!.*Command|NodePlugins).*");
 
   private final ClassLoader classes;
 
@@ -68,6 +80,7 @@ final class PublicApiExtractor {
         api.enqueue(name);
       }
     }
+    POLICIES.forEach(name -> api.enqueue("io/troupe/actors/policy/" + name));
     while (!api.pending.isEmpty()) {
       api.add(api.pending.remove());
     }

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.sharding.DirServiceReplicaCount;
 import io.troupe.sharding.NodeAddresses;
@@ -44,6 +45,20 @@ public final class ClusterMemberLifecycle {
       Duration limit,
       Consumer<ActorSystem<?>> beforeJoin)
       throws InterruptedException {
+    return start(s, tlsContext, PolicyRegistry.withBuiltIn(List.of()), limit, beforeJoin);
+  }
+
+  /**
+   * Like {@link #start(ClusterJoinSettings, TlsContext, Duration, Consumer)}, for a node that has
+   * loaded plug-ins.
+   */
+  public static ActorSystem<SpawnProtocol.Command> start(
+      ClusterJoinSettings s,
+      TlsContext tlsContext,
+      PolicyRegistry policies,
+      Duration limit,
+      Consumer<ActorSystem<?>> beforeJoin)
+      throws InterruptedException {
     List<String> roles = new ArrayList<>(s.roles().stream().map(Role::label).toList());
     roles.add(ShardOwnerResolver.nodeRole(s.node()));
     int replicas = DirServiceReplicaCount.of(s.config());
@@ -63,7 +78,8 @@ public final class ClusterMemberLifecycle {
                     roles))
             .withFallback(s.config());
     s.seeds().forEach(NodeAddresses::address);
-    ActorSystem<SpawnProtocol.Command> system = createSystem(config, tlsContext, s.node());
+    ActorSystem<SpawnProtocol.Command> system =
+        createSystem(config, tlsContext, policies, s.node());
     boolean joined = false;
     try {
       NodeConnectionListener.of(system).ifPresent(port -> port.start(system));
@@ -81,13 +97,13 @@ public final class ClusterMemberLifecycle {
   }
 
   private static ActorSystem<SpawnProtocol.Command> createSystem(
-      Config own, TlsContext tlsContext, NodeId node) {
+      Config own, TlsContext tlsContext, PolicyRegistry policies, NodeId node) {
     Config config = own.withFallback(ConfigFactory.defaultReference());
     if (!ArteryTlsProvider.allowsLinks(config, tlsContext)) {
       return ActorSystem.create(
           SpawnProtocol.create(),
           NodeAddresses.SYSTEM,
-          ArteryTlsProvider.setup(config, tlsContext));
+          ArteryTlsProvider.setup(config, tlsContext).and(policies));
     }
     NodeConnectionListener port = NodeConnectionListener.bind(config, tlsContext, node);
     boolean created = false;
@@ -96,7 +112,7 @@ public final class ClusterMemberLifecycle {
           ActorSystem.create(
               SpawnProtocol.create(),
               NodeAddresses.SYSTEM,
-              ArteryTlsProvider.setup(port.configure(config), tlsContext).and(port));
+              ArteryTlsProvider.setup(port.configure(config), tlsContext).and(port).and(policies));
       created = true;
       return system;
     } finally {

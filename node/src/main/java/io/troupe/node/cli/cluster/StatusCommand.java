@@ -12,8 +12,10 @@ import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.node.cli.plugins.PluginWarnings;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -41,7 +43,9 @@ public final class StatusCommand implements Callable<Integer> {
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
       DirectoryView view = troupe.await(troupe.admin().status());
       List<PartitionStatus> partitions = troupe.await(troupe.admin().partitions());
-      List<String> concerns = ClusterHealthWarnings.of(view, partitions);
+      CodedSetsReport coding = CodedSetsReport.fetch(troupe, view);
+      List<String> concerns = new ArrayList<>(ClusterHealthWarnings.of(view, partitions, coding));
+      concerns.addAll(PluginWarnings.of(view, troupe.await(troupe.admin().policies())));
       if (json) {
         System.out.println(
             JsonOutput.of(
@@ -54,11 +58,16 @@ public final class StatusCommand implements Callable<Integer> {
                     "volumes",
                     view.volumes().stream().map(JsonOutput::volume).toList(),
                     "copies",
-                    ReplicaSetHealth.of(view, partitions).json(),
+                    ReplicaSetHealth.of(view, partitions, coding).json(),
+                    "coding",
+                    coding.json(),
                     "concerns",
                     concerns)));
       } else {
         print(view);
+        if (!coding.isEmpty()) {
+          System.out.println("erasure codes: " + coding.text());
+        }
         if (!concerns.isEmpty()) {
           System.out.println();
           concerns.forEach(c -> System.out.println("! " + c));

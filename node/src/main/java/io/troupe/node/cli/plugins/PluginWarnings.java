@@ -1,0 +1,144 @@
+package io.troupe.node.cli.plugins;
+
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.VolumePolicyNames;
+import io.troupe.actors.policy.LoadedPolicy;
+import io.troupe.actors.policy.PolicyKind;
+import io.troupe.actors.policy.PolicyStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** Lists the problems with the plug-ins of online nodes, one line each with cause and remedy. */
+public final class PluginWarnings {
+  private PluginWarnings() {}
+
+  /** Returns the faults of plug-ins, and the differences between nodes. */
+  public static List<String> of(DirectoryView view, ClusterPolicies policies) {
+    List<String> lines = new ArrayList<>();
+    for (ServiceRecord node : online(view)) {
+      for (PolicyStatus plugin : policies.node(node.node()).plugins()) {
+        plugin
+            .fault()
+            .ifPresent(
+                fault ->
+                    lines.add(
+                        "%s on node %s %s; %s: fix %s and restart the node"
+                            .formatted(
+                                describe(plugin.kind(), plugin.name()),
+                                node.address(),
+                                fault,
+                                consequence(plugin.kind()),
+                                plugin.source())));
+      }
+    }
+    lines.addAll(ofDifferences(view, policies));
+    return lines;
+  }
+
+  /**
+   * Returns the plug-ins that are missing on nodes that would call them, or whose code differs
+   * between nodes.
+   */
+  static List<String> ofDifferences(DirectoryView view, ClusterPolicies policies) {
+    List<String> lines = new ArrayList<>();
+    for (PolicyKind kind : PolicyKind.values()) {
+      for (String name : names(kind, view, policies)) {
+        List<String> missing = new ArrayList<>();
+        Map<String, List<String>> nodesByHash = new TreeMap<>();
+        for (ServiceRecord node : online(view)) {
+          Optional<PolicyStatus> loaded =
+              policies.node(node.node()).plugins().stream()
+                  .filter(p -> p.kind() == kind && p.name().equals(name))
+                  .findFirst();
+          if (loaded.isEmpty() && calls(node, kind)) {
+            missing.add(node.address());
+          }
+          loaded
+              .map(PolicyStatus::hash)
+              .filter(hash -> !hash.isEmpty())
+              .ifPresent(
+                  hash ->
+                      nodesByHash
+                          .computeIfAbsent(hash, h -> new ArrayList<>())
+                          .add(node.address()));
+        }
+        if (!missing.isEmpty()) {
+          lines.add(
+              "%s is missing on %s; where it is needed, %s: copy it into troupe.plugins there and restart"
+                  .formatted(describe(kind, name), String.join(", ", missing), consequence(kind)));
+        }
+        if (nodesByHash.size() > 1) {
+          lines.add(
+              "%s differs between nodes (%s): install the same files everywhere and restart"
+                  .formatted(
+                      describe(kind, name),
+                      nodesByHash.entrySet().stream()
+                          .map(e -> e.getKey() + " on " + String.join(", ", e.getValue()))
+                          .collect(Collectors.joining("; "))));
+        }
+      }
+    }
+    return lines;
+  }
+
+  /** Returns the names of the plug-ins that some node has loaded or some volume names. */
+  private static Set<String> names(PolicyKind kind, DirectoryView view, ClusterPolicies policies) {
+    Set<String> names = new TreeSet<>();
+    online(view).stream()
+        .flatMap(node -> policies.node(node.node()).plugins().stream())
+        .filter(p -> p.kind() == kind)
+        .forEach(p -> names.add(p.name()));
+    policies.volumes().stream()
+        .map(
+            v ->
+                VolumePolicyNames.KINDS.contains(kind)
+                    ? VolumePolicyNames.nameOf(v.names().of(kind))
+                    : "")
+        .filter(name -> !name.isEmpty())
+        .filter(
+            name ->
+                LoadedPolicy.builtIn().stream()
+                    .noneMatch(p -> p.kind() == kind && p.name().equals(name)))
+        .forEach(names::add);
+    return names;
+  }
+
+  private static boolean calls(ServiceRecord node, PolicyKind kind) {
+    return switch (kind) {
+      case AUTHENTICATION, USER_MAPPING -> node.has(Role.DIR);
+      // Any node can receive a client's requests.
+      case AUTHORIZATION -> true;
+      case PLACEMENT -> node.has(Role.DIR) || node.has(Role.MRC) || node.has(Role.OSD);
+      case REPLICA_SELECTION -> node.has(Role.OSD);
+    };
+  }
+
+  private static String consequence(PolicyKind kind) {
+    return switch (kind) {
+      case AUTHENTICATION, USER_MAPPING -> "logins are refused";
+      case AUTHORIZATION -> "requests are refused";
+      case PLACEMENT, REPLICA_SELECTION -> "the built-in policy decides instead";
+    };
+  }
+
+  private static String describe(PolicyKind kind, String name) {
+    return "the " + kind.label() + " plug-in " + name;
+  }
+
+  private static List<ServiceRecord> online(DirectoryView view) {
+    return view.services().stream()
+        .filter(s -> s.online() && !s.record().isGivenUp())
+        .map(ServiceStatus::record)
+        .toList();
+  }
+}
