@@ -25,6 +25,27 @@ groups:
         annotations:
           summary: "Replicas of kind {{ $labels.kind }} are offline or incomplete; run troupe status."
 
+      - alert: TroupeShardsMissing
+        expr: sum by (job) (troupe_coding_data_bytes{state="degraded"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Erasure-coded data has missing shards; run troupe status."
+
+      - alert: TroupeCodingBlocked
+        expr: sum by (job) (troupe_coding_blocked_sets) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Data cannot be coded or rebuilt; troupe status gives the reason."
+
+      - alert: TroupeCodedDataUnreadable
+        expr: sum by (job) (troupe_coding_data_bytes{state="unreadable"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Erasure-coded data has too few shards to be read; run troupe status."
+
       - alert: TroupeNodeBehind
         expr: troupe_node_incomplete_partitions > 0
         for: 1h

@@ -19,6 +19,10 @@ public final class Decoder {
     this.buffer = buffer;
   }
 
+  public boolean hasRemaining() {
+    return position < buffer.length;
+  }
+
   public long number() {
     long value = 0;
     for (int shift = 0; ; shift += 7) {

@@ -1,6 +1,7 @@
 package io.troupe.gateway.client;
 
 import io.troupe.actors.access.PermissionBits;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -9,7 +10,9 @@ import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
@@ -308,8 +311,31 @@ public final class TroupeVolume implements AutoCloseable {
    */
   public CompletionStage<Done> setReplicas(
       String path, int copies, Consumer<ReplicasStatus> progress) {
-    return unwrap(path, fs.prepareReplicas(copies))
-        .thenCompose(ready -> onInode(path, inode -> fs.setReplicas(inode, copies, progress)));
+    return copies > Redundancy.MAX_COPIES
+        ? tooManyCopies(path, copies)
+        : migrate(path, copies, progress);
+  }
+
+  /**
+   * Like {@link #setReplicas}, with an erasure code. Completes when the data has moved; it is coded
+   * in the background afterwards. Fails with EINVAL if the cluster has too few OSDs.
+   */
+  public CompletionStage<Done> setCode(
+      String path, ErasureCode code, Consumer<ReplicasStatus> progress) {
+    return migrate(path, Redundancy.of(code).number(), progress);
+  }
+
+  private CompletionStage<Done> migrate(
+      String path, int redundancy, Consumer<ReplicasStatus> progress) {
+    return unwrap(path, fs.prepareReplicas(redundancy))
+        .thenCompose(ready -> onInode(path, inode -> fs.setReplicas(inode, redundancy, progress)));
+  }
+
+  private CompletionStage<Done> tooManyCopies(String path, int copies) {
+    return unwrap(
+        path,
+        AsyncResultCombinators.<Done>failed(
+            Errno.EINVAL, "replicas must be 1 to " + Redundancy.MAX_COPIES + ", not " + copies));
   }
 
   /**
@@ -317,8 +343,19 @@ public final class TroupeVolume implements AutoCloseable {
    * subdirectories. Existing files are unchanged.
    */
   public CompletionStage<Done> setNewFileReplicas(String directory, int copies) {
-    return unwrap(directory, fs.prepareReplicas(copies))
-        .thenCompose(ready -> onInode(directory, inode -> fs.setNewFileReplicas(inode, copies)))
+    return copies > Redundancy.MAX_COPIES
+        ? tooManyCopies(directory, copies)
+        : setNewFileRedundancy(directory, copies);
+  }
+
+  /** Like {@link #setNewFileReplicas}, with an erasure code. */
+  public CompletionStage<Done> setNewFileCode(String directory, ErasureCode code) {
+    return setNewFileRedundancy(directory, Redundancy.of(code).number());
+  }
+
+  private CompletionStage<Done> setNewFileRedundancy(String directory, int redundancy) {
+    return unwrap(directory, fs.prepareReplicas(redundancy))
+        .thenCompose(ready -> onInode(directory, inode -> fs.setNewFileReplicas(inode, redundancy)))
         .thenApply(changed -> Done.DONE);
   }
 

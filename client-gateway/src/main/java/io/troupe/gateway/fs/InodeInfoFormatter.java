@@ -3,8 +3,10 @@ package io.troupe.gateway.fs;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
@@ -59,7 +61,13 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
     line(out, "inode", Long.toString(a.inode()));
     line(out, "type", a.type().name().toLowerCase(java.util.Locale.ROOT).replace('_', ' '));
     line(out, "size", a.sizeBytes() + " bytes");
-    if (d.newFileReplicas() > 0) {
+    if (d.newFileCode() > 0) {
+      line(
+          out,
+          "code",
+          new Redundancy(d.newFileCode()).code().orElseThrow()
+              + " for new files in this directory");
+    } else if (d.newFileReplicas() > 0) {
       line(out, "replicas", d.newFileReplicas() + " for new files in this directory");
     }
     if (d.xlocs().isEmpty()) {
@@ -79,6 +87,17 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
               .formatted(
                   replica.striping().objectSizeBytes(),
                   width == 1 ? "not striped" : "striped over " + width + " " + columns));
+      replica.osds().stream()
+          .filter(OsdId::isSet)
+          .flatMap(osd -> OsdSet.codeOf(osd.set()).stream())
+          .distinct()
+          .forEach(
+              code ->
+                  line(
+                      out,
+                      "code",
+                      code
+                          + "; the set's OSDs hold the index and new data, and shards may be on any OSD"));
       for (OsdId osd : replica.osds()) {
         parts.add(osdLine.apply(new FileId(volume, a.inode()), osd).toCompletableFuture());
       }

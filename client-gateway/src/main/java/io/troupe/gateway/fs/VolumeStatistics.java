@@ -6,7 +6,8 @@ import io.troupe.actors.quota.Quota;
 /**
  * The result of {@code statfs(2)}.
  *
- * @param totalBytes the capacity of the online OSDs, divided by the volume's replica count
+ * @param totalBytes the capacity of the online OSDs, less the copies or parity of files in the root
+ *     directory
  * @param freeBytes the unused part of that capacity
  * @param inodes the number of inodes in use
  * @param freeInodes how many more a quota allows; {@link Long#MAX_VALUE} without one

@@ -3,9 +3,13 @@ package io.troupe.gateway.fs;
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.UsableSpace;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -110,16 +114,25 @@ final class VolumeUsageCollector {
     return map(
         s,
         usages -> {
-          long total = 0;
-          long free = 0;
-          for (var osd : cluster.view().online(Role.OSD)) {
-            total += osd.record().capacityBytes();
-            free += osd.record().freeBytes();
-          }
-          int copies = cluster.view().volume(volume).map(v -> v.policy().replicas()).orElse(1);
+          List<ServiceRecord> osds =
+              cluster.view().online(Role.OSD).stream().map(ServiceStatus::record).toList();
+          Redundancy redundancy = redundancy(usages);
           return new VolumeStatistics(
-              total / copies, free / copies, usages.stream().mapToLong(VolumeUsage::inodes).sum());
+              UsableSpace.of(redundancy, osds.stream().map(ServiceRecord::capacityBytes).toList()),
+              UsableSpace.of(redundancy, osds.stream().map(ServiceRecord::freeBytes).toList()),
+              usages.stream().mapToLong(VolumeUsage::inodes).sum());
         });
+  }
+
+  /** Returns the redundancy of new files in the root directory. */
+  private Redundancy redundancy(List<VolumeUsage> usages) {
+    return new Redundancy(
+        usages.stream()
+            .map(VolumeUsage::rootRedundancy)
+            .filter(Redundancy::isValid)
+            .findFirst()
+            .or(() -> cluster.view().volume(volume).map(v -> v.policy().replicas()))
+            .orElse(1));
   }
 
   /** The cached view may be older than the caller's last write. */

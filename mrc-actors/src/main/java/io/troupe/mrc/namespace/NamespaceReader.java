@@ -13,6 +13,7 @@ import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.VolumeUsage;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.transaction.AncestorWalkResult;
@@ -258,9 +259,12 @@ public final class NamespaceReader {
   }
 
   public Result<VolumeUsage> usage() {
+    int rootRedundancy =
+        tables.inode(FileId.ROOT_INODE).map(InodeRecord::newFileReplicas).orElse(0);
     return tables
         .head()
-        .<Result<VolumeUsage>>map(h -> Result.ok(new VolumeUsage(h.inodes(), h.usedBytes())))
+        .<Result<VolumeUsage>>map(
+            h -> Result.ok(new VolumeUsage(h.inodes(), h.usedBytes(), rootRedundancy)))
         .orElse(Result.failed(Errno.ENOENT, "the volume is not initialized"));
   }
 
@@ -349,15 +353,18 @@ public final class NamespaceReader {
   /**
    * Whether a client can predict the results of changes to an inode: no transaction has locked it,
    * and a directory has no inheritable settings and places no children in other partitions.
+   *
+   * @param defaultCode the code of reserved places, which a directory may therefore have; 0 for
+   *     none
    */
-  public boolean supportsWriteBack(long inode, DirectoryPlacement directories) {
+  public boolean supportsWriteBack(long inode, DirectoryPlacement directories, int defaultCode) {
     Optional<InodeRecord> found = tables.inode(inode);
     if (found.isEmpty() || tables.hasTransactionLockWithin(inode)) {
       return false;
     }
     InodeRecord r = found.get();
     return !r.isDirectory()
-        || (r.newFileReplicas() == 0
+        || ((r.newFileReplicas() == 0 || r.newFileReplicas() == defaultCode)
             && !directories.spreads(r.depth())
             && tables.xattr(inode, Acl.DEFAULT).isEmpty()
             && tables.isLive());

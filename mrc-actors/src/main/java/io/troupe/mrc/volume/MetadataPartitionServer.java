@@ -180,6 +180,7 @@ final class MetadataPartitionServer {
         new MetadataWriteBackHandler(
             namespace,
             directories,
+            placement,
             delegationHandler,
             partitionOpenFileTracker,
             touched,

@@ -16,6 +16,7 @@ import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.WriteBackClientContext;
 import io.troupe.mrc.placement.DirectoryPlacement;
+import io.troupe.mrc.placement.FilePlacement;
 import java.time.Clock;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +35,7 @@ final class MetadataWriteBackHandler {
 
   private final NamespaceReader namespace;
   private final DirectoryPlacement directories;
+  private final FilePlacement placement;
   private final PartitionDelegationService delegationHandler;
   private final DelegationTable delegations;
   private final PartitionOpenFileTracker partitionOpenFileTracker;
@@ -46,6 +48,7 @@ final class MetadataWriteBackHandler {
   MetadataWriteBackHandler(
       NamespaceReader namespace,
       DirectoryPlacement directories,
+      FilePlacement placement,
       PartitionDelegationService delegationHandler,
       PartitionOpenFileTracker partitionOpenFileTracker,
       ExplicitMtimeTracker touched,
@@ -56,6 +59,7 @@ final class MetadataWriteBackHandler {
     this.quotaRequestHandler = quotaRequestHandler;
     this.namespace = namespace;
     this.directories = directories;
+    this.placement = placement;
     this.delegationHandler = delegationHandler;
     this.delegations = delegationHandler.delegations();
     this.partitionOpenFileTracker = partitionOpenFileTracker;
@@ -70,10 +74,11 @@ final class MetadataWriteBackHandler {
   }
 
   void claim(VolumeCommand.Claim c) {
+    int defaultCode = placement.defaultCode();
     List<Long> possible =
         c.inodes().stream()
             .limit(allowsWriteBack() ? VolumeCommand.MAX_CLAIMED : 0)
-            .filter(inode -> namespace.supportsWriteBack(inode, directories))
+            .filter(inode -> namespace.supportsWriteBack(inode, directories, defaultCode))
             .toList();
     List<Attributes> grantedInodes =
         delegations.claim(c.holder(), c.number(), possible).stream()

@@ -12,6 +12,7 @@ import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.replica.CodingStatus;
 import io.troupe.lsm.StoreStats;
 import io.troupe.node.config.ConfigurationException;
 import io.troupe.osd.store.BackgroundDataScrubber;
@@ -40,7 +41,8 @@ public final class MetricsServer implements AutoCloseable {
       Supplier<BackgroundDataScrubber.ScrubStats> scrub,
       DoubleSupplier followerReads,
       ClientOperationMetrics activity,
-      Supplier<Map<String, List<Quota>>> quotas) {}
+      Supplier<Map<String, List<Quota>>> quotas,
+      Supplier<Map<Integer, CodingStatus>> coding) {}
 
   private MetricsServer(InetSocketAddress address, Sources sources) throws IOException {
     node(sources);
@@ -48,6 +50,7 @@ public final class MetricsServer implements AutoCloseable {
     missingReplicas(sources);
     store(sources.store());
     scrub(sources.scrub());
+    CodingMetrics.register(registry, sources.coding());
     counter(
         "troupe_osd_reads_for_others_total",
         "Client reads that this OSD served on behalf of a replica set's master.",

@@ -13,6 +13,7 @@ import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.replica.CodingStatus;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.node.config.ConfigurationException;
@@ -69,7 +70,20 @@ class MetricsServerTest {
         () -> FOUND,
         () -> 4,
         new ClientOperationMetrics(),
-        () -> Map.of("home", List.of(new Quota(Account.VOLUME, new Amount(9, 9), Amount.NONE))));
+        () -> Map.of("home", List.of(new Quota(Account.VOLUME, new Amount(9, 9), Amount.NONE))),
+        () ->
+            Map.of(
+                22_001,
+                new CodingStatus(
+                    5,
+                    8,
+                    2,
+                    0,
+                    0,
+                    List.of(new CodingStatus.ShardUsage(NODE, 12)),
+                    1,
+                    1,
+                    Optional.of("no OSD"))));
   }
 
   private static String get(int port) throws IOException, InterruptedException {
@@ -94,6 +108,9 @@ class MetricsServerTest {
               "troupe_disk_free_bytes{address=\"h:1\",node=\"%s\"} 70.0".formatted(NODE),
               "troupe_node_incomplete_partitions 2.0",
               "troupe_scrub_damaged_objects 3.0",
+              "troupe_coding_data_bytes{state=\"degraded\"} 2.0",
+              "troupe_coding_shard_bytes 12.0",
+              "troupe_coding_blocked_sets 1.0",
               "troupe_osd_reads_for_others_total 4.0",
               "troupe_warnings_total{event=\"disk-nearly-full\",level=\"WARN\"} 1.0")
           .anyMatch(line -> line.startsWith("troupe_store_commits_total "))
@@ -140,6 +157,7 @@ class MetricsServerTest {
                           () -> FOUND,
                           () -> 4,
                           new ClientOperationMetrics(),
+                          Map::of,
                           Map::of)))
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining(wrong);

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.typesafe.config.Config;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.backup.Futures;
@@ -60,8 +61,12 @@ record VolumeRestoreTarget(VolumeFileSystem fileSystem, boolean keepsReplicaCoun
       if (Futures.join(fileSystem.prepareReplicas(replicas))
           instanceof Result.Failed<Done> failed) {
         throw new CommandFailedException(
-            "a directory needs %d replicas (%s); use --replicas on a smaller cluster"
-                .formatted(replicas, failed.detail()));
+            "a directory needs %s (%s); use --replicas on a smaller cluster"
+                .formatted(
+                    replicas > Redundancy.MAX_COPIES
+                        ? new Redundancy(replicas)
+                        : replicas + " replicas",
+                    failed.detail()));
       }
       Futures.await(fileSystem.setNewFileReplicas(directory, replicas));
     }

@@ -68,10 +68,12 @@ abstract class AbstractOsdEvacuationCommand implements Callable<Integer> {
         AtomicReference<OsdEvacuationStatus> last = new AtomicReference<>();
         CliProgressPoller.untilDone(
             () -> {
+              DirectoryView latest = troupe.awaitWithRetry(troupe.client()::status);
               OsdEvacuationStatus now =
                   new OsdEvacuationStatus(
-                      troupe.awaitWithRetry(troupe.client()::status),
+                      latest,
                       troupe.awaitWithRetry(troupe.client()::partitions),
+                      CodedSetsReport.fetch(troupe, latest),
                       node);
               last.set(now);
               return new CliProgressPoller.Progress(

@@ -24,19 +24,29 @@ public final class ClusterHealthWarnings {
   private final DirectoryView view;
   private final Set<PartitionId> served;
   private final ReplicaSetHealth replicaSetHealth;
+  private final CodedSetsReport coding;
   private final List<String> lines = new ArrayList<>();
 
-  private ClusterHealthWarnings(DirectoryView view, List<PartitionStatus> partitions) {
+  private ClusterHealthWarnings(
+      DirectoryView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
+    this.coding = coding;
     this.view = view;
-    this.replicaSetHealth = ReplicaSetHealth.of(view, partitions);
+    this.replicaSetHealth = ReplicaSetHealth.of(view, partitions, coding);
     this.served = partitions.stream().map(PartitionStatus::partition).collect(Collectors.toSet());
   }
 
+  /** Returns the warnings about a cluster without erasure codes. */
   public static List<String> of(DirectoryView view, List<PartitionStatus> partitions) {
-    ClusterHealthWarnings c = new ClusterHealthWarnings(view, partitions);
+    return of(view, partitions, CodedSetsReport.EMPTY);
+  }
+
+  public static List<String> of(
+      DirectoryView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
+    ClusterHealthWarnings c = new ClusterHealthWarnings(view, partitions, coding);
     view.services().forEach(c::node);
     view.volumes().stream().filter(v -> v.state() == VolumeRecord.State.ACTIVE).forEach(c::volume);
     c.sets();
+    c.lines.addAll(new CodingWarnings(view, coding).lines());
     c.lostQuorums();
     return List.copyOf(c.lines);
   }
@@ -93,7 +103,7 @@ public final class ClusterHealthWarnings {
         lines.add(
             "node %s was decommissioned but is still a member: %s".formatted(r.address(), replace));
       }
-    } else if (replicaSetHealth.unavailableSetsOf(r.node()) > 0) {
+    } else if (replicaSetHealth.unavailableSetsOf(r.node()) > 0 || coding.mayNeed(r.node())) {
       lines.add("node %s is offline, and data is unavailable: restart it".formatted(r.address()));
     } else {
       String remove =

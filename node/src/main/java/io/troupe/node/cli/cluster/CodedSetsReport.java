@@ -12,6 +12,8 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntUnaryOperator;
@@ -100,6 +102,65 @@ public record CodedSetsReport(
     return answered.values().stream().flatMap(s -> s.shards().stream());
   }
 
+  /** Whether an OSD is known to hold no shards. */
+  boolean hasNoShardsOn(NodeId osd) {
+    return unanswered.isEmpty() && shardBytes(osd) == 0;
+  }
+
+  /** Returns the sets that have shards on an OSD. */
+  Map<Integer, CodingStatus> setsWithShardsOn(NodeId osd) {
+    Map<Integer, CodingStatus> sets = new TreeMap<>(answered);
+    sets.values().removeIf(status -> status.shards().stream().noneMatch(s -> s.osd().equals(osd)));
+    return sets;
+  }
+
+  /**
+   * Whether an OSD has shards of a set in which some stripe cannot be read without an offline OSD.
+   */
+  boolean mayNeed(NodeId osd) {
+    return setsWithShardsOn(osd).values().stream().anyMatch(status -> status.spareShards() < 0);
+  }
+
+  /** Returns why shards cannot leave an OSD, if a master has said so. */
+  Optional<String> obstacle(NodeId osd) {
+    return setsWithShardsOn(osd).values().stream().flatMap(s -> s.blocked().stream()).findFirst();
+  }
+
+  /** Describes the shards that an OSD still holds or may hold; empty if there are none. */
+  Optional<String> remainingOn(NodeId osd) {
+    if (shardBytes(osd) > 0) {
+      return Optional.of(
+          ByteSize.format(shardBytes(osd))
+              + " of shards left"
+              + obstacle(osd).map(reason -> ", blocked: " + reason).orElse(""));
+    }
+    return unanswered.keySet().stream()
+        .findFirst()
+        .map(set -> "waiting for replica set " + set + " to report its shards");
+  }
+
+  /** Whether a set is known to have a stripe that one more failure makes unreadable. */
+  boolean isEndangered(int set) {
+    return Optional.ofNullable(answered.get(set)).filter(s -> s.spareShards() <= 0).isPresent();
+  }
+
+  /** Whether a shard is known to be missing, corrupt or unreachable. */
+  boolean isDegraded() {
+    return answered.entrySet().stream()
+        .anyMatch(
+            e ->
+                e.getValue().spareShards()
+                    < OsdSet.codeOf(e.getKey()).orElseThrow().parityShards());
+  }
+
+  /** Returns how many more OSDs every known stripe can lose. */
+  OptionalInt spareShards() {
+    return answered.values().stream()
+        .filter(s -> !s.shards().isEmpty())
+        .mapToInt(CodingStatus::spareShards)
+        .min();
+  }
+
   /** Returns the distinct reasons why sets make no progress. */
   List<String> blocked() {
     return answered.values().stream().flatMap(s -> s.blocked().stream()).distinct().toList();
@@ -112,6 +173,7 @@ public record CodedSetsReport(
     all.put("shardBytes", shardBytes());
     all.put("degradedBytes", sum(CodingStatus::degradedBytes));
     all.put("unreadableBytes", sum(CodingStatus::unreadableBytes));
+    spareShards().ifPresent(spare -> all.put("spareShards", spare));
     all.put("blocked", blocked());
     all.put("unansweredSets", List.copyOf(unanswered.keySet()));
     return all;

@@ -1,10 +1,12 @@
 package io.troupe.node.cli.cluster;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -33,15 +35,28 @@ public sealed class DecommissionCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
-      NodeId node = PartitionArgument.resolveLostNode(troupe.await(troupe.admin().status()), name);
+      DirectoryView view = troupe.await(troupe.admin().status());
+      NodeId node = PartitionArgument.resolveLostNode(view, name);
       troupe.awaitWithRetry(() -> troupe.admin().giveUpNode(node));
       System.out.println("node " + node + " is " + outcome());
+      shardWarning(CodedSetsReport.fetch(troupe, view), node).ifPresent(System.err::println);
     }
     return 0;
   }
 
   String outcome() {
     return "decommissioned";
+  }
+
+  static Optional<String> shardWarning(CodedSetsReport coding, NodeId node) {
+    if (coding.hasNoShardsOn(node)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        coding.mayNeed(node)
+            ? "some coded data has too few shards left to be read or rebuilt: see troupe status"
+            : "its shards have yet to be rebuilt: stop no other OSD until troupe status reports no"
+                + " missing shards");
   }
 
   /** The name and the output of release 0.2, for existing scripts. */

@@ -13,6 +13,7 @@ import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
 import java.io.PrintStream;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -20,6 +21,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -79,6 +81,7 @@ public final class NodeReplaceCommand implements Callable<Integer> {
       }
       request(troupe, start);
       AtomicReference<NodeReplacementStatus> latest = new AtomicReference<>(start);
+      AtomicReference<CodedSetsReport> shards = new AtomicReference<>(CodedSetsReport.EMPTY);
       CliProgressPoller.untilDone(
           progress(),
           () -> {
@@ -86,11 +89,14 @@ public final class NodeReplaceCommand implements Callable<Integer> {
                 new NodeReplacementStatus(
                     troupe.awaitWithRetry(troupe.admin()::status), start.old(), start.successor());
             latest.set(now);
+            CodedSetsReport coding = CodedSetsReport.fetch(troupe, now.view());
+            shards.set(coding);
             return new CliProgressPoller.Progress(
-                now.progress(troupe.awaitWithRetry(troupe.admin()::partitions)),
-                noWait || now.pending().isEmpty());
+                now.progress(troupe.awaitWithRetry(troupe.admin()::partitions))
+                    + coding.remainingOn(now.old()).map(text -> "; " + text).orElse(""),
+                noWait || (now.pending().isEmpty() && !now.awaitsShards(coding)));
           });
-      report(Objects.requireNonNull(latest.get()));
+      report(Objects.requireNonNull(latest.get()), Objects.requireNonNull(shards.get()));
     }
     return 0;
   }
@@ -136,7 +142,14 @@ public final class NodeReplaceCommand implements Callable<Integer> {
         });
   }
 
-  private void report(NodeReplacementStatus end) {
+  private void report(NodeReplacementStatus end, CodedSetsReport coding) {
+    List<String> pending =
+        Stream.concat(
+                end.pending().stream().map(ReplicationGroupCatalogEntry::name),
+                end.awaitsShards(coding) ? Stream.of("shards") : Stream.empty())
+            .toList();
+    List<String> blocked =
+        Stream.concat(end.blocked().stream(), end.shardObstacle(coding).stream()).toList();
     if (json) {
       System.out.println(
           JsonOutput.of(
@@ -146,14 +159,14 @@ public final class NodeReplaceCommand implements Callable<Integer> {
                   "new",
                   end.successor().toString(),
                   "pending",
-                  end.pending().stream().map(ReplicationGroupCatalogEntry::name).toList(),
+                  pending,
                   "blocked",
-                  end.blocked())));
+                  blocked)));
     } else {
-      end.blocked().forEach(line -> System.out.println("! " + line));
+      blocked.forEach(line -> System.out.println("! " + line));
       System.out.printf(
           "node %s is %s by %s%n",
-          end.old(), end.pending().isEmpty() ? "replaced" : "being replaced", end.successor());
+          end.old(), pending.isEmpty() ? "replaced" : "being replaced", end.successor());
     }
   }
 }

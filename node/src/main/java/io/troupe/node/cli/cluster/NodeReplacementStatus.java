@@ -6,6 +6,7 @@ import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
@@ -88,6 +89,28 @@ record NodeReplacementStatus(DirectoryView view, NodeId old, NodeId successor) {
         .filter(this::isAffected)
         .flatMap(g -> obstacle(g).map(reason -> g.name() + " " + reason).stream())
         .toList();
+  }
+
+  /** Whether shards of the old node are, or may be, still to be rebuilt without the operator. */
+  boolean awaitsShards(CodedSetsReport coding) {
+    return !coding.hasNoShardsOn(old) && shardObstacle(coding).isEmpty();
+  }
+
+  /** Returns why the shards of the old node cannot all be rebuilt. */
+  Optional<String> shardObstacle(CodedSetsReport coding) {
+    if (coding.mayNeed(old)) {
+      return Optional.of(
+          "some coded data has too few shards left to be rebuilt: see troupe status");
+    }
+    return coding
+        .obstacle(old)
+        .map(reason -> "the rebuild of shards is blocked: " + reason)
+        .or(
+            () ->
+                coding.unanswered().keySet().stream()
+                    .filter(set -> !view.canServe(OsdId.ofSet(set)))
+                    .findFirst()
+                    .map(set -> "replica set " + set + " cannot rebuild shards without a quorum"));
   }
 
   private boolean isAffected(ReplicationGroupCatalogEntry group) {

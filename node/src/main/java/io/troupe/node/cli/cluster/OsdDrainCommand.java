@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
     name = "drain",
     description =
         "Move all data off an OSD while the files stay in use. New files go to other OSDs,"
-            + " unreplicated files are migrated, and the OSD's replicas are rebuilt on other OSDs,"
+            + " unreplicated files and shards are migrated, and the OSD's replicas are rebuilt on other OSDs,"
             + " one replica set (placement group) at a time.",
     mixinStandardHelpOptions = true)
 final class OsdDrainCommand extends AbstractOsdEvacuationCommand {

@@ -21,7 +21,8 @@ import java.util.stream.Collectors;
  *
  * @param reports the reports of the sets' masters
  */
-record OsdEvacuationStatus(DirectoryView view, List<PartitionStatus> reports, NodeId node) {
+record OsdEvacuationStatus(
+    DirectoryView view, List<PartitionStatus> reports, CodedSetsReport coding, NodeId node) {
   List<OsdSet> remainingSets() {
     return view.setsOf(node);
   }
@@ -31,24 +32,31 @@ record OsdEvacuationStatus(DirectoryView view, List<PartitionStatus> reports, No
     return view.service(node).map(ServiceStatus::record);
   }
 
-  /** Whether the OSD has left all replica sets. */
+  /** Whether the OSD has left all replica sets, and is known to hold no shards. */
   boolean isDone() {
-    return remainingSets().isEmpty();
+    return remainingSets().isEmpty() && coding.hasNoShardsOn(node);
   }
 
   String text() {
     List<OsdSet> left = remainingSets();
+    Optional<String> shards = coding.remainingOn(node);
     return left.isEmpty()
-        ? "no replica set needs it any more"
-        : Pluralizer.count(left.size(), "replica set") + " left to move; " + describeActivity(left);
+        ? shards.orElse("no replica set needs it any more")
+        : Pluralizer.count(left.size(), "replica set")
+            + " left to move; "
+            + describeActivity(left)
+            + shards.map(text -> "; " + text).orElse("");
   }
 
   Map<String, Object> json() {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("node", node.toString());
     all.put("sets", remainingSets().size());
+    if (!coding.isEmpty()) {
+      all.put("shardBytes", coding.shardBytes(node));
+    }
     if (!isDone()) {
-      all.put("state", describeActivity(remainingSets()));
+      all.put("state", remainingSets().isEmpty() ? text() : describeActivity(remainingSets()));
     }
     osd()
         .ifPresent(

@@ -6,6 +6,7 @@ import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.output.CommandFailedException;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "remove",
     description =
-        "Remove an OSD that is permanently lost, or drained and stopped. Its replicas are"
+        "Remove an OSD that is permanently lost, or drained and stopped. Its replicas and shards are"
             + " recreated on other OSDs immediately. Refuses if data would be lost.",
     mixinStandardHelpOptions = true)
 final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
@@ -30,6 +31,9 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
   /** Allows for a set's new master to check the last writes of the failed master. */
   private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(30);
 
+  /** Lets the masters of coded sets learn from the DIR which OSDs are offline. */
+  private static final Duration VIEW_DELAY = Duration.ofSeconds(2);
+
   @Override
   NodeId resolveNode(DirectoryView view, String nodeName) {
     return PartitionArgument.resolveLeavingOsd(view, nodeName);
@@ -38,7 +42,7 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
   @Override
   void submit(CliConnection troupe, DirectoryView view, NodeId node) throws InterruptedException {
     DirectoryView now = awaitOffline(troupe, view, node);
-    refusalReason(now, awaitFailover(troupe, now, node), node)
+    refusalReason(now, awaitFailover(troupe, now, node), awaitShardReports(troupe, now), node)
         .ifPresent(
             reason -> {
               throw new CommandFailedException("OSD " + node + " was not removed: " + reason);
@@ -73,6 +77,25 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
   }
 
   /**
+   * Returns the state of the shards once every coded set with a quorum has answered, or failover
+   * has timed out.
+   */
+  private static CodedSetsReport awaitShardReports(CliConnection troupe, DirectoryView view)
+      throws InterruptedException {
+    if (view.sets().stream().allMatch(set -> set.redundancy().code().isEmpty())) {
+      return CodedSetsReport.EMPTY;
+    }
+    Deadline deadline = Deadline.after(FAILOVER_TIMEOUT);
+    CodedSetsReport coding;
+    do {
+      TimeUnit.MILLISECONDS.sleep(VIEW_DELAY.toMillis());
+      coding = CodedSetsReport.fetch(troupe, view);
+    } while (coding.unanswered().keySet().stream().anyMatch(set -> view.canServe(OsdId.ofSet(set)))
+        && !deadline.hasExpired());
+    return coding;
+  }
+
+  /**
    * Whether the OSD is offline and its sets have a quorum, but have not yet reported another
    * complete replica.
    */
@@ -89,7 +112,7 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
 
   /** Returns why the OSD cannot be removed and what to do, or empty if it can. */
   static Optional<String> refusalReason(
-      DirectoryView view, List<PartitionStatus> reports, NodeId node) {
+      DirectoryView view, List<PartitionStatus> reports, CodedSetsReport coding, NodeId node) {
     ServiceStatus status = view.service(node).orElseThrow();
     if (status.record().isGivenUp()) {
       return Optional.empty(); // a repeated command shows the progress
@@ -97,7 +120,7 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
     if (!status.record().has(Role.OSD)) {
       return Optional.of("the node is not an OSD");
     }
-    if (status.online() && !OsdTableRow.of(view, reports, status).isEmpty()) {
+    if (status.online() && !OsdTableRow.of(view, reports, coding, status).isEmpty()) {
       return Optional.of(
           (reusesDecommissionedAddress(view, status)
                   ? "the previous OSD at this address is already removed; this one is running and"
@@ -126,6 +149,18 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
           "it holds unreplicated files: restart it, or accept their loss with troupe"
               + " decommission "
               + node);
+    }
+    if (coding.mayNeed(node)) {
+      return Optional.of(
+          "it holds shards of data that is unreadable without an offline OSD: restart it, or"
+              + " accept the loss with troupe decommission "
+              + node);
+    }
+    if (!coding.unanswered().isEmpty()) {
+      return Optional.of(
+          ("%s did not report whether data depends on its shards: see troupe status, or accept"
+                  + " a possible loss with troupe decommission %s")
+              .formatted(Pluralizer.count(coding.unanswered().size(), "coded replica set"), node));
     }
     long needed = setsDependingOn(view, reports, node);
     return needed == 0

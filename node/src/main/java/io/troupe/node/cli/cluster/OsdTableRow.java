@@ -20,32 +20,51 @@ import java.util.Map;
  * @param witnessOf the number of sets in which it is the witness
  * @param masterOf the number of sets of which it is master
  * @param storesMetadata whether its node stores metadata, and so is needed even without file data
+ * @param coding the state of the shards on all OSDs
  */
 record OsdTableRow(
-    ServiceStatus status, long sets, long witnessOf, long masterOf, boolean storesMetadata) {
-  private static final String FORMAT = "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %s%n";
+    ServiceStatus status,
+    long sets,
+    long witnessOf,
+    long masterOf,
+    boolean storesMetadata,
+    CodedSetsReport coding) {
+  private static final String FORMAT =
+      "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %-10s %s";
 
-  static final String HEADER =
-      FORMAT.formatted(
-          "NODE",
-          "STATUS",
-          "ADDRESS",
-          "ZONE",
-          "CAPACITY",
-          "FREE",
-          "SETS",
-          "SERVES",
-          "ONLY HERE",
-          "LOAD");
+  /** The last column exists only in a cluster with erasure codes. */
+  static String header(CodedSetsReport coding) {
+    return line(
+        "NODE",
+        "STATUS",
+        "ADDRESS",
+        "ZONE",
+        "CAPACITY",
+        "FREE",
+        "SETS",
+        "SERVES",
+        "ONLY HERE",
+        "LOAD",
+        coding.isEmpty() ? "" : "SHARDS");
+  }
 
-  static List<OsdTableRow> of(DirectoryView view, List<PartitionStatus> reports) {
+  private static String line(Object... cells) {
+    return FORMAT.formatted(cells).stripTrailing() + System.lineSeparator();
+  }
+
+  static List<OsdTableRow> of(
+      DirectoryView view, List<PartitionStatus> reports, CodedSetsReport coding) {
     return view.services().stream()
         .filter(s -> s.record().has(Role.OSD))
-        .map(s -> of(view, reports, s))
+        .map(s -> of(view, reports, coding, s))
         .toList();
   }
 
-  static OsdTableRow of(DirectoryView view, List<PartitionStatus> reports, ServiceStatus status) {
+  static OsdTableRow of(
+      DirectoryView view,
+      List<PartitionStatus> reports,
+      CodedSetsReport coding,
+      ServiceStatus status) {
     NodeId node = status.record().node();
     return new OsdTableRow(
         status,
@@ -54,7 +73,8 @@ record OsdTableRow(
         reports.stream()
             .filter(p -> OsdSet.ofLog(p.partition()) != 0 && p.master().equals(node))
             .count(),
-        storesMetadata(view, status.record()));
+        storesMetadata(view, status.record()),
+        coding);
   }
 
   /**
@@ -76,7 +96,9 @@ record OsdTableRow(
 
   /** Whether the OSD holds no data that is still needed. */
   boolean isEmpty() {
-    return sets == 0 && osd().onlyHere().filter(bytes -> bytes == 0).isPresent();
+    return sets == 0
+        && coding.hasNoShardsOn(osd().node())
+        && osd().onlyHere().filter(bytes -> bytes == 0).isPresent();
   }
 
   /**
@@ -109,7 +131,7 @@ record OsdTableRow(
   }
 
   String text() {
-    return FORMAT.formatted(
+    return line(
         osd().node(),
         state(),
         osd().address(),
@@ -119,7 +141,16 @@ record OsdTableRow(
         sets,
         masterOf,
         osd().onlyHere().map(OsdTableRow::formatUnreplicated).orElse("?"),
-        status.online() ? osd().loadMibPerSecond() + " MiB/s" : "?");
+        status.online() ? osd().loadMibPerSecond() + " MiB/s" : "?",
+        shardsColumn());
+  }
+
+  private String shardsColumn() {
+    if (coding.isEmpty()) {
+      return "";
+    }
+    return (coding.unanswered().isEmpty() ? "" : "at least ")
+        + ByteSize.format(coding.shardBytes(osd().node()));
   }
 
   Map<String, Object> json() {
@@ -134,6 +165,9 @@ record OsdTableRow(
       all.put("loadMibPerSecond", osd().loadMibPerSecond());
     }
     all.put("keepsMetadata", storesMetadata);
+    if (coding.unanswered().isEmpty()) {
+      all.put("shardBytes", coding.shardBytes(osd().node()));
+    }
     osd().onlyHere().ifPresent(bytes -> all.put("onlyHereBytes", bytes));
     osd().filesOnlyHere().ifPresent(files -> all.put("onlyHereFiles", files));
     osd().stays().ifPresent(reason -> all.put("stays", reason));

@@ -29,7 +29,11 @@ final class ReplicaSetHealth {
   /** The sets that have fewer complete replicas than configured. */
   private final List<OsdSet> degraded;
 
-  private ReplicaSetHealth(DirectoryView view, Map<Integer, PartitionStatus> statusBySet) {
+  private final CodedSetsReport coding;
+
+  private ReplicaSetHealth(
+      DirectoryView view, Map<Integer, PartitionStatus> statusBySet, CodedSetsReport coding) {
+    this.coding = coding;
     this.view = view;
     this.statusBySet = statusBySet;
     this.degraded =
@@ -39,14 +43,21 @@ final class ReplicaSetHealth {
             .toList();
   }
 
+  /** Considers the replicas only, and no shards. */
   static ReplicaSetHealth of(DirectoryView view, List<PartitionStatus> partitions) {
+    return of(view, partitions, CodedSetsReport.EMPTY);
+  }
+
+  static ReplicaSetHealth of(
+      DirectoryView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
     return new ReplicaSetHealth(
         view,
         partitions.stream()
             .filter(p -> OsdSet.ofLog(p.partition()) != 0)
             .collect(
                 Collectors.toMap(
-                    p -> OsdSet.ofLog(p.partition()), Function.identity(), (a, b) -> a)));
+                    p -> OsdSet.ofLog(p.partition()), Function.identity(), (a, b) -> a)),
+        coding);
   }
 
   /** Returns the offline members of each set without a quorum, omitting duplicate lists. */
@@ -76,12 +87,18 @@ final class ReplicaSetHealth {
   }
 
   /**
-   * Returns the sets that one more failure would leave without a quorum or without a complete
-   * replica. Includes sets that are not degraded, because two members tolerate no failure.
+   * Returns the sets that one more failure would leave without a quorum, without a complete replica
+   * or with an unreadable stripe. Includes sets that are not degraded, because two members tolerate
+   * no failure.
    */
   private List<OsdSet> endangered() {
     return view.sets().stream()
-        .filter(s -> !s.begins() && (view.spare(s) <= 0 || completeReplicas(s) <= 1))
+        .filter(
+            s ->
+                !s.begins()
+                    && (view.spare(s) <= 0
+                        || completeReplicas(s) <= 1
+                        || coding.isEndangered(s.number())))
         .toList();
   }
 
@@ -103,7 +120,9 @@ final class ReplicaSetHealth {
   private String nextFailureImpact() {
     List<OsdSet> endangered = endangered();
     if (endangered.isEmpty()) {
-      return "each set tolerates one more OSD failure";
+      return coding.unanswered().isEmpty()
+          ? "each set tolerates one more OSD failure"
+          : "it is unknown whether coded data tolerates one more OSD failure";
     }
     String sets =
         "one more OSD failure may make %d of them unavailable".formatted(endangered.size());
@@ -139,7 +158,7 @@ final class ReplicaSetHealth {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("sets", view.sets().size());
     all.put("incomplete", degraded.size());
-    all.put("degraded", !degraded.isEmpty());
+    all.put("degraded", !degraded.isEmpty() || coding.isDegraded());
     all.put("withoutWitness", view.sets().stream().filter(view::lacksWitness).count());
     List<OsdSet> endangered = endangered();
     all.put("endangered", endangered.size());

@@ -6,6 +6,7 @@ import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.node.cli.cluster.ClusterHealthWarnings;
+import io.troupe.node.cli.cluster.CodedSetsReport;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -118,7 +119,8 @@ public final class DoctorCommand implements Callable<Integer> {
           versions.size() <= 1,
           "versions of the nodes: " + String.join(", ", versions),
           "upgrade all nodes to the same version");
-      ClusterHealthWarnings.of(view, troupe.await(troupe.admin().partitions()))
+      ClusterHealthWarnings.of(
+              view, troupe.await(troupe.admin().partitions()), CodedSetsReport.fetch(troupe, view))
           .forEach(c -> prerequisiteChecks.recommend(false, "cluster", c));
     }
   }

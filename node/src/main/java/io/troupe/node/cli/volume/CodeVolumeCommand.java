@@ -4,6 +4,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.id.OsdId;
 import io.troupe.backup.Progress;
 import io.troupe.gateway.rpc.SuspendExcludingClock;
 import io.troupe.node.cli.cluster.CodedSetsReport;
@@ -84,7 +85,11 @@ public final class CodeVolumeCommand implements Callable<Integer> {
       Progress progress = bar.progress();
       for (DirectoryView view = first; ; view = refresh(troupe, view)) {
         CodedSetsReport report = CodedSetsReport.fetch(troupe, view, run::goal);
-        run.update(report, Duration.ofNanos(clock.nanos() - startNanos));
+        DirectoryView latest = view;
+        run.update(
+            report,
+            set -> latest.canServe(OsdId.ofSet(set)),
+            Duration.ofNanos(clock.nanos() - startNanos));
         if (run.hasEnded()) {
           return report;
         }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 
 /**
  * Tracks one request to code all data written so far. The goal of each set is fixed by its first
@@ -20,6 +21,8 @@ final class CodingRun {
 
   /** A master's reason may be older than the request, or than an OSD that has just returned. */
   static final Duration MAX_BLOCKED = Duration.ofSeconds(5);
+
+  private static final int MAX_REASONS = 3;
 
   /**
    * The state of one set.
@@ -43,9 +46,10 @@ final class CodingRun {
   /**
    * Records the answers to one round of requests.
    *
+   * @param hasQuorum by set. One without a quorum is not waited for as long as one that fails over
    * @param now the time since the start of the run
    */
-  void update(CodedSetsReport report, Duration now) {
+  void update(CodedSetsReport report, IntPredicate hasQuorum, Duration now) {
     failures.clear();
     report.answered().forEach((set, status) -> onAnswer(set, status, now));
     report
@@ -53,10 +57,12 @@ final class CodingRun {
         .forEach(
             (set, cause) -> {
               SetState state = stateOf(set, now);
-              if (!state.isDone() && now.minus(state.answeredAt()).compareTo(MAX_SILENCE) > 0) {
+              if (!state.isDone()
+                  && now.minus(state.answeredAt())
+                          .compareTo(hasQuorum.test(set) ? MAX_SILENCE : MAX_BLOCKED)
+                      > 0) {
                 failures.put(
-                    set,
-                    "replica set %d does not answer (%s); see troupe status".formatted(set, cause));
+                    set, "a replica set does not answer (%s), see troupe status".formatted(cause));
               }
             });
   }
@@ -92,9 +98,9 @@ final class CodingRun {
         .allMatch(e -> e.getValue().isDone() || failures.containsKey(e.getKey()));
   }
 
-  /** Returns why a set cannot progress, if there is one. */
+  /** Returns why sets cannot progress, if there are any. */
   Optional<String> failure() {
-    return failures.values().stream().findFirst();
+    return failures.values().stream().distinct().limit(MAX_REASONS).reduce((a, b) -> a + "; " + b);
   }
 
   /** Returns the data that was waiting at the start. */

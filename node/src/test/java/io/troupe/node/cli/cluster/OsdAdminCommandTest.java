@@ -18,12 +18,14 @@ import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.volume.SetReplicaCountCommand;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -33,6 +35,9 @@ import org.junit.jupiter.api.Test;
 final class OsdAdminCommandTest {
   private static final OsdSet SET =
       new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
+
+  private static final CodedSetsReport SILENT =
+      new CodedSetsReport(Map.of(), Map.of(22_001, "no master"));
 
   private static NodeId node(int number) {
     return new NodeId(new UUID(0, number));
@@ -107,10 +112,10 @@ final class OsdAdminCommandTest {
             SET);
 
     assertThat(
-            OsdTableRow.HEADER
+            OsdTableRow.header(CodedSetsReport.EMPTY)
                 + String.join(
                     "",
-                    OsdTableRow.of(view, masterReports(100)).stream()
+                    OsdTableRow.of(view, masterReports(100), CodedSetsReport.EMPTY).stream()
                         .map(OsdTableRow::text)
                         .toList()))
         .isEqualToNormalizingNewlines(
@@ -121,7 +126,9 @@ final class OsdAdminCommandTest {
             00000000-0000-0000-0000-000000000003  offline  h3:2551                              8.0 GiB    6.0 GiB     1      0  little     ?
             00000000-0000-0000-0000-000000000004  empty    h4:2551                              8.0 GiB    6.0 GiB     0      0  0 B        40 MiB/s
             """);
-    assertThat(JsonOutput.of(OsdTableRow.of(view, masterReports(100)).getFirst().json()))
+    assertThat(
+            JsonOutput.of(
+                OsdTableRow.of(view, masterReports(100), CodedSetsReport.EMPTY).getFirst().json()))
         .contains(
             "\"status\":\"drains\"",
             "\"sets\":1",
@@ -143,8 +150,13 @@ final class OsdAdminCommandTest {
   void allowsRemovingARedundantOsd() {
     List<ServiceStatus> stopped = with(osd(1, false, 0, 0), 2, 3);
 
-    assertThat(OsdRemoveCommand.refusalReason(view(stopped), List.of(), node(1))).isEmpty();
-    assertThat(OsdRemoveCommand.refusalReason(view(stopped, SET), masterReports(100), node(1)))
+    assertThat(
+            OsdRemoveCommand.refusalReason(
+                view(stopped), List.of(), CodedSetsReport.EMPTY, node(1)))
+        .isEmpty();
+    assertThat(
+            OsdRemoveCommand.refusalReason(
+                view(stopped, SET), masterReports(100), CodedSetsReport.EMPTY, node(1)))
         .isEmpty();
   }
 
@@ -172,7 +184,8 @@ final class OsdAdminCommandTest {
 
   private static String refusalReason(
       ServiceStatus osd, List<PartitionStatus> reports, OsdSet... sets) {
-    return OsdRemoveCommand.refusalReason(view(with(osd, 2, 3), sets), reports, node(1))
+    return OsdRemoveCommand.refusalReason(
+            view(with(osd, 2, 3), sets), reports, CodedSetsReport.EMPTY, node(1))
         .orElseThrow();
   }
 
@@ -211,7 +224,8 @@ final class OsdAdminCommandTest {
 
     assertThat(PartitionArgument.resolveLeavingOsd(view(both, SET), "h1:2551")).isEqualTo(node(1));
     assertThat(PartitionArgument.resolveLeavingOsd(view(both), "h1:2551")).isEqualTo(node(4));
-    assertThat(OsdRemoveCommand.refusalReason(view(both), List.of(), node(4)))
+    assertThat(
+            OsdRemoveCommand.refusalReason(view(both), List.of(), CodedSetsReport.EMPTY, node(4)))
         .hasValueSatisfying(
             t -> assertThat(t).startsWith("the previous OSD at this address is already removed"));
     ServiceStatus stopped = new ServiceStatus(next.record(), false, 0);
@@ -222,7 +236,9 @@ final class OsdAdminCommandTest {
   }
 
   private static String evacuationText(List<ServiceStatus> osds, OsdSet... sets) {
-    return new OsdEvacuationStatus(view(osds, sets), masterReports(100), node(1)).text();
+    return new OsdEvacuationStatus(
+            view(osds, sets), masterReports(100), CodedSetsReport.EMPTY, node(1))
+        .text();
   }
 
   @Test
@@ -314,10 +330,12 @@ final class OsdAdminCommandTest {
                     .contains(
                         "stores metadata. Replace the node before you stop it",
                         "partition replace"));
-    assertThat(OsdTableRow.of(view(List.of(metadataNode)), List.of()))
+    assertThat(OsdTableRow.of(view(List.of(metadataNode)), List.of(), CodedSetsReport.EMPTY))
         .singleElement()
         .satisfies(row -> assertThat(row.text()).contains("drains").doesNotContain("empty"));
-    assertThat(OsdRemoveCommand.refusalReason(view(List.of(metadataNode)), List.of(), node(9)))
+    assertThat(
+            OsdRemoveCommand.refusalReason(
+                view(List.of(metadataNode)), List.of(), CodedSetsReport.EMPTY, node(9)))
         .hasValueSatisfying(t -> assertThat(t).contains("metadata").doesNotContain("stop"));
   }
 
@@ -347,6 +365,84 @@ final class OsdAdminCommandTest {
 
   private static Optional<String> remainingManualStep(ServiceStatus osd) {
     return OsdDrainCommand.remainingManualStep(
-        new OsdEvacuationStatus(view(List.of(osd)), List.of(), osd.record().node()));
+        new OsdEvacuationStatus(
+            view(List.of(osd)), List.of(), CodedSetsReport.EMPTY, osd.record().node()));
+  }
+
+  /** Returns the report of a 2+1 set that has shards on OSD 1. */
+  private static CodedSetsReport shards(int spare, String... blocked) {
+    return new CodedSetsReport(
+        Map.of(
+            22_001,
+            new CodingStatus(
+                0,
+                2048,
+                spare < 1 ? 2048 : 0,
+                spare < 0 ? 2048 : 0,
+                spare,
+                List.of(new CodingStatus.ShardUsage(node(1), 1024)),
+                1,
+                1,
+                Arrays.stream(blocked).findFirst())),
+        Map.of());
+  }
+
+  @Test
+  void anOsdIsNotEmptyWhileItHasShardsOrASetIsSilent() {
+    ServiceStatus draining = osd(1).draining(true);
+    DirectoryView view = view(with(draining, 2, 3));
+
+    for (CodedSetsReport coding : List.of(shards(1), SILENT)) {
+      assertThat(new OsdEvacuationStatus(view, List.of(), coding, node(1)).isDone()).isFalse();
+      assertThat(OsdTableRow.of(view, List.of(), coding, draining).json())
+          .containsEntry("status", "drains");
+      assertThat(OsdRemoveCommand.refusalReason(view, List.of(), coding, node(1)).orElseThrow())
+          .contains("troupe osd drain");
+    }
+    assertThat(new OsdEvacuationStatus(view, List.of(), shards(1, "add an OSD"), node(1)).text())
+        .isEqualTo("1.0 KiB of shards left, blocked: add an OSD");
+  }
+
+  @Test
+  void removesAnOfflineOsdOnlyIfItsShardsCanBeRebuilt() {
+    DirectoryView view = view(with(osd(1, false, 0, 0), 2, 3));
+
+    assertThat(OsdRemoveCommand.refusalReason(view, List.of(), shards(0), node(1))).isEmpty();
+    assertThat(OsdRemoveCommand.refusalReason(view, List.of(), shards(-1), node(1)).orElseThrow())
+        .contains("unreadable", "troupe decommission");
+    assertThat(OsdRemoveCommand.refusalReason(view, List.of(), SILENT, node(1)).orElseThrow())
+        .contains("did not report");
+  }
+
+  @Test
+  void decommissionAndReplaceAccountForShards() {
+    NodeReplacementStatus replacement =
+        new NodeReplacementStatus(view(with(osd(1, false, 0, 0), 2, 3)), node(1), node(3));
+
+    assertThat(replacement.awaitsShards(shards(0))).isTrue();
+    assertThat(replacement.awaitsShards(shards(0, "add an OSD"))).isFalse();
+    assertThat(replacement.shardObstacle(shards(-1)).orElseThrow()).contains("too few shards");
+    assertThat(DecommissionCommand.shardWarning(shards(0), node(1)).orElseThrow())
+        .contains("stop no other OSD");
+    assertThat(DecommissionCommand.shardWarning(shards(0), node(2))).isEmpty();
+  }
+
+  @Test
+  void statusWarnsAboutMissingShardsEvenIfAllReplicasExist() {
+    DirectoryView view = view(with(osd(1, false, 0, 0), 2, 3));
+
+    assertThat(new CodingWarnings(view(with(osd(1), 2, 3)), shards(1)).lines()).isEmpty();
+    assertThat(new CodingWarnings(view, shards(0)).lines())
+        .singleElement()
+        .asString()
+        .contains("2.0 KiB", "stopping or losing another OSD", "replace-after");
+    assertThat(ClusterHealthWarnings.of(view, List.of(), shards(-1)))
+        .anyMatch(line -> line.contains("unreadable") && line.endsWith("restart h1:2551"));
+    assertThat(new CodingWarnings(view, SILENT).lines())
+        .singleElement()
+        .asString()
+        .contains("unknown");
+    assertThat(ReplicaSetHealth.of(view, List.of(), shards(0)).json())
+        .containsEntry("degraded", true);
   }
 }

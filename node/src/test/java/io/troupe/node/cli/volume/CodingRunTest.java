@@ -1,0 +1,82 @@
+package io.troupe.node.cli.volume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.replica.CodingStatus;
+import io.troupe.node.cli.cluster.CodedSetsReport;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class CodingRunTest {
+  private static final int SET = 22_001;
+  private static final CodedSetsReport SILENT =
+      new CodedSetsReport(Map.of(), Map.of(SET, "no master"));
+
+  private final CodingRun run = new CodingRun();
+
+  private static CodedSetsReport report(long waiting, int open, int codedBelow, String... blocked) {
+    return new CodedSetsReport(
+        Map.of(
+            SET,
+            new CodingStatus(
+                waiting,
+                0,
+                0,
+                0,
+                1,
+                List.of(),
+                open,
+                codedBelow,
+                Arrays.stream(blocked).findFirst())),
+        Map.of());
+  }
+
+  @Test
+  void keepsItsGoalThroughLaterWritesAndAFailover() {
+    run.update(report(100, 7, 5), set -> true, Duration.ZERO);
+    run.update(SILENT, set -> true, Duration.ofSeconds(30));
+    run.update(report(40, 12, 0), set -> true, Duration.ofSeconds(31));
+
+    assertThat(run.hasEnded()).isFalse();
+    assertThat(run.goal(SET)).isEqualTo(8);
+    assertThat(run.doneBytes()).isEqualTo(60);
+
+    run.update(report(500, 20, 8), set -> true, Duration.ofSeconds(32));
+
+    assertThat(run.hasEnded()).isTrue();
+    assertThat(run.failure()).isEmpty();
+  }
+
+  @Test
+  void failsOnlyWhenASetStaysBlocked() {
+    run.update(report(100, 7, 5, "add an OSD"), set -> true, Duration.ZERO);
+    run.update(report(100, 7, 5, "add an OSD"), set -> true, CodingRun.MAX_BLOCKED);
+    assertThat(run.hasEnded()).isFalse();
+
+    run.update(report(100, 7, 5, "add an OSD"), set -> true, CodingRun.MAX_BLOCKED.plusSeconds(1));
+
+    assertThat(run.hasEnded()).isTrue();
+    assertThat(run.failure()).contains("add an OSD");
+  }
+
+  @Test
+  void failsWhenASetNeverAnswers() {
+    run.update(SILENT, set -> true, Duration.ZERO);
+    assertThat(run.hasEnded()).isFalse();
+
+    run.update(SILENT, set -> true, CodingRun.MAX_SILENCE.plusSeconds(1));
+
+    assertThat(run.failure().orElseThrow()).contains("no master");
+  }
+
+  @Test
+  void doesNotWaitLongForASetWithoutAQuorum() {
+    run.update(SILENT, set -> false, Duration.ZERO);
+    run.update(SILENT, set -> false, CodingRun.MAX_BLOCKED.plusSeconds(1));
+
+    assertThat(run.failure()).isPresent();
+  }
+}
