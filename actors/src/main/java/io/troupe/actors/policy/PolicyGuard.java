@@ -2,7 +2,6 @@ package io.troupe.actors.policy;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.security.TlsErrorMessages;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
@@ -163,9 +162,7 @@ public final class PolicyGuard<P> {
         yield Optional.of(answer);
       }
       case Result.Failed<T>(Errno _, String detail) -> {
-        String cause =
-            TlsErrorMessages.printable(
-                detail.substring(0, Math.min(detail.length(), MAX_FAULT_LENGTH)));
+        String cause = printable(detail.substring(0, Math.min(detail.length(), MAX_FAULT_LENGTH)));
         if (faults.onFault(cause, isTimeout(result))) {
           LOG.warn(
               "kind={} policy={} source={} event=policy-failed cause=\"{}\"",
@@ -181,5 +178,10 @@ public final class PolicyGuard<P> {
 
   private static boolean isTimeout(Result<?> result) {
     return result instanceof Result.Failed<?> f && f.errno() == Errno.ETIMEDOUT;
+  }
+
+  /** Sanitizes a plug-in's text for use as a quoted log value. */
+  private static String printable(String text) {
+    return text.replaceAll("[^ -~]|\"", "?");
   }
 }

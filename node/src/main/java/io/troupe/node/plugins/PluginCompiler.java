@@ -10,9 +10,11 @@ import java.io.StringWriter;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import javax.tools.Diagnostic;
@@ -61,7 +63,7 @@ final class PluginCompiler {
               .toList());
       // Otherwise the compiler would prefer sources that it finds on the class path.
       files.setLocationFromPaths(StandardLocation.SOURCE_PATH, List.of());
-      InMemoryOutput output = new InMemoryOutput(files);
+      InMemoryOutput output = new InMemoryOutput(files, sources);
       boolean succeeded =
           compiler
               .getTask(
@@ -100,8 +102,14 @@ final class PluginCompiler {
       extends ForwardingJavaFileManager<StandardJavaFileManager> {
     final Map<String, CompiledClass> classes = new TreeMap<>();
 
-    InMemoryOutput(StandardJavaFileManager files) {
+    /** The compiler resolves paths, but output should have them as the user gave them. */
+    private final Map<Path, Path> sourcesByRealPath = new HashMap<>();
+
+    InMemoryOutput(StandardJavaFileManager files, List<Path> sources) throws IOException {
       super(files);
+      for (Path source : sources) {
+        sourcesByRealPath.put(source.toRealPath(), source);
+      }
     }
 
     @Override
@@ -109,8 +117,10 @@ final class PluginCompiler {
         JavaFileManager.Location location,
         String className,
         JavaFileObject.Kind kind,
-        FileObject source) {
-      Path sourceFile = fileManager.asPath(source);
+        FileObject source)
+        throws IOException {
+      Path sourceFile =
+          Objects.requireNonNull(sourcesByRealPath.get(fileManager.asPath(source).toRealPath()));
       return new SimpleJavaFileObject(URI.create("memory:/plugin.class"), kind) {
         @Override
         public OutputStream openOutputStream() {

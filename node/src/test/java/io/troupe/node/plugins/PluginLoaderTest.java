@@ -171,6 +171,18 @@ final class PluginLoaderTest {
   }
 
   @Test
+  void aSourceIsNamedWithinARelativeDirectory() throws IOException {
+    write("Own.java", policy("public class Own", "own", ""));
+    PluginDirectory relative =
+        PluginDirectory.scan(
+            Path.of("").toAbsolutePath().relativize(dir), PluginDirectory.processUid());
+
+    assertThat(PluginLoader.load(List.of(relative), List.of(), ConfigFactory.empty()))
+        .extracting(LoadedPolicy::source)
+        .contains("Own.java");
+  }
+
+  @Test
   void aDamagedJarIsNamed() throws IOException {
     write("own.jar", "not a jar");
 
