@@ -294,6 +294,7 @@ public final class OsdRole implements AutoCloseable {
         settings.healBytesPerSecond(),
         settings.healSharePercent(),
         () -> clientRequests.sum() + records.stats().walBytes() / WAL_BYTES_PER_REQUEST,
+        clientRequests::sum,
         System.nanoTime());
   }
 

@@ -28,6 +28,7 @@ public final class RecoveryThrottle {
   private final long bytesPerSecond;
   private final int sharePercent;
   private final DiskActivityMonitor diskActivityMonitor;
+  private final DiskActivityMonitor servedMonitor;
 
   /** When the data fetched so far would have been transferred at the rate limit. */
   private long freeAt;
@@ -42,6 +43,23 @@ public final class RecoveryThrottle {
    */
   public RecoveryThrottle(
       long bytesPerSecond, int sharePercent, LongSupplier clientOperations, long now) {
+    this(bytesPerSecond, sharePercent, clientOperations, clientOperations, now);
+  }
+
+  /**
+   * Creates a throttle that also paces coding.
+   *
+   * @param servedRequests counts only the requests that clients have sent to this OSD. The other
+   *     count may include the coder's own commits
+   */
+  public RecoveryThrottle(
+      long bytesPerSecond,
+      int sharePercent,
+      LongSupplier clientOperations,
+      LongSupplier servedRequests,
+      long now) {
+    this.servedMonitor =
+        new DiskActivityMonitor(servedRequests, TimeUnit.NANOSECONDS.toMillis(now));
     this.bytesPerSecond = bytesPerSecond;
     this.sharePercent = sharePercent;
     this.diskActivityMonitor =
@@ -81,10 +99,19 @@ public final class RecoveryThrottle {
    *
    * @param startedAt when the burst started
    */
-  synchronized Duration pauseAfter(long bytes, long startedAt, long now) {
+  Duration pauseAfter(long bytes, long startedAt, long now) {
+    return pause(bytes, startedAt, now, yieldsToClients(now));
+  }
+
+  /** Returns the pause after a step of coding or of rebuilding shards. */
+  Duration pauseAfterCoding(long bytes, long startedAt, long now) {
+    return pause(bytes, startedAt, now, servedMonitor.isBusy(TimeUnit.NANOSECONDS.toMillis(now)));
+  }
+
+  private synchronized Duration pause(long bytes, long startedAt, long now, boolean yields) {
     freeAt = (freeAt - startedAt > 0 ? freeAt : startedAt) + (long) (1e9 * bytes / bytesPerSecond);
     long worked = Math.min(now - startedAt, MAX_CHARGED_NANOS);
-    long forClients = yieldsToClients(now) ? worked * (100 - sharePercent) / sharePercent : 0;
+    long forClients = yields ? worked * (100 - sharePercent) / sharePercent : 0;
     return Duration.ofNanos(Math.max(forClients, freeAt - now));
   }
 }

@@ -110,7 +110,7 @@ final class SetCoder {
       ErasureCoder.Step step = started.step(System.currentTimeMillis());
       return step.bytes() == 0
           ? step.pause()
-          : environment.pace().pauseAfter(step.bytes(), startedAt, System.nanoTime());
+          : environment.pace().pauseAfterCoding(step.bytes(), startedAt, System.nanoTime());
     } catch (IOException
         | RuntimeException
         | OutOfMemoryError e) { // without this thread no shard is rebuilt

@@ -67,4 +67,16 @@ final class RecoveryThrottleTest {
   void accumulatesNoCreditWhileIdle() {
     assertThat(pace(4, 25).pauseAfter(MIB, 60 * SECOND, 60 * SECOND)).hasMillis(250);
   }
+
+  @Test
+  void codingYieldsToRequestsButNotToItsOwnCommits() {
+    AtomicLong served = new AtomicLong();
+    RecoveryThrottle pace = new RecoveryThrottle(1024 * MIB, 25, uses::get, served::get, 0);
+
+    uses.set(100);
+    assertThat(pace.pauseAfterCoding(2 * MIB, SECOND, SECOND + 10 * MILLI)).isZero();
+
+    served.set(100);
+    assertThat(pace.pauseAfterCoding(2 * MIB, 3 * SECOND, 3 * SECOND + 10 * MILLI)).hasMillis(30);
+  }
 }
