@@ -98,7 +98,7 @@ final class CodingBacklog {
     if (disk.reader().rules().contains(CodingSafetyRule.CODE_ONLY_SETTLED_SEGMENTS)) {
       below = Math.min(below, CodingSchedule.segmentOf(allocations.settled()));
     }
-    if ((canCode && !ready.isEmpty()) || !isScanDue(below, canCode, nowMillis)) {
+    if ((hasScanned && canCode && !ready.isEmpty()) || !isScanDue(below, canCode, nowMillis)) {
       return false;
     }
     var unused =
@@ -127,8 +127,7 @@ final class CodingBacklog {
     if (hasLeftovers && hasProgressed) {
       return true;
     }
-    return !isRequested
-        && pause >= PAUSE_PER_SCAN * (scanEndedAtMillis - scanStartedAtMillis)
+    return pause >= PAUSE_PER_SCAN * (scanEndedAtMillis - scanStartedAtMillis)
         && (below > scannedBelow
             || (pause >= RESCAN_MILLIS && (hasLeftovers || disk.changes().hasFreed())));
   }

@@ -63,7 +63,7 @@ final class EncodeJob implements StripeJob {
       return 0;
     }
     writer.awaitAllBut(RowBuffers.ROWS - 1);
-    List<MemorySegment> row = buffers.at(offset);
+    List<MemorySegment> row = buffers.at(offset, bytes);
     MemorySegment[] shards =
         row.stream().map(buffer -> buffer.asSlice(0, bytes)).toArray(MemorySegment[]::new);
     try (SegmentFileHandle source = disk.openSource(segment)) {

@@ -66,6 +66,16 @@ public final class ErasureCoder {
     private static final Step CONTINUE = new Step(0, Duration.ZERO);
   }
 
+  /**
+   * Coding and rebuilding are postponed separately: a stripe that cannot be rebuilt may still be
+   * coded again.
+   */
+  private record Task(int segment, boolean isRebuild) {
+    static Task of(StripeJob job) {
+      return new Task(job.segment(), job instanceof RebuildJob);
+    }
+  }
+
   private record Failure(int count, long retryAtMillis, String cause) {}
 
   private final Settings settings;
@@ -78,8 +88,10 @@ public final class ErasureCoder {
   private final StripeScrubber scrubber;
   private final RowBuffers buffers;
 
-  /** By segment. */
-  private final Map<Integer, Failure> failures = new TreeMap<>();
+  private final Map<Task, Failure> failures = new LinkedHashMap<>();
+
+  /** The states of the OSDs at the previous step. */
+  private Map<NodeId, ShardHost.State> states = Map.of();
 
   private final Map<NodeId, Long> failedAtMillis = new HashMap<>();
   private Optional<StripeJob> job = Optional.empty();
@@ -109,7 +121,7 @@ public final class ErasureCoder {
             catalog,
             allocations,
             schedule,
-            this::isPostponed);
+            segment -> isPostponed(new Task(segment, false)));
     this.scrubber = new StripeScrubber(reader, catalog, settings.scrubInterval());
     this.buffers = new RowBuffers(settings.code());
   }
@@ -139,6 +151,7 @@ public final class ErasureCoder {
       catalog.all().forEach(stripe -> disk.onCoded(stripe.segment()));
     }
     List<ShardHost> hosts = reader.client().hosts();
+    retryIfChanged(hosts);
     failedAtMillis.values().removeIf(at -> now - at > AVOID_MILLIS);
     RepairPlanner planner = new RepairPlanner(hosts, reader, failedAtMillis::containsKey);
     if (catalog.auditNext(hosts, now)) {
@@ -167,13 +180,23 @@ public final class ErasureCoder {
 
   // ---- starting jobs
 
-  private boolean isPostponed(int segment) {
-    Failure failure = failures.get(segment);
+  /** An OSD that has returned, or was decommissioned, may be what a failed job waits for. */
+  private void retryIfChanged(List<ShardHost> hosts) {
+    Map<NodeId, ShardHost.State> now =
+        hosts.stream().collect(Collectors.toMap(ShardHost::osd, ShardHost::state));
+    if (!now.equals(states)) {
+      states = now;
+      failures.clear();
+    }
+  }
+
+  private boolean isPostponed(Task task) {
+    Failure failure = failures.get(task);
     return failure != null && nowMillis < failure.retryAtMillis();
   }
 
   private Stream<Stripe> dueStripes() {
-    return catalog.all().stream().filter(stripe -> !isPostponed(stripe.segment()));
+    return catalog.all().stream().filter(stripe -> !isPostponed(new Task(stripe.segment(), true)));
   }
 
   /** The stripes with the least redundancy come first. */
@@ -268,9 +291,16 @@ public final class ErasureCoder {
         backlog.onCoded(stripe);
         disk.onCoded(stripe.segment());
       }
-      case RebuildJob rebuild -> commitRebuilt(rebuild.stripe());
+      case RebuildJob rebuild -> {
+        Stripe stripe = rebuild.stripe();
+        commitRebuilt(stripe);
+        catalog.deleteFiles(
+            rebuild.writer().targets().values().stream()
+                .filter(file -> !stripe.shards().contains(file))
+                .toList());
+      }
     }
-    failures.remove(running.segment());
+    failures.remove(Task.of(running));
     return Step.CONTINUE;
   }
 
@@ -292,12 +322,11 @@ public final class ErasureCoder {
       failedAtMillis.put(e.osd(), nowMillis);
     }
     int count =
-        1 + Optional.ofNullable(failures.get(failed.segment())).map(Failure::count).orElse(0);
+        1 + Optional.ofNullable(failures.get(Task.of(failed))).map(Failure::count).orElse(0);
     long delay =
         Math.min(MAX_RETRY_MILLIS, FIRST_RETRY_MILLIS << Math.min(count - 1, Integer.SIZE));
     failures.put(
-        failed.segment(),
-        new Failure(count, nowMillis + delay, String.valueOf(cause.getMessage())));
+        Task.of(failed), new Failure(count, nowMillis + delay, String.valueOf(cause.getMessage())));
     LOG.atLevel(count == FAILURES_UNTIL_BLOCKED ? Level.WARN : Level.DEBUG)
         .log(
             "objects={} segment={} event=not-coded cause=\"{}\"",
@@ -313,12 +342,13 @@ public final class ErasureCoder {
     failures
         .keySet()
         .removeIf(
-            segment ->
-                !backlog.isPending(segment)
-                    && catalog
-                        .get(segment)
+            task ->
+                task.isRebuild()
+                    ? catalog
+                        .get(task.segment())
                         .filter(s -> planner.needsRepair(s) || planner.spread(s).isPresent())
-                        .isEmpty());
+                        .isEmpty()
+                    : !backlog.isPending(task.segment()));
     long coded = 0;
     long degraded = 0;
     long unreadable = 0;

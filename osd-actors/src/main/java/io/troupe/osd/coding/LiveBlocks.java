@@ -3,13 +3,13 @@ package io.troupe.osd.coding;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.zip.CRC32C;
 
 /**
  * The blocks of one segment that the index refers to, with what is needed to verify them. Not
  * thread-safe.
  */
 final class LiveBlocks {
-  private static final MemorySegment ZEROS = MemorySegment.ofArray(new byte[Stripe.BLOCK]);
 
   private final BitSet referenced = new BitSet();
 
@@ -35,7 +35,9 @@ final class LiveBlocks {
   }
 
   boolean matches(int block, MemorySegment bytes) {
-    return StripeContents.checksum(bytes) == checksums[block]
-        && !(onlyLookLikeZeros.get(block) && bytes.mismatch(ZEROS) < 0);
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.asByteBuffer());
+    return (int) crc.getValue() == checksums[block]
+        && !(onlyLookLikeZeros.get(block) && StripeContents.isZeros(bytes));
   }
 }

@@ -18,7 +18,10 @@ final class RebuildJob implements StripeJob {
   private final StripeReader reader;
   private final ShardWriter writer;
   private final RowBuffers buffers;
-  private final int wanted;
+
+  /** The shards to replace, as a bit set. */
+  private int wanted;
+
   private final Deque<RowRead> reads = new ArrayDeque<>();
   private long requested;
   private long written;
@@ -56,7 +59,8 @@ final class RebuildJob implements StripeJob {
               wanted,
               reader.faults().missingIn(stripe),
               ShardClient.ReadMode.BACKGROUND);
-      reads.add(new RowRead(reader.client(), row, buffers.at(requested), reader.rules()));
+      reads.add(
+          new RowRead(reader.client(), row, buffers.at(requested, row.bytes()), reader.rules()));
       requested += row.bytes();
     }
     if (reads.isEmpty()) {
@@ -64,15 +68,24 @@ final class RebuildJob implements StripeJob {
     }
     RowRead.Outcome outcome = reads.remove().finish();
     var unused = reader.faults().add(stripe, outcome);
-    if (!outcome.isComplete() && !reader.areRemoved(stripe, outcome.unreachable())) {
+    if (!outcome.isComplete() && (outcome.unreachable() & ~reader.removedShards(stripe)) != 0) {
       throw new IOException(
           "too few shards of segment "
               + segment()
               + " are readable; start the offline OSDs, or decommission them to give up their data");
     }
     isDamaged |= !outcome.isComplete();
+    // A disk that returns errors may recover, and has the only data from which the range could be
+    // read.
+    wanted &= ~(outcome.failing() & ~reader.removedShards(stripe));
+    if (wanted == 0) {
+      throw new IOException(
+          "segment "
+              + segment()
+              + " cannot be rebuilt, because a disk returns read errors; repair the disk, or run troupe check and delete the affected files");
+    }
     int bytes = bytesAt(written);
-    writer.write(written, bytes, buffers.at(written));
+    writer.write(written, bytes, buffers.at(written, bytes));
     written += bytes;
     return (long) bytes * stripe.code().dataShards();
   }
@@ -87,7 +100,14 @@ final class RebuildJob implements StripeJob {
    */
   Stripe stripe() {
     List<Stripe.Shard> shards = new ArrayList<>(source.stripe().shards());
-    writer.targets().forEach(shards::set);
+    writer
+        .targets()
+        .forEach(
+            (shard, file) -> {
+              if ((wanted & (1 << shard)) != 0) {
+                shards.set(shard, file);
+              }
+            });
     return source.stripe().withShards(shards, isDamaged || source.stripe().isDamaged());
   }
 }

@@ -46,26 +46,19 @@ final class RepairPlanner {
   int spareShards(Stripe stripe) {
     return (int)
             stripe.shards().stream()
-                .filter(shard -> host(shard).state().isOnline() && !isBad(stripe, shard))
+                .filter(shard -> host(shard).state().isOnline() && !reader.faults().isBad(shard))
                 .count()
         - stripe.code().dataShards();
   }
 
-  /** The bad ranges of a damaged stripe cannot be rebuilt, so only its missing files count. */
-  private boolean isBad(Stripe stripe, Stripe.Shard shard) {
-    return reader.faults().isBad(shard)
-        && (!stripe.isDamaged()
-            || (reader.faults().missingIn(stripe) & (1 << stripe.shards().indexOf(shard))) != 0);
-  }
-
   /** Whether a shard must be rebuilt or moved. One whose OSD is merely offline is waited for. */
   boolean needsRepair(Stripe stripe) {
-    return stripe.shards().stream().anyMatch(shard -> mustLeave(stripe, shard));
+    return stripe.shards().stream().anyMatch(this::mustLeave);
   }
 
-  private boolean mustLeave(Stripe stripe, Stripe.Shard shard) {
+  private boolean mustLeave(Stripe.Shard shard) {
     return switch (host(shard).state()) {
-      case UP, AWAY -> isBad(stripe, shard);
+      case UP, AWAY -> reader.faults().isBad(shard);
       case LEAVING, GONE, REMOVED -> true;
     };
   }
@@ -94,7 +87,7 @@ final class RepairPlanner {
     Map<Integer, NodeId> targets = new TreeMap<>();
     List<Integer> leaving =
         IntStream.range(0, holders.size())
-            .filter(i -> mustLeave(stripe, stripe.shards().get(i)))
+            .filter(i -> mustLeave(stripe.shards().get(i)))
             .boxed()
             .sorted(Comparator.comparing(i -> holders.get(i).state() == ShardHost.State.LEAVING))
             .toList();

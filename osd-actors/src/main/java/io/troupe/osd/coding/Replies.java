@@ -24,11 +24,8 @@ final class Replies {
     }
   }
 
-  /**
-   * Whether the OSD has answered that it cannot read the shard, so that asking again will not help.
-   */
-  static boolean isBadShard(IOException failure) {
-    return failure.getCause() instanceof FsException e
-        && (e.errno() == Errno.EIO || e.errno() == Errno.ENOENT);
+  /** Whether a request has failed with that error. */
+  static boolean hasErrno(IOException failure, Errno errno) {
+    return failure.getCause() instanceof FsException e && e.errno() == errno;
   }
 }

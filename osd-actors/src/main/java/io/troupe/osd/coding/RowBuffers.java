@@ -21,11 +21,14 @@ final class RowBuffers {
     this.shards = code.shards();
   }
 
-  /** Returns a buffer for each shard, for the row at that offset. */
-  List<MemorySegment> at(long offset) {
-    return ring.computeIfAbsent(
+  /** Returns a buffer of at least that size for each shard, for the row at that offset. */
+  List<MemorySegment> at(long offset, int bytes) {
+    return ring.compute(
         (int) (offset / Stripe.ROW % ROWS),
-        slot -> Stream.generate(ShardBufferPool::allocate).limit(shards).toList());
+        (slot, row) ->
+            row != null && row.getFirst().byteSize() >= bytes
+                ? row
+                : Stream.generate(() -> ShardBufferPool.allocate(bytes)).limit(shards).toList());
   }
 
   /** Leaves the memory to the garbage collector. Requests of an abandoned job may still use it. */

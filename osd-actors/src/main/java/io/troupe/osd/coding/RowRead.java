@@ -1,12 +1,12 @@
 package io.troupe.osd.coding;
 
+import io.troupe.actors.errors.Errno;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
@@ -22,9 +22,13 @@ final class RowRead {
    * @param isComplete whether all wanted shards are in their buffers. Otherwise the rest holds what
    *     was read, or zeros
    * @param bad the shards that are missing or corrupt in this range
+   * @param repairable the bad shards with a bad chunk that can be reconstructed
+   * @param failing the shards whose disks return errors for a chunk that cannot be reconstructed
    * @param unreachable the shards that were needed and whose OSDs did not answer
    */
-  record Outcome(boolean isComplete, int bad, int unreachable) {}
+  record Outcome(boolean isComplete, int bad, int repairable, int failing, int unreachable) {}
+
+  private record Request(int shard, int firstChunk, int belowChunk, CompletionStage<Void> reply) {}
 
   /**
    * What to read.
@@ -47,10 +51,13 @@ final class RowRead {
   private final Stripe stripe;
   private final boolean verifies;
   private final MemorySegment[] buffers;
-  private final Map<Integer, CompletionStage<Void>> inFlight = new TreeMap<>();
+  private final List<Request> inFlight = new ArrayList<>();
 
   /** For each chunk, the shards that match their checksums. */
   private final int[] good;
+
+  /** For each chunk, the shards whose disks have returned an error. */
+  private final int[] failed;
 
   private int asked;
   private int bad;
@@ -72,6 +79,7 @@ final class RowRead {
             .map(buffer -> buffer.asSlice(0, range.bytes()))
             .toArray(MemorySegment[]::new);
     this.good = new int[Math.ceilDiv(range.bytes(), Stripe.CHUNK)];
+    this.failed = new int[good.length];
     int usable = 0;
     for (int shard = 0; shard < buffers.length; shard++) {
       usable |= client.isReachable(stripe.shards().get(shard).osd()) ? 1 << shard : 0;
@@ -91,12 +99,33 @@ final class RowRead {
 
   private void ask(int shards) {
     for (int rest = shards & ~asked; rest != 0; rest &= rest - 1) {
-      int shard = Integer.numberOfTrailingZeros(rest);
-      inFlight.put(
-          shard,
-          client.read(stripe.shards().get(shard), range.offset(), buffers[shard], range.mode()));
+      ask(Integer.numberOfTrailingZeros(rest), 0, good.length);
     }
     asked |= shards;
+  }
+
+  private void ask(int shard, int firstChunk, int belowChunk) {
+    long offset = range.offset() + (long) firstChunk * Stripe.CHUNK;
+    inFlight.add(
+        new Request(
+            shard,
+            firstChunk,
+            belowChunk,
+            client.read(
+                stripe.shards().get(shard),
+                offset,
+                chunks(shard, firstChunk, belowChunk),
+                range.mode())));
+  }
+
+  /** One bad sector fails a whole request, but must not cost more than its chunk. */
+  private void askFailedShardsByChunk() {
+    for (int rest = failed[0]; rest != 0; rest &= rest - 1) {
+      for (int chunk = 0; chunk < good.length; chunk++) {
+        ask(Integer.numberOfTrailingZeros(rest), chunk, chunk + 1);
+      }
+    }
+    Arrays.fill(failed, 0);
   }
 
   /** Waits for the replies, asks further shards if necessary, and reconstructs. */
@@ -106,7 +135,18 @@ final class RowRead {
       ask(stripe.allShards());
       receive();
     }
+    if (!isComplete() && good.length > 1) {
+      askFailedShardsByChunk();
+      receive();
+    }
+    int repairable = 0;
+    int failing = 0;
     for (int chunk = 0; chunk < good.length; chunk++) {
+      if (canReconstruct(good[chunk])) {
+        repairable |= bad & ~good[chunk];
+      } else {
+        failing |= failed[chunk];
+      }
       if (!hasWanted(good[chunk]) && canReconstruct(good[chunk])) {
         int at = chunk;
         Parity.reconstruct(
@@ -118,41 +158,48 @@ final class RowRead {
             range.wanted());
       }
     }
-    return new Outcome(isComplete(), bad, unreachable);
+    return new Outcome(isComplete(), bad, repairable, failing, unreachable);
   }
 
   private void receive() {
-    inFlight.forEach(
-        (shard, reply) -> {
-          try {
-            Replies.await(reply);
-            verify(shard);
-          } catch (IOException e) {
-            buffers[shard].fill((byte) 0);
-            bad |= Replies.isBadShard(e) ? 1 << shard : 0;
-            unreachable |= Replies.isBadShard(e) ? 0 : 1 << shard;
-          }
-        });
+    for (Request request : inFlight) {
+      int bit = 1 << request.shard();
+      try {
+        Replies.await(request.reply());
+        IntStream.range(request.firstChunk(), request.belowChunk())
+            .forEach(chunk -> verify(request.shard(), chunk));
+      } catch (IOException e) {
+        chunks(request.shard(), request.firstChunk(), request.belowChunk()).fill((byte) 0);
+        if (Replies.hasErrno(e, Errno.EIO)) {
+          bad |= bit;
+          IntStream.range(request.firstChunk(), request.belowChunk())
+              .forEach(chunk -> failed[chunk] |= bit);
+        } else if (Replies.hasErrno(e, Errno.ENOENT)) {
+          bad |= bit;
+        } else {
+          unreachable |= bit;
+        }
+      }
+    }
     inFlight.clear();
   }
 
-  private void verify(int shard) {
-    for (int chunk = 0; chunk < good.length; chunk++) {
-      if (!verifies
-          || range
-              .of()
-              .contents()
-              .matches(shard, range.offset() + (long) chunk * Stripe.CHUNK, chunk(shard, chunk))) {
-        good[chunk] |= 1 << shard;
-      } else {
-        bad |= 1 << shard;
-      }
+  private void verify(int shard, int chunk) {
+    long offset = range.offset() + (long) chunk * Stripe.CHUNK;
+    if (!verifies || range.of().contents().matches(shard, offset, chunk(shard, chunk))) {
+      good[chunk] |= 1 << shard;
+    } else {
+      bad |= 1 << shard;
     }
   }
 
   private MemorySegment chunk(int shard, int chunk) {
-    int at = chunk * Stripe.CHUNK;
-    return buffers[shard].asSlice(at, Math.min(Stripe.CHUNK, range.bytes() - at));
+    return chunks(shard, chunk, chunk + 1);
+  }
+
+  private MemorySegment chunks(int shard, int first, int below) {
+    int at = first * Stripe.CHUNK;
+    return buffers[shard].asSlice(at, Math.min(below * Stripe.CHUNK, range.bytes()) - at);
   }
 
   private boolean isComplete() {

@@ -43,7 +43,7 @@ public final class ShardBufferPool {
     try {
       while (lease.buffers.size() < count) {
         MemorySegment idle = free.pollFirst();
-        lease.buffers.add(idle == null ? allocate() : idle);
+        lease.buffers.add(idle == null ? allocate(Stripe.ROW) : idle);
       }
       return lease;
     } catch (OutOfMemoryError e) {
@@ -54,7 +54,7 @@ public final class ShardBufferPool {
   }
 
   /** Allocates one buffer that the garbage collector frees. */
-  static MemorySegment allocate() {
-    return Arena.ofAuto().allocate(Stripe.ROW, Stripe.BLOCK);
+  static MemorySegment allocate(int bytes) {
+    return Arena.ofAuto().allocate(bytes, Stripe.BLOCK);
   }
 }

@@ -18,14 +18,23 @@ final class ShardFaults {
     missing.add(shard.file());
   }
 
-  /** Records the bad shards of a read, and returns how many of them were not known. */
+  /**
+   * Records the bad shards of a read, and returns how many of them were not known. Of a damaged
+   * stripe it records only those that another rebuild would improve.
+   */
   int add(Stripe stripe, RowRead.Outcome outcome) {
     int added = 0;
-    for (int rest = outcome.bad(); rest != 0; rest &= rest - 1) {
+    for (int rest = stripe.isDamaged() ? outcome.repairable() : outcome.bad();
+        rest != 0;
+        rest &= rest - 1) {
       Stripe.Shard shard = stripe.shards().get(Integer.numberOfTrailingZeros(rest));
       added += !missing.contains(shard.file()) && corrupt.add(shard.file()) ? 1 : 0;
     }
     return added;
+  }
+
+  boolean isMissing(Stripe.Shard shard) {
+    return missing.contains(shard.file());
   }
 
   boolean isBad(Stripe.Shard shard) {

@@ -19,7 +19,7 @@ import java.util.UUID;
  *
  * @param generation changes when the segment is coded again, but not when a shard is rebuilt
  * @param shards the data shards, followed by P and Q
- * @param verifiedAtMillis when all shards last matched their checksums, in milliseconds since 1970
+ * @param verifiedAtMillis when the stripe was written or last scrubbed, in milliseconds since 1970
  * @param isDamaged whether some range has fewer than K good shards
  */
 public record Stripe(
@@ -79,8 +79,8 @@ public record Stripe(
     return new Stripe(segment, code, generation, blocks, others, verifiedAtMillis, damaged);
   }
 
-  Stripe verified(long millis) {
-    return new Stripe(segment, code, generation, blocks, shards, millis, false);
+  Stripe verified(long millis, boolean damaged) {
+    return new Stripe(segment, code, generation, blocks, shards, millis, damaged);
   }
 
   byte[] encode() {

@@ -28,8 +28,13 @@ final class StripeCatalog {
 
   private static final long RETRY_MILLIS = Duration.ofSeconds(5).toMillis();
 
-  /** When an OSD is to be audited next, unless it restarts before. */
-  private record Audit(long process, long dueAtMillis) {}
+  /**
+   * When an OSD is to be audited next, unless it restarts before.
+   *
+   * @param retryMillis 0 unless the last audit has failed. It doubles with each failure, so that
+   *     the timeouts of a hung OSD leave time for other work
+   */
+  private record Audit(long process, long dueAtMillis, long retryMillis) {}
 
   private interface Commit {
     void run() throws IOException;
@@ -61,6 +66,9 @@ final class StripeCatalog {
     reservedBelow = index.reserveFiles(0);
     stripes.clear();
     index.all().forEach(stripe -> stripes.put(stripe.segment(), stripe));
+    // A deposed master may have left the set since the first commit, and would find its index
+    // empty.
+    int unused = index.reserveFiles(0);
     audits.clear();
     isCurrent = true;
     return true;
@@ -126,7 +134,8 @@ final class StripeCatalog {
               .delete(shard)
               .exceptionally(
                   failure -> {
-                    audits.remove(shard.osd());
+                    audits.computeIfPresent(
+                        shard.osd(), (osd, audit) -> audit.retryMillis() == 0 ? null : audit);
                     return null;
                   });
     }
@@ -141,10 +150,14 @@ final class StripeCatalog {
       } else if (audit == null
           || audit.process() != host.process()
           || nowMillis >= audit.dueAtMillis()) {
+        long retry =
+            audit(host.osd())
+                ? 0
+                : Math.clamp(
+                    audit == null ? 0 : 2 * audit.retryMillis(), RETRY_MILLIS, AUDIT_MILLIS);
         audits.put(
             host.osd(),
-            new Audit(
-                host.process(), nowMillis + (audit(host.osd()) ? AUDIT_MILLIS : RETRY_MILLIS)));
+            new Audit(host.process(), nowMillis + (retry == 0 ? AUDIT_MILLIS : retry), retry));
         return true;
       }
     }

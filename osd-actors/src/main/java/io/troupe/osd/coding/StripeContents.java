@@ -14,8 +14,11 @@ import java.util.zip.CRC32C;
  * shards is the number of blocks before it in the bitmap. Immutable once the stripe is committed.
  *
  * <pre>
- *   | words (i32) | bitmap of the segment's blocks (i64 each) | CRC32C of each 64 KiB, shard by shard (u32 each) |
+ *   | words (i32) | bitmap of the segment's blocks (i64 each) | checksum of each 64 KiB, shard by shard (u32 each) |
  * </pre>
+ *
+ * A checksum is the CRC32C of the chunk, followed by one byte for each block: 1 if the block is all
+ * zeros, and otherwise 0. Lost data reads as zeros, and some blocks have the same CRC as zeros.
  */
 final class StripeContents {
   /**
@@ -32,6 +35,8 @@ final class StripeContents {
       return blocks * Stripe.BLOCK;
     }
   }
+
+  private static final MemorySegment ZEROS = MemorySegment.ofArray(new byte[Stripe.BLOCK]);
 
   private final BitSet present;
   private final long[] words;
@@ -107,10 +112,17 @@ final class StripeContents {
     return shard * chunksPerShard + (int) (offset / Stripe.CHUNK);
   }
 
-  static int checksum(MemorySegment bytes) {
+  private static int checksum(MemorySegment chunk) {
     CRC32C crc = new CRC32C();
-    crc.update(bytes.asByteBuffer());
+    crc.update(chunk.asByteBuffer());
+    for (long at = 0; at < chunk.byteSize(); at += Stripe.BLOCK) {
+      crc.update(isZeros(chunk.asSlice(at, Stripe.BLOCK)) ? 1 : 0);
+    }
     return (int) crc.getValue();
+  }
+
+  static boolean isZeros(MemorySegment block) {
+    return block.mismatch(ZEROS) < 0;
   }
 
   byte[] encode() {

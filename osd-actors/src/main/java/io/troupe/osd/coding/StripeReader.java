@@ -71,15 +71,20 @@ record StripeReader(
 
   private boolean readDirectly(Stripe stripe, StripeContents.Piece piece, MemorySegment target) {
     Stripe.Shard shard = stripe.shards().get(piece.shard());
-    if (!isUsable(shard)) {
+    // Most of a corrupt shard is good, even in chunks that cannot be reconstructed.
+    if (!client.isReachable(shard.osd()) || faults.isMissing(shard)) {
       return false;
     }
     // The caller's memory may be confined to its thread.
     try (ShardBufferPool.Lease lease = pool.take(1)) {
-      MemorySegment buffer = lease.buffers().getFirst().asSlice(0, piece.bytes());
-      Replies.await(
-          client.read(shard, piece.offsetInShard(), buffer, ShardClient.ReadMode.FOREGROUND));
-      target.copyFrom(buffer);
+      for (int at = 0; at < piece.bytes(); at += Stripe.ROW) {
+        MemorySegment buffer =
+            lease.buffers().getFirst().asSlice(0, Math.min(Stripe.ROW, piece.bytes() - at));
+        Replies.await(
+            client.read(
+                shard, piece.offsetInShard() + at, buffer, ShardClient.ReadMode.FOREGROUND));
+        target.asSlice(at).copyFrom(buffer);
+      }
       return true;
     } catch (IOException e) {
       return false; // the verified read finds the cause
@@ -155,21 +160,21 @@ record StripeReader(
         index.get(stripe.segment()).filter(now -> now.shards().equals(stripe.shards())).isEmpty();
     if (wasReplaced || outcome.unreachable() != 0) {
       throw new ReplicaUnreachableException(
-          !wasReplaced && areRemoved(stripe, outcome.unreachable()), failure);
+          !wasReplaced && (outcome.unreachable() & ~removedShards(stripe)) == 0, failure);
     }
     throw failure;
   }
 
-  /** Whether the OSDs of all these shards are decommissioned. */
-  boolean areRemoved(Stripe stripe, int shards) {
+  /** Returns the shards whose OSDs are decommissioned, as a bit set. */
+  int removedShards(Stripe stripe) {
     Set<NodeId> removed =
         client.hosts().stream()
             .filter(host -> host.state() == ShardHost.State.REMOVED)
             .map(ShardHost::osd)
             .collect(Collectors.toSet());
     return IntStream.range(0, stripe.shards().size())
-        .allMatch(
-            shard ->
-                (shards & (1 << shard)) == 0 || removed.contains(stripe.shards().get(shard).osd()));
+        .filter(shard -> removed.contains(stripe.shards().get(shard).osd()))
+        .map(shard -> 1 << shard)
+        .sum();
   }
 }

@@ -17,11 +17,18 @@ final class StripeScrubber {
   /** A fraction of one disk's throughput, as for the scrub of copies. */
   private static final long BYTES_PER_SECOND = 32L << 20;
 
+  /**
+   * A damaged stripe is scrubbed sooner, because the cause may have been a disk that has recovered
+   * since.
+   */
+  private static final long DAMAGED_MILLIS = Duration.ofHours(1).toMillis();
+
   private final StripeReader reader;
   private final StripeCatalog catalog;
   private final Duration interval;
   private Optional<StripeIndex.Loaded> current = Optional.empty();
   private long offset;
+  private boolean hasFoundDamage;
   private long dueAtMillis;
 
   /**
@@ -48,6 +55,7 @@ final class StripeScrubber {
                     && isHealthy(s.stripe()));
     if (current.isEmpty()) {
       offset = 0;
+      hasFoundDamage = false;
       current =
           catalog.all().stream()
               .filter(s -> isDue(s, nowMillis) && isHealthy(s))
@@ -65,11 +73,12 @@ final class StripeScrubber {
 
   private boolean isDue(Stripe stripe, long nowMillis) {
     return !interval.isZero()
-        && Math.abs(nowMillis - stripe.verifiedAtMillis()) >= interval.toMillis();
+        && Math.abs(nowMillis - stripe.verifiedAtMillis())
+            >= Math.min(interval.toMillis(), stripe.isDamaged() ? DAMAGED_MILLIS : Long.MAX_VALUE);
   }
 
   private boolean isHealthy(Stripe stripe) {
-    return !stripe.isDamaged() && stripe.shards().stream().allMatch(reader::isUsable);
+    return stripe.shards().stream().allMatch(reader::isUsable);
   }
 
   private void verifyRow(StripeIndex.Loaded loaded, long nowMillis) throws IOException {
@@ -96,12 +105,13 @@ final class StripeScrubber {
       LOG.warn("segment={} offset={} event=shard-corrupt", stripe.segment(), offset);
     } else if (outcome.unreachable() != 0) {
       dueAtMillis = nowMillis + Duration.ofSeconds(1).toMillis();
-    } else if (outcome.bad() == 0) {
+    } else if (isHealthy(stripe)) {
+      hasFoundDamage |= !outcome.isComplete();
       offset += bytes;
     }
     if (offset == stripe.shardBytes()) {
       current = Optional.empty();
-      catalog.update(stripe.verified(nowMillis));
+      catalog.update(stripe.verified(nowMillis, hasFoundDamage));
     }
   }
 }
