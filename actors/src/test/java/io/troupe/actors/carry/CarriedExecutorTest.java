@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.ask.InlineAskPattern;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -32,8 +36,10 @@ class CarriedExecutorTest {
                     carried { pool = "thread-pool-executor", actors-only = on }
                     thread-pool-executor.fixed-pool-size = 1
                   }
+                  peer = ${actors}
                   """)
-              .withFallback(ConfigFactory.load()));
+              .withFallback(ConfigFactory.load())
+              .resolve());
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -61,6 +67,32 @@ class CarriedExecutorTest {
       }
       assertThat(where).contains(dispatcher);
     }
+  }
+
+  @Test
+  void twoDiskPoolsThatWaitForEachOtherGrow() {
+    List<Executor> pools =
+        Stream.of("actors", "peer")
+            .<Executor>map(
+                name -> kit.system().dispatchers().lookup(DispatcherSelector.fromConfig(name)))
+            .toList();
+    Phaser bothBusy = new Phaser(2);
+
+    List<CompletableFuture<Integer>> answers =
+        Stream.of(0, 1)
+            .map(
+                own ->
+                    CompletableFuture.supplyAsync(
+                        () -> {
+                          bothBusy.arriveAndAwaitAdvance();
+                          return CallerRunsThread.awaitPeer(
+                              CompletableFuture.supplyAsync(() -> own, pools.get(1 - own)));
+                        },
+                        pools.get(own)))
+            .toList();
+
+    assertThat(answers.get(0)).succeedsWithin(TIMEOUT).isEqualTo(0);
+    assertThat(answers.get(1)).succeedsWithin(TIMEOUT).isEqualTo(1);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
@@ -14,18 +15,22 @@ import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.snapshot.SnapshotSet;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.osd.coding.ShardHost;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.SimShardOsd;
+import io.troupe.osd.store.SimStoreCoder;
 import io.troupe.osd.store.SnapshotRequests;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,6 +40,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -50,6 +56,7 @@ final class MigrationSimTest {
   private static final int RUNS = 1_500;
   private static final int BUSY_RUNS = 160;
   private static final int SNAPSHOT_RUNS = 500;
+  private static final int CODED_RUNS = 150;
   private static final int RUNS_WITHOUT_A_RULE = 10_000;
   private static final int STEPS = 700;
   private static final int OSDS = 3;
@@ -75,6 +82,21 @@ final class MigrationSimTest {
   void migrationKeepsAllSnapshots() {
     SeededSimulationRunner.each(
         SNAPSHOT_RUNS, seed -> new Simulation(seed, MigrationSafetyRules.ALL).withSnapshots().go());
+  }
+
+  @Test
+  void filesAreConvertedBetweenCopiesAndCodesWhileTheyAreCoded() {
+    LongAdder shardRequestsOfSources = new LongAdder();
+
+    SeededSimulationRunner.each(
+        CODED_RUNS,
+        seed ->
+            new Simulation(seed, MigrationSafetyRules.ALL)
+                .withSnapshots()
+                .withCodes(shardRequestsOfSources)
+                .go());
+
+    assertThat(shardRequestsOfSources.sum()).isPositive();
   }
 
   @Test
@@ -181,6 +203,7 @@ final class MigrationSimTest {
 
     private int number;
     private int crashes;
+    private final List<SimStoreCoder> coders = new ArrayList<>();
     private boolean takesSnapshots;
     private SnapshotSet set = SnapshotSet.NONE;
 
@@ -207,12 +230,27 @@ final class MigrationSimTest {
       return this;
     }
 
+    /** Gives two OSDs different codes. The third keeps its data as it is. */
+    Simulation withCodes(LongAdder shardRequestsOfSources) throws Exception {
+      for (ErasureCode code : List.of(new ErasureCode(2, 1), new ErasureCode(3, 2))) {
+        SimMigrationOsd osd = osds.get(coders.size());
+        coders.add(osd.useCode(code));
+        coders.getLast().client.beforeRequest =
+            () ->
+                shardRequestsOfSources.add(
+                    osd.residence() instanceof MigrationState.Outgoing ? 1 : 0);
+      }
+      return this;
+    }
+
     void go() throws Exception {
       for (int i = 0; i < STEPS; i++) {
         step();
       }
       faultsDisabled = true;
       settle();
+      codeAll();
+      coders.forEach(this::takeShardsOffline);
       writesStopped = true;
       clients.forEach(Client::readAll);
       settle();
@@ -231,9 +269,44 @@ final class MigrationSimTest {
       for (SimMigrationOsd o : osds) {
         assertThat(o.store.objectsInIndex()).as("objects left at %s", o.id).isZero();
       }
+      codeAll();
+      coders.forEach(coder -> assertThat(coder.client.files()).as("shards left").isEmpty());
+    }
+
+    private void codingStep(SimStoreCoder coder) throws Exception {
+      List<SimShardOsd> holders = coder.client.osds();
+      switch (random.nextInt(40)) {
+        case 0 -> takeShardsOffline(coder);
+        case 1 -> holders.get(random.nextInt(holders.size())).restart(true);
+        case 2, 3, 4 -> holders.forEach(osd -> osd.state = ShardHost.State.UP);
+        case 5, 6, 7, 8, 9, 10 -> coder.request();
+        default -> {
+          for (int i = random.nextInt(6); i >= 0 && coder.step(); i--) {}
+        }
+      }
+    }
+
+    /** Leaves just enough OSDs to read. */
+    private void takeShardsOffline(SimStoreCoder coder) {
+      List<SimShardOsd> holders = new ArrayList<>(coder.client.osds());
+      Collections.shuffle(holders, random);
+      for (int i = 0; i < holders.size(); i++) {
+        holders.get(i).state =
+            i < coder.code().parityShards() ? ShardHost.State.AWAY : ShardHost.State.UP;
+      }
+    }
+
+    private void codeAll() throws Exception {
+      for (SimStoreCoder coder : coders) {
+        coder.client.osds().forEach(osd -> osd.state = ShardHost.State.UP);
+        coder.codeAll();
+      }
     }
 
     private void step() throws Exception {
+      if (!coders.isEmpty() && random.nextInt(3) == 0) {
+        codingStep(coders.get(random.nextInt(coders.size())));
+      }
       if (takesSnapshots && random.nextInt(12) == 0) {
         snapshotStep();
       }

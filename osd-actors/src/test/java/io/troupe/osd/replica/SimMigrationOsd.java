@@ -2,6 +2,7 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
@@ -15,6 +16,7 @@ import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
+import io.troupe.osd.store.SimStoreCoder;
 import io.troupe.osd.store.SnapshotRequests;
 import io.troupe.osd.store.VersionId;
 import java.lang.foreign.MemorySegment;
@@ -85,6 +87,14 @@ final class SimMigrationOsd {
     }
     this.objects = open();
     begin();
+  }
+
+  /** Restarts as the master of a coded set. */
+  SimStoreCoder useCode(ErasureCode code) throws Exception {
+    SimStoreCoder coder = store.useCode(code);
+    objects = open();
+    begin();
+    return coder;
   }
 
   private FileDataHandle open() throws ObjectStoreException {

@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /** Makes blocks of data that have the same CRC32C as a block of zeros. */
@@ -18,6 +19,21 @@ final class ChecksumCollisions {
     ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).putInt(block * BLOCK + BODY, trailer);
     if (crc(bytes, block * BLOCK, BLOCK) != crc(new byte[BLOCK], 0, BLOCK)) {
       throw new AssertionError("the block does not have the checksum of zeros");
+    }
+  }
+
+  /**
+   * Turns some blocks of random data into zeros, and some into collisions. A disk that lacks such a
+   * block still passes its checksum.
+   */
+  static void sprinkle(byte[] bytes) {
+    for (int b = 0; b < bytes.length / BLOCK; b++) {
+      int dice = bytes[b * BLOCK] & 31;
+      if (dice == 0) {
+        Arrays.fill(bytes, b * BLOCK, (b + 1) * BLOCK, (byte) 0);
+      } else if (dice < 3) {
+        collideWithZeros(bytes, b);
+      }
     }
   }
 

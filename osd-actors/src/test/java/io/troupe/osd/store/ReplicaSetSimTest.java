@@ -468,7 +468,7 @@ class ReplicaSetSimTest {
         check();
       } else {
         isBackfilling = true;
-        scrub(member);
+        nodes[member].scrub();
         isBackfilling = false;
         converge();
       }
@@ -494,23 +494,6 @@ class ReplicaSetSimTest {
           }
         }
       }
-    }
-
-    /** A member reads all of its copy once. */
-    private void scrub(int member) throws IOException {
-      disks[member].removeNote(ScrubProgress.NAME);
-      ReplicaScrubTask scrub =
-          new ReplicaScrubTask(nodes[member].member.stored(), Duration.ofDays(1), 0);
-      long millis = 0;
-      while (disks[member]
-          .readNote(ScrubProgress.NAME)
-          .flatMap(ScrubProgress::decode)
-          .filter(n -> n.next().isEmpty())
-          .isEmpty()) {
-        millis += 1 + scrub.step(millis, false, bytes -> {}).toMillis();
-        assertThat(millis).isLessThan(Duration.ofDays(1).toMillis());
-      }
-      assertThat(scrub.damaged()).isZero();
     }
 
     private void step(int dice) throws Exception {
@@ -811,7 +794,7 @@ class ReplicaSetSimTest {
       int n = isLarge ? 9 : 1 + random.nextInt(Math.min(6, OBJECT / BLOCK - first));
       byte[] bytes = new byte[n * BLOCK];
       new SplittableRandom(random.nextLong()).nextBytes(bytes); // many times as fast
-      addBlocksWithChecksumOfZeros(bytes);
+      ChecksumCollisions.sprinkle(bytes);
       mayBeLate = random.nextInt(3) == 0;
       boolean mayBeRefused = full == master;
       try {
@@ -829,18 +812,6 @@ class ReplicaSetSimTest {
       }
       for (int k = 0; k < n; k++) {
         block(f, object, first + k).add(Arrays.copyOfRange(bytes, k * BLOCK, (k + 1) * BLOCK));
-      }
-    }
-
-    /** A member that lacks such a block still passes its checksum. */
-    private void addBlocksWithChecksumOfZeros(byte[] bytes) {
-      for (int b = 0; b < bytes.length / BLOCK; b++) {
-        int dice = bytes[b * BLOCK] & 31;
-        if (dice == 0) {
-          Arrays.fill(bytes, b * BLOCK, (b + 1) * BLOCK, (byte) 0);
-        } else if (dice < 3) {
-          ChecksumCollisions.collideWithZeros(bytes, b);
-        }
       }
     }
 

@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
@@ -44,6 +45,7 @@ public final class SimObjectStore {
   private Instant now = Instant.ofEpochSecond(1_000_000);
   private InlineDataPolicy.Limits limits = InlineDataPolicy.Limits.WITHOUT_STAGING;
   private boolean extendsVersions = true;
+  private Optional<SimStoreCoder> coder = Optional.empty();
   private ObjectStore store;
 
   /** Creates a store without inline data. */
@@ -83,6 +85,19 @@ public final class SimObjectStore {
         true);
   }
 
+  /** Creates a store without inline data, with segments of another size. */
+  static SimObjectStore withSegments(long segmentBytes) throws IOException {
+    return new SimObjectStore(
+        new ObjectStore.Sizes(segmentBytes, 0, CACHE_BYTES, 0, 0, 256), 1, false);
+  }
+
+  /** Restarts as the master of a coded set. */
+  public SimStoreCoder useCode(ErasureCode code) throws IOException {
+    coder = Optional.of(new SimStoreCoder(code, sizes.segmentBytes(), random.nextLong()));
+    kill();
+    return coder.get();
+  }
+
   private ObjectStore open() throws IOException {
     return open(List.of());
   }
@@ -94,16 +109,19 @@ public final class SimObjectStore {
     background.clear();
     Executor syncing = stepwise ? syncs::add : Runnable::run;
     Executor backgroundExecutor = stepwise ? background::add : Runnable::run;
+    SimStoreCoder.StoreFactory factory =
+        segments ->
+            new ObjectStore(
+                OSD,
+                records,
+                RepairLossAnalyzer.affectedRanges(discarded),
+                segments,
+                sizes,
+                () -> now,
+                syncing,
+                backgroundExecutor);
     ObjectStore opened =
-        new ObjectStore(
-            OSD,
-            records,
-            RepairLossAnalyzer.affectedRanges(discarded),
-            disk,
-            sizes,
-            () -> now,
-            syncing,
-            backgroundExecutor);
+        coder.isPresent() ? coder.get().open(disk, records, factory) : factory.open(disk);
     opened.inlineBudget().limitBy(() -> limits);
     opened.extendVersionsWhen(() -> extendsVersions);
     records.hold(stepwise);

@@ -1,5 +1,7 @@
 package io.troupe.osd.store;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.lsm.StoreException;
@@ -13,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -44,12 +47,28 @@ final class SimReplicaSetMember {
       long incarnation,
       PeerSegmentClient others,
       LongSupplier clock) {
+    this(
+        new LocalReplicaMaintainer.Id(OsdId.ofSet(1), node, membership),
+        disk,
+        index,
+        incarnation,
+        others,
+        clock);
+  }
+
+  SimReplicaSetMember(
+      LocalReplicaMaintainer.Id id,
+      SimSegmentDisk disk,
+      SimIndexRecordStore index,
+      long incarnation,
+      PeerSegmentClient others,
+      LongSupplier clock) {
     this.disk = disk;
     this.index = index;
     try {
       this.member =
           new LocalReplicaMaintainer(
-              new LocalReplicaMaintainer.Id(OsdId.ofSet(1), node, membership),
+              id,
               new LocalReplicaDisk(disk, incarnation),
               index,
               others,
@@ -110,6 +129,21 @@ final class SimReplicaSetMember {
     } catch (IOException | StoreException e) {
       // The next step tries again.
     }
+  }
+
+  /** Reads all of its copy once, and expects to repair all damage. */
+  void scrub() throws IOException {
+    disk.removeNote(ScrubProgress.NAME);
+    ReplicaScrubTask scrub = new ReplicaScrubTask(member.stored(), Duration.ofDays(1), 0);
+    long millis = 0;
+    while (disk.readNote(ScrubProgress.NAME)
+        .flatMap(ScrubProgress::decode)
+        .filter(n -> n.next().isEmpty())
+        .isEmpty()) {
+      millis += 1 + scrub.step(millis, false, bytes -> {}).toMillis();
+      assertThat(millis).isLessThan(Duration.ofDays(1).toMillis());
+    }
+    assertThat(scrub.damaged()).isZero();
   }
 
   /** Whether a power failure would leave it all blocks that these records refer to. */

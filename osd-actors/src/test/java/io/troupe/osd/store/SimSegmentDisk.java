@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import io.troupe.lsm.disk.NoSpaceException;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,6 +10,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
@@ -112,7 +114,7 @@ public final class SimSegmentDisk implements SegmentDisk {
     skipsSyncs = true;
   }
 
-  void failReads(boolean fail) {
+  public void failReads(boolean fail) {
     failsReads = fail;
   }
 
@@ -136,6 +138,34 @@ public final class SimSegmentDisk implements SegmentDisk {
 
   public synchronized long allocatedBlocks() {
     return files.values().stream().mapToLong(c -> c.allocated.cardinality()).sum();
+  }
+
+  /**
+   * Returns a block as every power loss would leave it; empty if it has changes that are not
+   * synced. Holes are zeros.
+   */
+  synchronized Optional<MemorySegment> stableBlock(int id, int block) {
+    FileImage image = Objects.requireNonNullElseGet(files.get(id), FileImage::new);
+    MemorySegment durable = blockOf(image.durable, block);
+    return image.unforced.isEmpty() || durable.mismatch(blockOf(image.current, block)) < 0
+        ? Optional.of(durable)
+        : Optional.empty();
+  }
+
+  private static MemorySegment blockOf(byte[] bytes, int block) {
+    int at = Math.min(block * BLOCK, bytes.length);
+    return at + BLOCK <= bytes.length
+        ? MemorySegment.ofArray(bytes).asSlice(at, BLOCK)
+        : MemorySegment.ofArray(Arrays.copyOfRange(bytes, at, at + BLOCK));
+  }
+
+  /** Silently changes a bit on the disk, if that part of the file is durable. */
+  public synchronized void flipBit(int id, int offset) {
+    FileImage image = files.get(id);
+    if (image != null && offset < image.durable.length) {
+      image.durable[offset] ^= 1;
+      image.current[offset] ^= 1;
+    }
   }
 
   synchronized int forces() {
@@ -327,6 +357,11 @@ public final class SimSegmentDisk implements SegmentDisk {
       throw new IOException("no segment " + id);
     }
     return new SimSegmentFile(id, c);
+  }
+
+  @Override
+  public synchronized Optional<SegmentFileHandle> find(int id) throws IOException {
+    return has(id) ? Optional.of(open(id)) : Optional.empty();
   }
 
   @Override

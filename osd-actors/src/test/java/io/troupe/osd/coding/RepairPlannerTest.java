@@ -1,0 +1,131 @@
+package io.troupe.osd.coding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.osd.store.SimObjectStore;
+import io.troupe.osd.store.SimShardClient;
+import io.troupe.osd.store.SimShardOsd;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class RepairPlannerTest {
+  private static final ErasureCode CODE = new ErasureCode(2, 1);
+
+  private final SimShardClient cluster = new SimShardClient(1, 6);
+  private final StripeReader reader =
+      new StripeReader(
+          new StripeIndex(SimObjectStore.emptyRecords()),
+          cluster,
+          new ShardBufferPool(),
+          new ShardFaults(),
+          EnumSet.allOf(CodingSafetyRule.class));
+
+  private RepairPlanner planner() {
+    return new RepairPlanner(cluster.hosts(), reader, osd -> false);
+  }
+
+  private SimShardOsd osd(int number) {
+    return cluster.osds().get(number);
+  }
+
+  private Stripe stripeOn(int... osds) {
+    return new Stripe(
+        1,
+        CODE,
+        1,
+        2,
+        Arrays.stream(osds).mapToObj(i -> new Stripe.Shard(osd(i).id, i + 1)).toList(),
+        0,
+        false);
+  }
+
+  private Stream<List<SimShardOsd>> placements(ErasureCode code) {
+    return IntStream.range(0, 1_000)
+        .mapToObj(
+            seed ->
+                planner().place(code, Stripe.BLOCK, seed).orElseThrow().values().stream()
+                    .map(cluster::osd)
+                    .toList());
+  }
+
+  @Test
+  void spreadsEvenlyOverZones() {
+    IntStream.range(0, 6).forEach(i -> osd(i).zone = i < 4 ? "a" : "b");
+
+    assertThat(placements(new ErasureCode(2, 2)))
+        .allMatch(osds -> osds.stream().filter(osd -> osd.zone.equals("b")).count() == 2);
+  }
+
+  @Test
+  void avoidsSharedHostsWhileItCan() {
+    IntStream.range(0, 4).forEach(i -> osd(i).host = "large");
+
+    assertThat(placements(CODE)).allMatch(osds -> osds.containsAll(List.of(osd(4), osd(5))));
+    assertThat(placements(new ErasureCode(4, 2)))
+        .allMatch(osds -> osds.containsAll(cluster.osds()));
+  }
+
+  @Test
+  void prefersOsdsWithMoreFreeSpace() {
+    osd(0).disk().setFreeBytes(1L << 26);
+    osd(1).disk().setFreeBytes(Stripe.BLOCK - 1);
+
+    assertThat(placements(CODE).filter(osds -> osds.contains(osd(0))).count()).isBetween(20L, 150L);
+    assertThat(placements(CODE)).noneMatch(osds -> osds.contains(osd(1)));
+  }
+
+  @Test
+  void placesShardsOnlyOnOsdsThatStay() {
+    osd(0).state = ShardHost.State.LEAVING;
+    osd(1).state = ShardHost.State.AWAY;
+
+    assertThat(planner().place(new ErasureCode(3, 1), Stripe.BLOCK, 1)).isPresent();
+    assertThat(planner().place(new ErasureCode(4, 1), Stripe.BLOCK, 1)).isEmpty();
+  }
+
+  @Test
+  void usesAnOsdThatHasJustFailedOnlyIfItMust() {
+    RepairPlanner planner = new RepairPlanner(cluster.hosts(), reader, osd(0).id::equals);
+
+    assertThat(planner.place(new ErasureCode(4, 1), Stripe.BLOCK, 1).orElseThrow())
+        .doesNotContainValue(osd(0).id);
+    assertThat(planner.place(new ErasureCode(4, 2), Stripe.BLOCK, 1)).isPresent();
+  }
+
+  @Test
+  void waitsForAnOfflineOsdUntilItIsGone() {
+    Stripe stripe = stripeOn(0, 1, 2);
+    IntStream.range(0, 6).forEach(i -> osd(i).zone = "zone-" + i % 3);
+
+    osd(1).state = ShardHost.State.AWAY;
+    assertThat(planner().needsRepair(stripe)).isFalse();
+    assertThat(planner().spareShards(stripe)).isZero();
+
+    osd(1).state = ShardHost.State.GONE;
+    assertThat(planner().repair(stripe).orElseThrow().targets()).isEqualTo(Map.of(1, osd(4).id));
+  }
+
+  @Test
+  void givesTheOnlyFreeOsdToALostShardBeforeADrainingOne() {
+    osd(0).state = ShardHost.State.LEAVING;
+    IntStream.of(2, 4, 5).forEach(i -> osd(i).state = ShardHost.State.REMOVED);
+
+    assertThat(planner().repair(stripeOn(0, 1, 2)).orElseThrow().targets())
+        .isEqualTo(Map.of(2, osd(3).id));
+  }
+
+  @Test
+  void movesAShardOutOfASharedZoneOnlyIfThatHelps() {
+    IntStream.range(0, 6).forEach(i -> osd(i).zone = i < 5 ? "a" : "b");
+
+    assertThat(planner().spread(stripeOn(0, 1, 2)).orElseThrow().targets().values())
+        .containsExactly(osd(5).id);
+    assertThat(planner().spread(stripeOn(0, 1, 5))).isEmpty();
+  }
+}

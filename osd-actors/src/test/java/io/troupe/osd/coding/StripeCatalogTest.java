@@ -1,0 +1,62 @@
+package io.troupe.osd.coding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.osd.store.ObjectIndexRecordStore;
+import io.troupe.osd.store.SimForwardingRecords;
+import io.troupe.osd.store.SimObjectStore;
+import io.troupe.osd.store.SimShardClient;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+class StripeCatalogTest {
+  private final SimShardClient cluster = new SimShardClient(1, 1);
+
+  private StripeCatalog catalog(ObjectIndexRecordStore records) {
+    return new StripeCatalog(
+        new StripeReader(
+            new StripeIndex(records),
+            cluster,
+            new ShardBufferPool(),
+            new ShardFaults(),
+            EnumSet.allOf(CodingSafetyRule.class)));
+  }
+
+  /** Otherwise it would take all shards for garbage. */
+  @Test
+  void aDeposedMasterDoesNotTrustAnIndexThatWasDroppedWhileItWasRead() {
+    ObjectIndexRecordStore records = SimObjectStore.emptyRecords();
+    AtomicBoolean hasLeft = new AtomicBoolean();
+    StripeCatalog catalog =
+        catalog(
+            new SimForwardingRecords(
+                () -> hasLeft.get() ? SimObjectStore.emptyRecords() : records,
+                (batch, durability) ->
+                    hasLeft.getAndSet(true)
+                        ? CompletableFuture.failedFuture(new IOException("deposed"))
+                        : records.commit(batch, durability)));
+
+    assertThatThrownBy(catalog::refresh).hasMessage("deposed");
+  }
+
+  @Test
+  void theTimeoutsOfAHungOsdLeaveTimeForOtherWork() throws IOException {
+    StripeCatalog catalog = catalog(SimObjectStore.emptyRecords());
+    catalog.refresh();
+    List<ShardHost> listedAsOnline = cluster.hosts();
+    cluster.osds().getFirst().state = ShardHost.State.AWAY;
+
+    int audits = 0;
+    for (long now = 0; now < Duration.ofMinutes(20).toMillis(); now += 1_000) {
+      audits += catalog.auditNext(listedAsOnline, now) ? 1 : 0;
+    }
+
+    assertThat(audits).isBetween(3, 10);
+  }
+}

@@ -1,0 +1,285 @@
+package io.troupe.osd.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.lsm.Durability;
+import io.troupe.osd.coding.ShardHost;
+import io.troupe.osd.coding.Stripe;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Reads, checks and repairs of coded data, including more losses than the code covers. */
+class CodedStoreTest {
+  private static final int BLOCK = BlockMap.BLOCK_BYTES;
+  private static final int CHUNK = 64 << 10;
+  private static final int MIB = 1 << 20;
+  private static final Duration UNTIL_SCRUB = Duration.ofDays(2);
+
+  private final SimObjectStore store = SimObjectStore.withSegments(16 * MIB);
+  private final List<FileDataHandle> files = new ArrayList<>();
+  private final List<byte[]> contents = new ArrayList<>();
+  private final SimStoreCoder coder = store.useCode(new ErasureCode(2, 1));
+
+  CodedStoreTest() throws IOException {}
+
+  @Test
+  void codesAndRebuildsShardsOfManyRows() throws Exception {
+    for (int i = 0; i < 12; i++) {
+      addFile(randomBytes(MIB - BLOCK));
+    }
+    coder.codeAll();
+
+    holder(1).loseDisk();
+
+    assertThat(unreadableFiles()).isEmpty();
+    coder.codeAll();
+    assertThat(unreadableFiles()).isEmpty();
+    assertThat(store.allocatedBlocks()).isZero();
+  }
+
+  @Test
+  void rebuildsALostBlockThatHasTheChecksumOfZeros() throws Exception {
+    byte[] bytes = randomBytes(2 * BLOCK);
+    ChecksumCollisions.collideWithZeros(bytes, 0);
+    ChecksumCollisions.collideWithZeros(bytes, 1);
+    addFile(bytes);
+    coder.codeAll();
+
+    holder(0).loseDisk();
+
+    assertThat(unreadableFiles()).isEmpty();
+    coder.codeAll();
+  }
+
+  @Test
+  void aCheckFindsCorruptParityAndHasItRebuilt() throws Exception {
+    codeFourChunks();
+    flipBit(2, 0);
+
+    assertThat(check(0).mended()).isEqualTo(1);
+    assertThat(check(0).notCompared()).isEqualTo(1);
+    assertThat(coder.runAfter(Duration.ZERO).degradedBytes()).isZero();
+    ReplicaExtents after = check(0);
+    assertThat(after.mended() + after.notCompared() + after.damaged()).isZero();
+  }
+
+  @Test
+  void theScrubRepairsCorruptParity() throws Exception {
+    codeFourChunks();
+    Stripe.Shard parity = shard(2);
+    flipBit(2, CHUNK);
+
+    coder.runAfter(UNTIL_SCRUB);
+
+    assertThat(shard(2)).isNotEqualTo(parity);
+    coder.codeAll();
+  }
+
+  @Test
+  void readsAreRetriedWhileAnOsdMayReturn() throws Exception {
+    codeFourChunks();
+    coder.client.addOsd();
+    List<Stripe.Shard> before = coder.stripes().getFirst();
+    holder(0).state = ShardHost.State.GONE;
+    holder(2).state = ShardHost.State.AWAY;
+
+    coder.runAfter(Duration.ofSeconds(10));
+    coder.runAfter(Duration.ofSeconds(10));
+    CodingStatus status = coder.runAfter(Duration.ofSeconds(10));
+
+    assertThat(unreadableFiles()).isEqualTo(Map.of(0, Errno.EBUSY, 1, Errno.EBUSY));
+    assertThat(check(2).damaged()).isZero();
+    assertThatThrownBy(() -> check(0))
+        .isInstanceOfSatisfying(
+            ObjectStoreException.class, e -> assertThat(e.errno()).isEqualTo(Errno.EBUSY));
+    assertThat(status.spareShards()).isEqualTo(-1);
+    assertThat(status.blocked().orElseThrow()).contains("start the offline OSDs");
+    assertThat(coder.stripes()).containsExactly(before);
+
+    holder(2).state = ShardHost.State.UP;
+
+    assertThat(coder.runAfter(Duration.ZERO).spareShards()).isEqualTo(1);
+    assertThat(unreadableFiles()).isEmpty();
+  }
+
+  @Test
+  void decommissioningTooManyOsdsLosesOnlyTheirBlocks() throws Exception {
+    codeFourChunks();
+    coder.client.addOsd();
+    coder.client.addOsd();
+    holder(0).state = ShardHost.State.REMOVED;
+    holder(2).state = ShardHost.State.REMOVED;
+
+    CodingStatus status = coder.runAfter(UNTIL_SCRUB);
+
+    assertThat(unreadableFiles()).isEqualTo(Map.of(0, Errno.EIO, 1, Errno.EIO));
+    assertThat(damagedFiles()).containsExactly(0, 1);
+    assertThat(status.unreadableBytes()).isPositive();
+  }
+
+  @Test
+  void corruptionBesideALostShardCostsOnlyTheAffectedBlocks() throws Exception {
+    for (int i = 0; i < 4; i++) {
+      addFile(randomBytes(BLOCK));
+    }
+    coder.codeAll();
+    flipBit(0, 0);
+    holder(2).loseDisk();
+
+    coder.runAfter(Duration.ZERO);
+
+    assertThat(unreadableFiles()).isEqualTo(Map.of(0, Errno.EIO));
+    assertThat(damagedFiles()).containsExactly(0);
+  }
+
+  @Test
+  void aBadSectorDuringARebuildCostsOneChunkUntilItsFilesAreDeleted() throws Exception {
+    codeFourChunks();
+    holder(0).addBadSector(shard(0).file(), 3);
+    holder(1).loseDisk();
+
+    coder.runAfter(Duration.ZERO);
+    holder(2).state = ShardHost.State.AWAY;
+
+    assertThat(read(3)).isEmpty();
+
+    holder(2).state = ShardHost.State.UP;
+    assertThat(unreadableFiles()).isEqualTo(Map.of(0, Errno.EIO, 2, Errno.EIO));
+
+    for (int lost : List.of(0, 2)) {
+      FileDataHandleSteps.done(files.get(lost), files.get(lost).delete());
+    }
+    coder.runAfter(UNTIL_SCRUB);
+
+    assertThat(coder.runAfter(UNTIL_SCRUB).unreadableBytes()).isZero();
+    coder.codeAll();
+  }
+
+  @Test
+  void disksThatFailForAWhileKeepTheirShards() throws Exception {
+    codeFourChunks();
+    List<SimShardOsd> failing = List.of(holder(0), holder(1));
+    failing.forEach(osd -> osd.disk().failReads(true));
+    coder.runAfter(UNTIL_SCRUB);
+
+    failing.forEach(osd -> osd.disk().failReads(false));
+
+    assertThat(unreadableFiles()).isEmpty();
+    coder.codeAll();
+  }
+
+  @Test
+  void aDamagedStripeIsRepairedWhenItsFailingDiskRecovers() throws Exception {
+    codeFourChunks();
+    holder(0).disk().failReads(true);
+    holder(1).loseDisk();
+    assertThat(coder.runAfter(Duration.ZERO).unreadableBytes()).isPositive();
+
+    holder(0).disk().failReads(false);
+
+    assertThat(coder.runAfter(Duration.ofHours(2)).unreadableBytes()).isZero();
+    coder.codeAll();
+    assertThat(unreadableFiles()).isEmpty();
+  }
+
+  @Test
+  void saysHowManyOsdsAreNeeded() throws Exception {
+    addFile(randomBytes(CHUNK));
+    coder.client.osds().getFirst().state = ShardHost.State.LEAVING;
+    coder.request();
+
+    CodingStatus status = coder.runAfter(Duration.ZERO);
+
+    assertThat(status.blocked().orElseThrow()).contains("code 2+1 needs 3 OSDs");
+    assertThat(status.waitingBytes()).isEqualTo(CHUNK);
+  }
+
+  /** Files 0 and 1 lie in the first data shard, and files 2 and 3 beside them in the second. */
+  private void codeFourChunks() throws Exception {
+    for (int i = 0; i < 4; i++) {
+      addFile(randomBytes(CHUNK));
+    }
+    coder.codeAll();
+  }
+
+  private byte[] randomBytes(int length) {
+    byte[] bytes = new byte[length];
+    new SplittableRandom(files.size()).nextBytes(bytes);
+    return bytes;
+  }
+
+  private void addFile(byte[] bytes) throws ObjectStoreException {
+    FileDataHandle file = store.open(new FileId(new VolumeId(new UUID(7, 7)), files.size() + 2));
+    file.write(0, 0, MemorySegment.ofArray(bytes));
+    FileDataHandleSteps.done(file, file.sync(Durability.SYNC));
+    files.add(file);
+    contents.add(bytes);
+  }
+
+  private Stripe.Shard shard(int position) {
+    return coder.stripes().getFirst().get(position);
+  }
+
+  private SimShardOsd holder(int position) {
+    return coder.client.osd(shard(position).osd());
+  }
+
+  private void flipBit(int position, int offset) {
+    holder(position).disk().flipBit(shard(position).file(), offset);
+  }
+
+  /** Returns the error, if any. Otherwise the data must be right. */
+  private Optional<Errno> read(int file) {
+    byte[] expected = contents.get(file);
+    try {
+      MemorySegment is =
+          files
+              .get(file)
+              .content()
+              .locate(0, 0, expected.length)
+              .read(MemorySegment.ofArray(new byte[expected.length]));
+      assertThat(is.mismatch(MemorySegment.ofArray(expected))).isNegative();
+      return Optional.empty();
+    } catch (ObjectStoreException e) {
+      return Optional.of(e.errno());
+    }
+  }
+
+  private Map<Integer, Errno> unreadableFiles() {
+    Map<Integer, Errno> errors = new TreeMap<>();
+    IntStream.range(0, files.size())
+        .forEach(file -> read(file).ifPresent(errno -> errors.put(file, errno)));
+    return errors;
+  }
+
+  private ReplicaExtents check(int file) throws ObjectStoreException {
+    return files.get(file).check(0);
+  }
+
+  private List<Integer> damagedFiles() throws ObjectStoreException {
+    List<Integer> damaged = new ArrayList<>();
+    for (int file = 0; file < files.size(); file++) {
+      if (check(file).damaged() > 0) {
+        damaged.add(file);
+      }
+    }
+    return damaged;
+  }
+}
