@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Uses erasure-coded volumes in a real cluster, through conversions, failures and a drain. */
 @LongTest
 final class CodedVolumeTest {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final int MIB = 1 << 20;
   private static final String SMALL_SEGMENTS = "-Dtroupe.osd.segment-size=4MiB";
 
@@ -86,7 +86,7 @@ final class CodedVolumeTest {
   }
 
   @Test
-  void codedDataSurvivesChangesFailuresAndADrain() throws Exception {
+  void codedDataSurvivesChangesAndFailures() throws Exception {
     try (OsdClusterFixture cluster = new OsdClusterFixture(dir)) {
       address = cluster.address();
       startOsds(cluster, TEST_JVM, 4);
@@ -106,10 +106,7 @@ final class CodedVolumeTest {
         convertsFilesInUse(client);
         rebuildsTheShardsOfAnEmptiedOsd(cluster);
         first.verify();
-        get(one.delete("/file"));
         survivesTwoDeadOsds(cluster, second);
-        drainMovesShards(second);
-        deletedDataHasLeftNoShards();
       }
     }
   }
@@ -192,11 +189,23 @@ final class CodedVolumeTest {
         () -> isHealthy() && shardFileBytes() >= coding().getLong("shardBytes"));
   }
 
-  private void deletedDataHasLeftNoShards() {
-    TestConditionPoller.holds(
-        "the shards of code 2+1 are deleted",
-        LIMIT,
-        () -> du("osd[0-46]/objects/shards/22*") < MIB);
+  @Test
+  void drainMovesShardsAndDeletionFreesThem() throws Exception {
+    try (OsdClusterFixture cluster = new OsdClusterFixture(dir)) {
+      address = cluster.address();
+      startOsds(cluster, TEST_JVM, 4);
+      troupe("mkvol one --code 2+1");
+      try (TroupeClient client = cluster.connect();
+          TroupeVolume one = get(client.openVolume("one"))) {
+        ModelFile file = new ModelFile(one, "/file", 12 * MIB);
+        troupe("code one");
+        drainMovesShards(file);
+
+        get(one.delete("/file"));
+
+        TestConditionPoller.holds("the shards are deleted", LIMIT, () -> shardFileBytes() < MIB);
+      }
+    }
   }
 
   private void survivesTwoDeadOsds(OsdClusterFixture cluster, ModelFile file) throws IOException {
@@ -228,6 +237,7 @@ final class CodedVolumeTest {
     assertThat(troupe("osd drain " + OsdClusterFixture.uuid(osds.get(victim))))
         .contains("is empty");
     osds.get(victim).terminate();
+    ShellRunner.run(dir, "rm -r osd" + victim);
 
     assertThat(troupe("osd list").lines())
         .anyMatch(

@@ -29,8 +29,7 @@ record OsdTableRow(
     long masterOf,
     boolean storesMetadata,
     CodedSetsReport coding) {
-  private static final String FORMAT =
-      "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %-10s %s";
+  
 
   /** The last column exists only in a cluster with erasure codes. */
   static String header(CodedSetsReport coding) {
@@ -49,7 +48,7 @@ record OsdTableRow(
   }
 
   private static String line(Object... cells) {
-    return FORMAT.formatted(cells).stripTrailing() + System.lineSeparator();
+    return "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %-10s %s".formatted(cells).stripTrailing() + System.lineSeparator();
   }
 
   static List<OsdTableRow> of(
