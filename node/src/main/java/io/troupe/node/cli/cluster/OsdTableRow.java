@@ -29,7 +29,6 @@ record OsdTableRow(
     long masterOf,
     boolean storesMetadata,
     CodedSetsReport coding) {
-  
 
   /** The last column exists only in a cluster with erasure codes. */
   static String header(CodedSetsReport coding) {
@@ -48,7 +47,10 @@ record OsdTableRow(
   }
 
   private static String line(Object... cells) {
-    return "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %-10s %s".formatted(cells).stripTrailing() + System.lineSeparator();
+    return "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %-10s %s"
+            .formatted(cells)
+            .stripTrailing()
+        + System.lineSeparator();
   }
 
   static List<OsdTableRow> of(
