@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
  * breaker). Thread-safe.
  */
 final class PolicyFaultTracker {
-  /** One timeout may be a pause of the whole process. */
+  /** One timeout may be a pause of the whole process. Calls that overlap count as one. */
   static final int TIMEOUTS_BEFORE_SUSPENSION = 3;
 
   static final Duration SUSPENSION = Duration.ofSeconds(10);
@@ -56,15 +56,27 @@ final class PolicyFaultTracker {
     }
   }
 
-  /** Records a fault, and returns whether to log it. */
-  synchronized boolean onFault(String cause, boolean isTimeout) {
-    failedAtNanos = nanoClock.getAsLong();
-    if (isTimeout) {
-      consecutiveTimeouts++;
-      timedOutAtNanos = failedAtNanos;
-    } else {
-      consecutiveTimeouts = 0;
+  /**
+   * Records that a call which began at this time has not been answered, and returns whether to log
+   * it.
+   */
+  synchronized boolean onTimeout(String cause, long startedAtNanos) {
+    if (consecutiveTimeouts == 0 || startedAtNanos - timedOutAtNanos >= 0) {
+      consecutiveTimeouts = Math.min(consecutiveTimeouts + 1, TIMEOUTS_BEFORE_SUSPENSION);
+      timedOutAtNanos = nanoClock.getAsLong();
     }
+    return onFault(cause);
+  }
+
+  /** Records an exception or an invalid answer, and returns whether to log it. */
+  synchronized boolean onBadAnswer(String cause) {
+    consecutiveTimeouts = 0;
+    return onFault(cause);
+  }
+
+  /** Records a fault that does not show whether the policy hangs, and returns whether to log it. */
+  synchronized boolean onFault(String cause) {
+    failedAtNanos = nanoClock.getAsLong();
     if (fault.isPresent() && !hasPassed(REPORT_INTERVAL, reportedAtNanos)) {
       return false;
     }

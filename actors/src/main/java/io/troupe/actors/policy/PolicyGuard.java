@@ -47,6 +47,7 @@ public final class PolicyGuard<P> {
   private final P policy;
   private final Duration timeout;
   private final PolicyFaultTracker faults;
+  private final LongSupplier nanoClock;
   private final ThreadPoolExecutor threads;
 
   PolicyGuard(
@@ -55,6 +56,7 @@ public final class PolicyGuard<P> {
     this.policy = policy;
     this.timeout = timeout;
     this.faults = new PolicyFaultTracker(nanoClock);
+    this.nanoClock = nanoClock;
     // Platform threads, because an endless loop in a virtual thread would occupy a shared carrier.
     this.threads =
         new ThreadPoolExecutor(
@@ -92,10 +94,13 @@ public final class PolicyGuard<P> {
    */
   public <T> CompletionStage<Optional<T>> callAsync(
       Function<? super P, ? extends T> question, Validator<? super T> validator) {
+    long startedAtNanos = nanoClock.getAsLong();
     if (loaded.isBuiltIn()) {
-      return CompletableFuture.completedFuture(conclude(this.<T>ask(question, validator)));
+      return CompletableFuture.completedFuture(
+          conclude(this.<T>ask(question, validator), startedAtNanos));
     }
-    if (!faults.admitsCall()) {
+    // A login may wait for its user, as for a second factor. That must not lock out the others.
+    if (!loaded.kind().isForLogins() && !faults.admitsCall()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     CompletableFuture<Result<T>> answer = new CompletableFuture<>();
@@ -118,8 +123,13 @@ public final class PolicyGuard<P> {
                 task.cancel(true);
                 threads.remove(task);
               }
-              return conclude(result);
+              return conclude(result, startedAtNanos);
             });
+  }
+
+  /** Reports a fault that only the caller can see, such as an answer that came too late to use. */
+  public void reportFault(String cause) {
+    var unused = conclude(Result.failed(Errno.EINVAL, cause), nanoClock.getAsLong());
   }
 
   private <T> Result<T> ask(
@@ -140,8 +150,7 @@ public final class PolicyGuard<P> {
    * credential.
    */
   private String describe(Throwable e) {
-    boolean seesSecrets =
-        loaded.kind() == PolicyKind.AUTHENTICATION || loaded.kind() == PolicyKind.USER_MAPPING;
+    boolean seesSecrets = loaded.kind().isForLogins();
     String classLoader = loaded.instance().getClass().getClassLoader().getName();
     String where =
         Arrays.stream(e.getStackTrace())
@@ -155,15 +164,21 @@ public final class PolicyGuard<P> {
         + (seesSecrets || e.getMessage() == null ? "" : ": " + e.getMessage());
   }
 
-  private <T> Optional<T> conclude(Result<T> result) {
+  private <T> Optional<T> conclude(Result<T> result, long startedAtNanos) {
     return switch (result) {
       case Result.Ok<T>(T answer) -> {
         faults.onSuccess();
         yield Optional.of(answer);
       }
-      case Result.Failed<T>(Errno _, String detail) -> {
+      case Result.Failed<T>(Errno errno, String detail) -> {
         String cause = printable(detail.substring(0, Math.min(detail.length(), MAX_FAULT_LENGTH)));
-        if (faults.onFault(cause, isTimeout(result))) {
+        boolean isReported =
+            switch (errno) {
+              case ETIMEDOUT -> faults.onTimeout(cause, startedAtNanos);
+              case EBUSY -> faults.onFault(cause);
+              default -> faults.onBadAnswer(cause);
+            };
+        if (isReported) {
           LOG.warn(
               "kind={} policy={} source={} event=policy-failed cause=\"{}\"",
               loaded.kind().label(),

@@ -13,6 +13,10 @@ public enum PolicyKind {
   PLACEMENT,
   REPLICA_SELECTION;
 
+  boolean isForLogins() {
+    return this == AUTHENTICATION || this == USER_MAPPING;
+  }
+
   /** Returns the spelling for output and logs, such as {@code replica-selection}. */
   public String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');

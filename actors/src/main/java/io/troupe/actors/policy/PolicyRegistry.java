@@ -46,8 +46,7 @@ public final class PolicyRegistry extends Setup implements Extension {
   public PolicyRegistry(List<LoadedPolicy> policies, Duration timeout, LongSupplier nanoClock) {
     this.missing = new PolicyFaultTracker(nanoClock);
     for (LoadedPolicy policy : policies) {
-      boolean isLogin =
-          policy.kind() == PolicyKind.AUTHENTICATION || policy.kind() == PolicyKind.USER_MAPPING;
+      boolean isLogin = policy.kind().isForLogins();
       PolicyGuard<?> guard =
           new PolicyGuard<>(
               policy,
@@ -88,7 +87,7 @@ public final class PolicyRegistry extends Setup implements Extension {
   public <P extends Policy> Optional<PolicyGuard<P>> find(Class<P> type, String name) {
     PolicyKind kind = type.getDeclaredAnnotation(PolicyInterface.class).value();
     Optional<PolicyGuard<P>> found = find(kind, name);
-    if (found.isEmpty() && missing.onFault(name, false)) {
+    if (found.isEmpty() && missing.onFault(name)) {
       LOG.warn(
           "kind={} policy={} event=policy-missing hint=\"copy the plug-in into the directory troupe.plugins and restart\"",
           kind.label(),

@@ -82,10 +82,47 @@ final class PolicyGuardTest {
   }
 
   @Test
+  void aPauseThatDelaysManyCallsSuspendsNothing() {
+    PolicyFaultTracker faults = new PolicyFaultTracker(nanos::get);
+    long startedAtNanos = nanos.getAndAdd(Duration.ofSeconds(2).toNanos());
+
+    for (int i = 0; i < 10; i++) {
+      faults.onTimeout("is late", startedAtNanos);
+    }
+
+    assertThat(faults.admitsCall()).isTrue();
+  }
+
+  @Test
+  void slowLoginsDoNotLockOutOthers() {
+    PolicyGuard<Object> guard =
+        new PolicyGuard<>(
+            new LoadedPolicy(PolicyKind.AUTHENTICATION, "own", this, "Own.java", "00"),
+            this,
+            Duration.ofMillis(10),
+            8,
+            nanos::get);
+    CompletableFuture<String> release = new CompletableFuture<>();
+    for (int i = 0; i < PolicyFaultTracker.TIMEOUTS_BEFORE_SUSPENSION; i++) {
+      assertThat(call(guard, release::join)).isEmpty();
+    }
+    release.complete("late");
+
+    // The clock stands still, so a suspension would never end.
+    Optional<String> answer = Optional.empty();
+    for (int i = 0; i < 1_000 && answer.isEmpty(); i++) {
+      answer = call(guard, () -> "fine");
+    }
+
+    assertThat(answer).contains("fine");
+  }
+
+  @Test
   void aSuspendedPolicyGetsOneTrialAndResumesIfItAnswers() {
     PolicyFaultTracker faults = new PolicyFaultTracker(nanos::get);
     for (int i = 0; i < PolicyFaultTracker.TIMEOUTS_BEFORE_SUSPENSION; i++) {
-      faults.onFault("hangs", true);
+      faults.onTimeout("hangs", nanos.getAndIncrement() + 1);
+      faults.onFault("too many calls are waiting");
     }
     assertThat(faults.admitsCall()).isFalse();
 

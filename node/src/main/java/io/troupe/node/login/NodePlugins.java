@@ -53,13 +53,22 @@ public record NodePlugins(List<LoadedPolicy> loaded, PolicyRegistry registry) {
     List<PluginDirectory> directories =
         new ArrayList<>(PluginLoader.configuredDirectory(config).stream().toList());
     Optional<Path> loginJars = servesLogins ? LoginSettings.of(config).plugins() : Optional.empty();
-    if (loginJars.isPresent()) {
-      PluginDirectory jars = PluginDirectory.scanJars(loginJars.get());
-      if (directories.isEmpty() || !Files.isSameFile(directories.getFirst().root(), jars.root())) {
-        directories.add(jars);
-      }
+    if (loginJars.isEmpty()) {
+      return load(directories, config);
     }
-    return load(directories, config);
+    if (!Files.isDirectory(loginJars.get())) {
+      throw new IllegalArgumentException(
+          LoginSettings.SECTION + ".plugins: " + loginJars.get() + " is not a directory");
+    }
+    if (directories.isEmpty()
+        || !Files.isSameFile(directories.getFirst().root(), loginJars.get())) {
+      directories.add(PluginDirectory.scanJars(loginJars.get()));
+    }
+    // Earlier releases required only the selected names to be unique.
+    LoginSettings settings = LoginSettings.of(config);
+    List<LoadedPolicy> loaded =
+        PluginLoader.load(directories, LOGIN_TYPES, config, plugin -> isUnused(plugin, settings));
+    return new NodePlugins(loaded, PluginLoader.registryOf(loaded, config));
   }
 
   /** Loads these directories instead of the configured ones. */
@@ -89,6 +98,14 @@ public record NodePlugins(List<LoadedPolicy> loaded, PolicyRegistry registry) {
     UserMapping.Accounts accounts =
         open(mapping, () -> ((UserMapping) mapping.instance()).open(config));
     return new Plugins(checks, user -> guarded(mapping, () -> accounts.of(user)));
+  }
+
+  private static boolean isUnused(LoadedPolicy plugin, LoginSettings settings) {
+    return switch (plugin.kind()) {
+      case AUTHENTICATION -> !settings.authentication().contains(plugin.name());
+      case USER_MAPPING -> !settings.mapping().equals(plugin.name());
+      case AUTHORIZATION, PLACEMENT, REPLICA_SELECTION -> false;
+    };
   }
 
   private LoadedPolicy find(PolicyKind kind, String key, String name) {

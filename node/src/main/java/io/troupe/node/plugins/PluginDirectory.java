@@ -2,13 +2,14 @@ package io.troupe.node.plugins;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileVisitOption;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.jar.JarFile;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,18 +38,7 @@ public record PluginDirectory(Path root, List<Path> sources, List<Path> jars) {
    */
   public static PluginDirectory scan(Path root, int trustedUid) throws IOException {
     requireDirectory(root);
-    List<Path> entries;
-    try (Stream<Path> all = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
-      entries = all.limit(MAX_ENTRIES + 1).sorted().toList();
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    }
-    if (entries.size() > MAX_ENTRIES) {
-      throw new PluginException(
-          root + " has more than " + MAX_ENTRIES + " files; keep only plug-ins in it");
-    }
-    List<Path> visible =
-        entries.stream().filter(path -> !("/" + root.relativize(path)).contains("/.")).toList();
+    List<Path> visible = visibleEntries(root);
     PluginDirectory found =
         new PluginDirectory(root, withSuffix(visible, ".java"), withSuffix(visible, ".jar"));
     List<String> problems =
@@ -66,12 +56,15 @@ public record PluginDirectory(Path root, List<Path> sources, List<Path> jars) {
 
   /**
    * Finds only the jars directly in a directory, as earlier releases did for logins. Unsafe
-   * permissions are only logged, so that an upgraded node still starts.
+   * permissions and damaged jars are only logged, so that an upgraded node still starts.
    */
   public static PluginDirectory scanJars(Path root) throws IOException {
     requireDirectory(root);
     try (Stream<Path> all = Files.list(root)) {
-      List<Path> jars = withSuffix(all.sorted().toList(), ".jar");
+      List<Path> jars =
+          withSuffix(all.sorted().toList(), ".jar").stream()
+              .filter(PluginDirectory::isReadableJar)
+              .toList();
       for (String problem :
           permissionProblems(
               Stream.concat(Stream.of(root), jars.stream()).toList(), processUid())) {
@@ -84,6 +77,55 @@ public record PluginDirectory(Path root, List<Path> sources, List<Path> jars) {
   /** Returns the effective user of this process. */
   public static int processUid() throws IOException {
     return (int) Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+  }
+
+  /**
+   * Returns the root and everything below it, sorted. Hidden directories, such as {@code .git}, are
+   * not entered.
+   */
+  private static List<Path> visibleEntries(Path root) throws IOException {
+    List<Path> entries = new ArrayList<>(List.of(root));
+    for (int i = 0; i < entries.size(); i++) {
+      if (Files.isDirectory(entries.get(i))) {
+        requireNoLoop(root, entries.get(i));
+        try (Stream<Path> children = Files.list(entries.get(i))) {
+          children
+              .filter(path -> !String.valueOf(path.getFileName()).startsWith("."))
+              .limit(MAX_ENTRIES)
+              .forEach(entries::add);
+        } catch (UncheckedIOException e) {
+          throw e.getCause();
+        } catch (AccessDeniedException e) {
+          throw new PluginException(
+              entries.get(i) + " is not readable by this user; run chmod a+rx " + entries.get(i));
+        }
+      }
+      if (entries.size() > MAX_ENTRIES) {
+        throw new PluginException(
+            root + " has more than " + MAX_ENTRIES + " files; keep only plug-ins in it");
+      }
+    }
+    return entries.stream().sorted().toList();
+  }
+
+  private static void requireNoLoop(Path root, Path directory) throws IOException {
+    if (!directory.equals(root)
+        && Files.isSymbolicLink(directory)
+        && directory.resolveSibling(".").toRealPath().startsWith(directory.toRealPath())) {
+      throw new PluginException(
+          directory + " links to a directory that contains it; remove the link");
+    }
+  }
+
+  private static boolean isReadableJar(Path jar) {
+    try {
+      new JarFile(jar.toFile()).close();
+      return true;
+    } catch (IOException e) {
+      LOG.warn(
+          "source={} event=plugin-ignored cause=\"not a readable jar: {}\"", jar, e.getMessage());
+      return false;
+    }
   }
 
   private static void requireDirectory(Path root) {

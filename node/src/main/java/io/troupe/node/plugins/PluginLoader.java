@@ -14,7 +14,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Loads the plug-ins of all kinds. A process does this once, so that two versions of a policy never
@@ -24,11 +27,13 @@ public final class PluginLoader {
   /** The setting that names the plug-in directory. */
   public static final String SETTING = "troupe.plugins";
 
+  private static final Logger LOG = LoggerFactory.getLogger(PluginLoader.class);
   private static final Pattern POLICY_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
   private final List<PluginDirectory> directories;
   private final List<PluginType<?>> types;
   private final Config config;
+  private final Predicate<LoadedPolicy> isUnused;
   private final List<LoadedPolicy> loaded = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
 
@@ -36,10 +41,14 @@ public final class PluginLoader {
   private final Map<String, String> locations = new HashMap<>();
 
   private PluginLoader(
-      List<PluginDirectory> directories, List<PluginType<?>> types, Config config) {
+      List<PluginDirectory> directories,
+      List<PluginType<?>> types,
+      Config config,
+      Predicate<LoadedPolicy> isUnused) {
     this.directories = directories;
     this.types = types;
     this.config = config;
+    this.isUnused = isUnused;
   }
 
   /** Scans the directory {@link #SETTING}; empty if it is not set. */
@@ -59,7 +68,21 @@ public final class PluginLoader {
   public static List<LoadedPolicy> load(
       List<PluginDirectory> directories, List<PluginType<?>> types, Config config)
       throws IOException {
-    return new PluginLoader(directories, types, config).load();
+    return load(directories, types, config, policy -> false);
+  }
+
+  /**
+   * Like {@link #load(List, List, Config)}, but tolerates some duplicate names.
+   *
+   * @param isUnused whether a plug-in will never be called, so that a duplicate name is only logged
+   */
+  public static List<LoadedPolicy> load(
+      List<PluginDirectory> directories,
+      List<PluginType<?>> types,
+      Config config,
+      Predicate<LoadedPolicy> isUnused)
+      throws IOException {
+    return new PluginLoader(directories, types, config, isUnused).load();
   }
 
   private List<LoadedPolicy> load() throws IOException {
@@ -94,7 +117,7 @@ public final class PluginLoader {
   private void load(PluginCandidate candidate, PluginClassLoader classes)
       throws ClassNotFoundException, IOException {
     Class<?> type = Class.forName(candidate.className(), false, classes);
-    if (!isPlugin(candidate, type)) {
+    if (!isPlugin(candidate, type) || isListedAgain(candidate, type)) {
       return;
     }
     String source =
@@ -117,6 +140,20 @@ public final class PluginLoader {
       }
       add(policy, candidate.location());
     }
+  }
+
+  /**
+   * Whether a jar lists a class that is already loaded, which {@link java.util.ServiceLoader}
+   * allowed for logins: the jar bundles Troupe's own classes, or lies beside another version of
+   * itself.
+   */
+  private boolean isListedAgain(PluginCandidate candidate, Class<?> type) {
+    return candidate.isInJar()
+        && loaded.stream()
+            .anyMatch(
+                p ->
+                    p.instance().getClass() == type
+                        && (p.isBuiltIn() || !(p.instance() instanceof Policy)));
   }
 
   /** Tells a plug-in from a helper class, and throws for a plug-in that cannot be instantiated. */
@@ -174,6 +211,12 @@ public final class PluginLoader {
     String first = locations.putIfAbsent(what, location);
     if (first == null) {
       loaded.add(policy);
+    } else if (isUnused.test(policy)) {
+      LOG.warn(
+          "source={} event=plugin-ignored cause=\"the {} is already defined in {}\"",
+          policy.source(),
+          what,
+          first);
     } else {
       problems.add(
           "%s: the %s is already defined in %s; rename one of them"

@@ -18,8 +18,10 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
+import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -75,9 +77,8 @@ final class LoginPluginLoadingTest {
         .hasMessageContaining(why);
   }
 
-  @Test
-  void loadsCustomPluginByName() throws IOException {
-    Path source = Files.writeString(dir.resolve("Own.java"), SOURCE);
+  private Map<String, byte[]> compile(String text) throws IOException {
+    Path source = Files.writeString(dir.resolve("Own.java"), text);
     assertThat(
             ToolProvider.getSystemJavaCompiler()
                 .run(
@@ -93,7 +94,38 @@ final class LoginPluginLoadingTest {
     for (String name : List.of("Own.class", "Own$Who.class", "Own$Numbers.class")) {
       files.put(name, Files.readAllBytes(dir.resolve(name)));
     }
+    return files;
+  }
+
+  @Test
+  void toleratesTheJarsThatEarlierReleasesDid() throws IOException {
+    Map<String, byte[]> files = compile(SOURCE.replaceFirst("\"own\"", "\"ldap\""));
+    files.put(
+        "META-INF/services/" + UserMapping.class.getName(),
+        ("Own$Numbers\n"
+                + ServiceLoader.load(UserMapping.class).stream()
+                    .map(p -> p.type().getName())
+                    .collect(Collectors.joining("\n")))
+            .getBytes(StandardCharsets.UTF_8));
     writeJar(files);
+    Files.copy(dir.resolve("own.jar"), dir.resolve("own-old.jar"));
+    Files.writeString(dir.resolve("damaged.jar"), "not a jar");
+    String plugins = "plugins = \"%s\", ".formatted(dir);
+
+    assertThat(
+            Plugins.open(LoginServerFixture.config(plugins + "mapping = own"))
+                .accounts()
+                .of("alice")
+                .orElseThrow()
+                .uid())
+        .isEqualTo(4005);
+    Plugins.open(LoginServerFixture.config(plugins + "mapping = system"));
+    assertRefused(plugins + "authentication = ldap", "'ldap' is already defined");
+  }
+
+  @Test
+  void loadsCustomPluginByName() throws IOException {
+    writeJar(compile(SOURCE));
 
     try (LoginServerFixture server =
         new LoginServerFixture(

@@ -78,6 +78,7 @@ final class PluginLoaderTest {
   void hiddenAndOtherFilesAreIgnored() throws IOException {
     write(".git/Old.java", "not Java");
     write("Own.java~", "not Java");
+    Files.createSymbolicLink(dir.resolve(".git/loop"), dir);
 
     assertThat(load()).isEmpty();
   }
@@ -180,6 +181,14 @@ final class PluginLoaderTest {
     assertThat(PluginLoader.load(List.of(relative), List.of(), ConfigFactory.empty()))
         .extracting(LoadedPolicy::source)
         .contains("Own.java");
+  }
+
+  @Test
+  void aLoopOfLinksIsNamed() throws IOException {
+    Files.createSymbolicLink(dir.resolve("loop"), dir);
+
+    assertThat(problems())
+        .containsExactly("loop links to a directory that contains it; remove the link");
   }
 
   @Test
