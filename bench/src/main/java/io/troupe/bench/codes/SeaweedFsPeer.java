@@ -101,9 +101,13 @@ final class SeaweedFsPeer implements AutoCloseable {
         .forEach(file -> volumeBytes.put(volumeOf(file), file.toFile().length()));
     DataMismatchException.throwUnless(
         bytesOf(volumeBytes.keySet()) >= files.bytes(), "SeaweedFS has not stored all data");
-    System.out.printf("  SeaweedFS has volumes of %s MiB%n", volumeBytes.values().stream().map(bytes -> bytes / StampedFiles.MIB).toList()); Thread.sleep(HEARTBEAT_WAIT); }
+    System.out.printf(
+        "  SeaweedFS has volumes of %s MiB%n",
+        volumeBytes.values().stream().map(bytes -> bytes / StampedFiles.MIB).toList());
+    Thread.sleep(HEARTBEAT_WAIT);
+  }
 
-CodingWork encode() throws IOException, InterruptedException {
+  CodingWork encode() throws IOException, InterruptedException {
     double seconds =
         time("ec.encode -collection=" + COLLECTION + " -fullPercent=0.0001 -quietFor=1s");
     List<Path> shards = shards(disk);
@@ -213,7 +217,8 @@ CodingWork encode() throws IOException, InterruptedException {
   }
 
   /**
-   * The master may create as many volumes as there are servers, and ec.encode codes them in parallel.
+   * The master may create as many volumes as there are servers, and ec.encode codes them in
+   * parallel.
    */
   private List<String> weed(String... arguments) {
     return cluster.onFirstHost(
