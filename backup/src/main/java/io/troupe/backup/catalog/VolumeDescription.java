@@ -1,5 +1,6 @@
 package io.troupe.backup.catalog;
 
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
@@ -17,9 +18,28 @@ import java.util.Set;
  *
  * @param quotas the accounts that have a limit; a directory's account has its inode number in the
  *     backup
+ * @param policies without the erasure code, which the root directory records
  */
 public record VolumeDescription(
-    String name, VolumePolicy policy, int partitions, int metadataReplicas, List<Quota> quotas) {
+    String name,
+    VolumePolicy policy,
+    int partitions,
+    int metadataReplicas,
+    List<Quota> quotas,
+    VolumePolicyNames policies) {
+  public VolumeDescription {
+    policies =
+        new VolumePolicyNames(
+            policies.placement(), policies.replicaSelection(), policies.authorization());
+  }
+
+  /** Describes a volume with the default policies. */
+  public VolumeDescription(
+      String name, VolumePolicy policy, int partitions, int metadataReplicas, List<Quota> quotas) {
+    this(name, policy, partitions, metadataReplicas, quotas, VolumePolicyNames.DEFAULT);
+  }
+
+  /** Must end the document, because the policies are optional trailing fields. */
   void encode(Encoder out) {
     out.text(name)
         .unsigned(policy.striping().objectSizeBytes())
@@ -39,6 +59,11 @@ public record VolumeDescription(
                     .number(quota.account().id())
                     .number(quota.limit().bytes())
                     .number(quota.limit().files()));
+    if (!policies.equals(VolumePolicyNames.DEFAULT)) {
+      out.text(policies.placement())
+          .text(policies.replicaSelection())
+          .text(policies.authorization());
+    }
   }
 
   static VolumeDescription decode(Decoder in) {
@@ -59,6 +84,9 @@ public record VolumeDescription(
                 new Quota(
                     new Account(Account.Kind.valueOf(d.text()), d.number()),
                     new Amount(d.number(), d.number()),
-                    Amount.NONE)));
+                    Amount.NONE)),
+        in.hasRemaining()
+            ? new VolumePolicyNames(in.text(), in.text(), in.text())
+            : VolumePolicyNames.DEFAULT);
   }
 }

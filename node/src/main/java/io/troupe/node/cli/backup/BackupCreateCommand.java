@@ -125,7 +125,8 @@ final class BackupCreateCommand implements Callable<Integer> {
         found.policy(),
         found.partitions().size(),
         found.partitions().getFirst().members().size(),
-        quotas);
+        quotas,
+        troupe.awaitWithRetry(troupe.admin()::policies).volume(fs.volume()));
   }
 
   private String text(BackupCreator.Outcome outcome, Progress progress) {

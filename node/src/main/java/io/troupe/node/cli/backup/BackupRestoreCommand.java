@@ -1,6 +1,7 @@
 package io.troupe.node.cli.backup;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.ErasureCode;
@@ -38,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -165,15 +167,15 @@ final class BackupRestoreCommand implements Callable<Integer> {
             ? OptionalInt.of(metadataReplicas)
             : keepsRedundancy() ? OptionalInt.of(saved.metadataReplicas()) : OptionalInt.empty();
     int parts = partitions != null ? partitions : saved.partitions();
+    VolumePolicyNames names = policies.appliedTo(saved.policies());
     try {
       var unused =
           troupe.await(
               rootCode.isPresent()
                   ? troupe
                       .admin()
-                      .createVolume(
-                          volume, policy, rootCode.get(), metadata, parts, policies.names())
-                  : troupe.admin().createVolume(volume, policy, metadata, parts, policies.names()));
+                      .createVolume(volume, policy, rootCode.get(), metadata, parts, names)
+                  : troupe.admin().createVolume(volume, policy, metadata, parts, names));
     } catch (FsException e) {
       if (e.errno() == Errno.EEXIST) {
         throw new CommandFailedException(
@@ -187,15 +189,25 @@ final class BackupRestoreCommand implements Callable<Integer> {
               || policy.striping().width() > 1
               || metadata.orElse(1) > 1;
       throw new CommandFailedException(
-          "cannot create volume %s: %s%s"
+          "cannot create volume %s: %s%s%s"
               .formatted(
                   volume,
                   ErrorMessageFormatter.of(e).orElse(""),
                   mayBeTooSmall
                       ? "; on a smaller cluster, use --replicas, --metadata-replicas or --width"
-                      : ""),
+                      : "",
+                  policyHint(names)),
           e);
     }
+  }
+
+  private static String policyHint(VolumePolicyNames names) {
+    String options =
+        VolumePolicyNames.KINDS.stream()
+            .filter(kind -> !names.of(kind).isEmpty())
+            .map(kind -> " --" + kind.label() + " " + VolumePolicyNames.defaultName(kind))
+            .collect(Collectors.joining());
+    return options.isEmpty() ? "" : "; to restore without the volume's policies, use" + options;
   }
 
   private TreeRestorer.Outcome fillOrExplain(

@@ -4,12 +4,14 @@ import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.policy.PolicyKind;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options by which {@code mkvol} and {@code chvol} name a volume's policies. */
+/**
+ * The options by which {@code mkvol}, {@code chvol} and {@code backup restore} name a volume's
+ * policies.
+ */
 public final class VolumePolicyOptions {
   @Option(
       names = "--placement",
@@ -43,10 +45,18 @@ public final class VolumePolicyOptions {
 
   /** Returns the policies of a new volume. */
   public VolumePolicyNames names() {
-    return new VolumePolicyNames(
-        Objects.requireNonNullElse(placement, ""),
-        Objects.requireNonNullElse(replicaSelection, ""),
-        Objects.requireNonNullElse(authorization, ""));
+    return appliedTo(VolumePolicyNames.DEFAULT);
+  }
+
+  /** Replaces those policies for which an option was given. */
+  public VolumePolicyNames appliedTo(VolumePolicyNames base) {
+    VolumePolicyNames names = base;
+    for (Map.Entry<PolicyKind, String> option : given().entrySet()) {
+      // A cluster that is not upgraded yet accepts only the empty name.
+      boolean isDefault = option.getValue().equals(VolumePolicyNames.defaultName(option.getKey()));
+      names = names.with(option.getKey(), isDefault ? "" : option.getValue());
+    }
+    return names;
   }
 
   /** Returns a policy's name for output, in which the default has a name too. */
