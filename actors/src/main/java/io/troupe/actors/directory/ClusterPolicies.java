@@ -2,6 +2,8 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.LabelPlacement;
+import io.troupe.actors.policy.NodeLabels;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -56,6 +58,20 @@ public record ClusterPolicies(
       }
     }
     return "";
+  }
+
+  /** Returns the OSDs that lack a label that a volume's placement policy requires. */
+  public List<NodeId> excludedOsds(DirectoryView view, VolumeId volume) {
+    String placement = volume(volume).placement();
+    if (!VolumePolicyNames.nameOf(placement).equals(LabelPlacement.NAME)) {
+      return List.of();
+    }
+    List<String> required = NodeLabels.split(VolumePolicyNames.argumentOf(placement));
+    return view.services().stream()
+        .map(ServiceStatus::record)
+        .filter(s -> s.has(Role.OSD) && !node(s.node()).labels().containsAll(required))
+        .map(ServiceRecord::node)
+        .toList();
   }
 
   /** Whether some volume has this placement policy. The default always counts as used. */

@@ -11,6 +11,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.VolumeUsage;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.quota.Account;
@@ -24,9 +25,11 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -114,8 +117,13 @@ final class VolumeUsageCollector {
     return map(
         s,
         usages -> {
+          Set<NodeId> excluded =
+              usages.stream().flatMap(u -> u.excludedOsds().stream()).collect(Collectors.toSet());
           List<ServiceRecord> osds =
-              cluster.view().online(Role.OSD).stream().map(ServiceStatus::record).toList();
+              cluster.view().online(Role.OSD).stream()
+                  .map(ServiceStatus::record)
+                  .filter(osd -> !excluded.contains(osd.node()))
+                  .toList();
           Redundancy redundancy = redundancy(usages);
           return new VolumeStatistics(
               UsableSpace.of(redundancy, osds.stream().map(ServiceRecord::capacityBytes).toList()),

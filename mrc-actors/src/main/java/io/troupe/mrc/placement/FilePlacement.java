@@ -3,6 +3,8 @@ package io.troupe.mrc.placement;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.NodeId;
+import java.util.List;
 
 /** Chooses the OSDs for a new file's data from the current cluster state. */
 @FunctionalInterface
@@ -21,5 +23,10 @@ public interface FilePlacement {
    */
   default int defaultCode() {
     return 0;
+  }
+
+  /** Returns the OSDs that lack a label that the volume requires. */
+  default List<NodeId> excludedOsds() {
+    return List.of();
   }
 }

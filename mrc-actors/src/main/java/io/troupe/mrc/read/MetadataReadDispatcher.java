@@ -3,8 +3,11 @@ package io.troupe.mrc.read;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceReader;
+import java.util.List;
+import java.util.function.Supplier;
 
 /** Answers read-only commands from one partition's records. */
 public final class MetadataReadDispatcher {
@@ -13,15 +16,19 @@ public final class MetadataReadDispatcher {
   /**
    * Answers any read except lookups and listings, which may span partitions; see {@link
    * DirectoryEntryResolver}.
+   *
+   * @param excludedOsds see {@link io.troupe.actors.fs.VolumeUsage#excludedOsds}
    */
-  public static void answer(VolumeCommand.Read read, NamespaceReader namespace) {
+  public static void answer(
+      VolumeCommand.Read read, NamespaceReader namespace, Supplier<List<NodeId>> excludedOsds) {
     switch (read) {
       case VolumeCommand.GetAttributes c -> c.replyTo().tell(namespace.attributes(c.inode()));
       case VolumeCommand.Describe c -> c.replyTo().tell(namespace.describe(c.inode()));
       case VolumeCommand.ReadLink c -> c.replyTo().tell(namespace.readLink(c.inode()));
       case VolumeCommand.GetXattr c -> c.replyTo().tell(namespace.xattr(c.inode(), c.name()));
       case VolumeCommand.ListXattrs c -> c.replyTo().tell(namespace.xattrs(c.inode()));
-      case VolumeCommand.GetUsage c -> c.replyTo().tell(namespace.usage());
+      case VolumeCommand.GetUsage c ->
+          c.replyTo().tell(namespace.usage().map(u -> u.excluding(excludedOsds.get())));
       case VolumeCommand.GetProtection c ->
           c.replyTo().tell(namespace.protection(c.inode(), c.name()));
       case VolumeCommand.GetReservation c ->

@@ -2,6 +2,7 @@ package io.troupe.mrc.read;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Reader;
@@ -9,7 +10,9 @@ import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.sharding.ClusterViewCache;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -145,7 +148,8 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
       }
       boolean isFresh = newest || replicaStalenessTracker.isWithin(relaxed.maxAge().toNanos(), at);
       if (isFresh || relaxed.maxAge().equals(VolumeCommand.Relaxed.ANY_AGE)) {
-        answer(relaxed, new NamespaceReader(partition, records.at(now)));
+        answer(
+            relaxed, new NamespaceReader(partition, records.at(now)), () -> excludedOsds(context));
       } else {
         relaxed.refuse(Errno.EAGAIN, "partition " + partition + " may be stale on this node");
       }
@@ -157,8 +161,16 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
     }
   }
 
+  private List<NodeId> excludedOsds(TypedActorContext<VolumeCommand> context) {
+    ClusterViewCache cluster = ClusterViewCache.get(context.asJava().getSystem());
+    return cluster.policies().excludedOsds(cluster.view(), partition.volume());
+  }
+
   /** Answers a read, unless it hits a transaction's lock, which only the master can resolve. */
-  private void answer(VolumeCommand.Relaxed relaxed, NamespaceReader namespace) {
+  private void answer(
+      VolumeCommand.Relaxed relaxed,
+      NamespaceReader namespace,
+      Supplier<List<NodeId>> excludedOsds) {
     Predicate<Result<?>> held =
         result -> {
           boolean isHeld = result instanceof Result.Failed<?> f && f.errno() == Errno.EBUSY;
@@ -178,7 +190,7 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
               namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries()),
               c.replyTo(),
               held);
-      default -> MetadataReadDispatcher.answer(relaxed.read(), namespace);
+      default -> MetadataReadDispatcher.answer(relaxed.read(), namespace, excludedOsds);
     }
   }
 

@@ -9,6 +9,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
@@ -85,6 +86,11 @@ final class ClusterViewFilePlacement implements FilePlacement {
   @Override
   public int defaultCode() {
     return dirViewCache.policies().volume(partition.volume()).defaultRedundancy(0);
+  }
+
+  @Override
+  public List<NodeId> excludedOsds() {
+    return dirViewCache.policies().excludedOsds(dirViewCache.view(), partition.volume());
   }
 
   private int defaultRedundancy(DirectoryView view, ClusterPolicies policies) {

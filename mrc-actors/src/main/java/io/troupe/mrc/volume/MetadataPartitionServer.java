@@ -47,6 +47,7 @@ import java.util.function.LongPredicate;
 final class MetadataPartitionServer {
   private final PartitionId partition;
   private final NamespaceReader namespace;
+  private final FilePlacement placement;
   private final Clock clock;
   private final PartitionServerIncarnation incarnation;
   private final PartitionLeadership leadership;
@@ -113,6 +114,7 @@ final class MetadataPartitionServer {
       Set<DelegationSafetyRule> rules,
       Set<MultiClientLockArbiter.LockSafetyRule> lockRules) {
     this.partition = partition;
+    this.placement = placement;
     this.clock = clock;
     this.namespace = new NamespaceReader(partition, records);
     this.incarnation = incarnation;
@@ -483,7 +485,7 @@ final class MetadataPartitionServer {
           parents.start();
         }
       } else {
-        MetadataReadDispatcher.answer(read, namespace);
+        MetadataReadDispatcher.answer(read, namespace, placement::excludedOsds);
       }
     }
   }

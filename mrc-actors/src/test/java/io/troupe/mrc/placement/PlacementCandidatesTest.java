@@ -12,8 +12,10 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.mrc.placement.PlacementCandidates.Candidate;
 import io.troupe.sharding.PlacementEvaluator;
@@ -127,5 +129,19 @@ final class PlacementCandidatesTest {
         .containsExactly(OsdId.ofSet(2));
     assertThat(candidates(view, policies, SSD).satisfies(OsdId.ofSet(1), 2)).isFalse();
     assertThat(candidates(view, policies, SSD).lacksSets(3)).isTrue();
+  }
+
+  @Test
+  void onlyALabelPolicyExcludesOsdsFromTheSpaceOfAVolume() {
+    VolumeId volume = new VolumeId(new UUID(2, 2));
+
+    assertThat(LABELS.with(volume, new VolumePolicyNames(SSD, "", "")).excludedOsds(view(), volume))
+        .containsExactly(node(3));
+    assertThat(
+            LABELS
+                .with(volume, new VolumePolicyNames("plugin:a=b", "", ""))
+                .excludedOsds(view(), volume))
+        .isEmpty();
+    assertThat(LABELS.excludedOsds(view(), volume)).isEmpty();
   }
 }
