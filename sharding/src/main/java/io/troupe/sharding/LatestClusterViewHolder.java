@@ -83,7 +83,11 @@ public final class LatestClusterViewHolder {
     }
     DirectoryView next = view.with(delta);
     if (!next.version().equals(view.version())) {
-      policies = update.policies().orElse(policies);
+      // A full view without policies comes from a DIR that has none, such as a restored one.
+      policies =
+          update
+              .policies()
+              .orElse(delta.since().equals(ViewVersion.NONE) ? ClusterPolicies.NONE : policies);
     }
     view = next;
     return view;

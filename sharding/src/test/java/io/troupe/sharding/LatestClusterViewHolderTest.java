@@ -2,6 +2,8 @@ package io.troupe.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.ViewVersion;
 import java.util.List;
@@ -62,5 +64,20 @@ final class LatestClusterViewHolderTest {
     view.update(news(0, 41, 3));
 
     assertThat(known()).isEqualTo(new ViewVersion(57, 900));
+  }
+
+  @Test
+  void dropsThePoliciesOfADirThatWasRestoredToAnOlderProtocol() {
+    ClusterPolicies policies =
+        new ClusterPolicies(
+            List.of(), List.of(), List.of(new ClusterPolicies.OfSet(1, "label:a=b")));
+    view.update(new ClusterUpdate(news(0, 57, 900), Optional.of(policies)));
+    view.update(news(57, 57, 901));
+    assertThat(view.policies()).isEqualTo(policies);
+
+    now += LatestClusterViewHolder.ROLLBACK_DELAY.toNanos();
+    view.update(news(0, 41, 3));
+
+    assertThat(view.policies()).isEqualTo(ClusterPolicies.NONE);
   }
 }

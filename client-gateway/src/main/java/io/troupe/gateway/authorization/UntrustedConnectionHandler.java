@@ -250,14 +250,19 @@ record UntrustedConnectionHandler(
       RequestAuthorizer authorizer,
       CompletionStage<Result<T>> authorized,
       BiFunction<PolicyAuthorizer, T, CompletionStage<Result<T>>> check) {
-    Optional<VolumeAuthorization> policy =
-        VolumeAuthorization.of(grant(), authorizer.inodeLookup().volume(), dirViewCache, policies);
-    return policy.isEmpty()
-        ? authorized
-        : AsyncResultCombinators.then(
-            authorized,
-            passed ->
-                check.apply(new PolicyAuthorizer(policy.get(), authorizer.inodeLookup()), passed));
+    ClientKeyPermissions grant = grant();
+    if (!grant.isLimited()) {
+      return authorized;
+    }
+    // A node that has just started may learn of the volume and its policy only during the check.
+    return AsyncResultCombinators.then(
+        authorized,
+        passed ->
+            VolumeAuthorization.of(grant, authorizer.inodeLookup().volume(), dirViewCache, policies)
+                .map(
+                    policy ->
+                        check.apply(new PolicyAuthorizer(policy, authorizer.inodeLookup()), passed))
+                .orElseGet(() -> CompletableFuture.completedFuture(Result.ok(passed))));
   }
 
   private static Optional<AuditEntry> auditEntry(

@@ -1,5 +1,6 @@
 package io.troupe.mrc.file;
 
+import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -95,7 +96,11 @@ public final class FileEntity {
               new FileMigrationDriver(
                   truncateProtocol,
                   ClusterViewCache.get(context.getSystem()),
-                  PlacementEvaluator.get(context.getSystem()));
+                  PlacementEvaluator.get(context.getSystem()),
+                  (replicas, width) ->
+                      entities.<Result<Done>>ask(
+                          r -> new DirServiceCommand.MakeSets(file.volume(), replicas, width, r),
+                          timeout.dividedBy(2)));
           return new FileBehavior(
               context, file, truncateProtocol, fileMigrationDriver, masterEpoch);
         });

@@ -3,6 +3,7 @@ package io.troupe.mrc.file;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
@@ -35,7 +36,15 @@ import java.util.concurrent.CompletionStage;
  * queried again.
  */
 record FileMigrationDriver(
-    TruncateCoordinator file, ClusterViewCache dirViewCache, PlacementEvaluator placement) {
+    TruncateCoordinator file,
+    ClusterViewCache dirViewCache,
+    PlacementEvaluator placement,
+    SetCreator sets) {
+  /** Has the DIR create the replica sets that the volume's placement policy lacks. */
+  interface SetCreator {
+    CompletionStage<Result<Done>> create(int replicas, int width);
+  }
+
   /** Handles an OSD's notification that its data has migrated. */
   CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from) {
     return describe()
@@ -159,6 +168,9 @@ record FileMigrationDriver(
       return done(Result.ok(new ReplicasStatus(osds.size(), placed, 0)));
     }
     int copies = goal.copies();
+    if (!candidates.placement().isEmpty() && candidates.lacksSets(copies)) {
+      return createSets(copies, osds.size());
+    }
     OsdId from = left.getFirst();
     return requestMove(from, Optional.empty())
         .thenCompose(
@@ -180,6 +192,17 @@ record FileMigrationDriver(
                   case Result.Ok<FileMigrationProgress>(FileMigrationProgress m) ->
                       done(Result.ok(new ReplicasStatus(osds.size(), placed, m.copiedBytes())));
                 });
+  }
+
+  /** A client of an earlier release asks the DIR only for sets with the default policy. */
+  private CompletionStage<Result<ReplicasStatus>> createSets(int copies, int width) {
+    Result<ReplicasStatus> retry =
+        Result.failed(
+            Errno.EAGAIN, "the replica sets of the volume's placement policy are not ready");
+    return sets.create(copies, width)
+        .thenApply(
+            created -> created instanceof Result.Failed<Done> f ? f.<ReplicasStatus>as() : retry)
+        .exceptionally(e -> retry);
   }
 
   /** Whether a migration has started, or the last one failed, which the requester must learn. */

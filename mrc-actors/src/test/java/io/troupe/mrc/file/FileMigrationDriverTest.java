@@ -3,12 +3,15 @@ package io.troupe.mrc.file;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumePolicyNames;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
@@ -39,6 +42,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -60,6 +64,7 @@ final class FileMigrationDriverTest {
   @AutoClose private static MrcNodeFixture node;
   private static long views;
 
+  private final List<Integer> requestedSets = new CopyOnWriteArrayList<>();
   private EntityProbes entityProbes;
   private FileMigrationDriver fileMigrationDriver;
 
@@ -75,7 +80,13 @@ final class FileMigrationDriverTest {
         new TruncateCoordinator(FILE, entityProbes.entities(), Duration.ofSeconds(30));
     fileMigrationDriver =
         new FileMigrationDriver(
-            file, ClusterViewCache.get(node.system()), PlacementEvaluator.get(node.system()));
+            file,
+            ClusterViewCache.get(node.system()),
+            PlacementEvaluator.get(node.system()),
+            (replicas, width) -> {
+              requestedSets.add(replicas);
+              return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+            });
   }
 
   private static ServiceStatus osd(OsdId id, long freeBytes, boolean drains) {
@@ -103,7 +114,8 @@ final class FileMigrationDriverTest {
                     osd(SMALL, small, false)),
                 List.of(),
                 Optional.empty(),
-                ProtocolVersions.NEWEST));
+                ProtocolVersions.NEWEST),
+            ClusterPolicies.NONE);
   }
 
   private void describe(int view, OsdId at) {
@@ -187,5 +199,24 @@ final class FileMigrationDriverTest {
 
     assertThat(answer.join())
         .isEqualTo(Result.failed(Errno.ENOSPC, "no other OSD has 2048 MiB free for the file"));
+  }
+
+  @Test
+  void requestsTheSetsThatAnOlderClientHasNotCreated() {
+    publishView(false, 1L << 40, 1L << 40);
+    ClusterViewCache cluster = ClusterViewCache.get(node.system());
+    cluster.publish(
+        cluster.view(),
+        ClusterPolicies.NONE.with(
+            FILE.volume(), VolumePolicyNames.DEFAULT.withPlacement("label:disk=ssd")));
+
+    CompletableFuture<Result<ReplicasStatus>> answer =
+        fileMigrationDriver.migrateTo(2).toCompletableFuture();
+    describe(1, SOURCE);
+
+    assertThat(answer.join())
+        .isInstanceOfSatisfying(
+            Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EAGAIN));
+    assertThat(requestedSets).containsExactly(2);
   }
 }

@@ -114,7 +114,7 @@ public final class ReadLoadBalancer {
     // A member may refuse only its turn, not the choice of a plug-in or a read from its own host.
     boolean mayRefuse = hasDefaultPolicy && local.isEmpty();
     return selector
-        .select(volume, others, local, bytes, isShared, sequence.getAndIncrement())
+        .select(volume, others, local, bytes, isShared, sequence.getAndIncrement(), now)
         .map(member -> redirectTo(member, mayRefuse, bytes, now));
   }
 

@@ -6,6 +6,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.LocalFirstReplicaSelection;
 import io.troupe.actors.policy.OsdInfo;
+import io.troupe.actors.policy.PolicyGuard;
 import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.policy.ReplicaSelectionPolicy;
 import io.troupe.sharding.ClusterViewCache;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -33,17 +33,31 @@ public final class VolumeReplicaSelector {
   /** How long a read waits for a plug-in. */
   static final Duration MAX_WAIT = Duration.ofMillis(20);
 
+  /** After a late call, so that a slow plug-in delays an OSD's reads for at most 2% of the time. */
+  static final Duration PAUSE = Duration.ofSeconds(1);
+
+  /** One late answer may be due to class loading or a pause of the whole process. */
+  static final int LATE_CALLS_BEFORE_REPORT = 3;
+
+  /**
+   * A call for which a read stopped waiting.
+   *
+   * @param count of consecutive late calls, including this one
+   */
+  private record LateCall(CompletableFuture<?> call, long startedAtNanos, int count) {
+    boolean pausesAt(long now) {
+      return !call.isDone() || now - startedAtNanos < PAUSE.toNanos();
+    }
+  }
+
   private final NodeId self;
   private final Supplier<ClusterPolicies> policies;
   private final Supplier<Map<NodeId, OsdInfo>> osds;
   private final PolicyRegistry registry;
   private final Duration maxWait;
 
-  /**
-   * The plug-ins that have not finished a call for which a read stopped waiting. Reads do not call
-   * them meanwhile.
-   */
-  private final Set<String> overdue = ConcurrentHashMap.newKeySet();
+  /** The last call of each plug-in, if it was late. */
+  private final Map<String, LateCall> lateCalls = new ConcurrentHashMap<>();
 
   VolumeReplicaSelector(
       NodeId self,
@@ -80,6 +94,7 @@ public final class VolumeReplicaSelector {
    *
    * @param others the other members that can serve the read
    * @param local the one among them on the client's host
+   * @param now from {@link System#nanoTime}
    */
   Optional<NodeId> select(
       VolumeId volume,
@@ -87,7 +102,8 @@ public final class VolumeReplicaSelector {
       Optional<NodeId> local,
       int bytes,
       boolean isShared,
-      long sequence) {
+      long sequence,
+      long now) {
     Map<NodeId, OsdInfo> known = osds.get();
     List<OsdInfo> replicas =
         Stream.concat(Stream.of(self), others.stream())
@@ -100,15 +116,16 @@ public final class VolumeReplicaSelector {
     ReplicaSelectionPolicy.Read read =
         new ReplicaSelectionPolicy.Read(bytes, local.map(known::get), isShared, sequence);
     OsdInfo chosen =
-        ask(policies.get().volume(volume).replicaSelection(), read, replicas)
+        ask(policies.get().volume(volume).replicaSelection(), read, replicas, now)
             .orElseGet(() -> DEFAULT.select(read, replicas, ""));
     return Optional.of(chosen.id()).filter(id -> !id.equals(self));
   }
 
   private Optional<OsdInfo> ask(
-      String policy, ReplicaSelectionPolicy.Read read, List<OsdInfo> replicas) {
+      String policy, ReplicaSelectionPolicy.Read read, List<OsdInfo> replicas, long now) {
     String name = VolumePolicyNames.nameOf(policy);
-    if (policy.isEmpty() || overdue.contains(name)) {
+    LateCall late = lateCalls.get(name);
+    if (policy.isEmpty() || (late != null && late.pausesAt(now))) {
       return Optional.empty();
     }
     return registry
@@ -117,6 +134,8 @@ public final class VolumeReplicaSelector {
             guard ->
                 await(
                     name,
+                    guard,
+                    now,
                     guard
                         .<OsdInfo>callAsync(
                             p -> p.select(read, replicas, VolumePolicyNames.argumentOf(policy)),
@@ -127,13 +146,32 @@ public final class VolumeReplicaSelector {
                         .toCompletableFuture()));
   }
 
-  private Optional<OsdInfo> await(String name, CompletableFuture<Optional<OsdInfo>> call) {
+  private Optional<OsdInfo> await(
+      String name, PolicyGuard<?> guard, long now, CompletableFuture<Optional<OsdInfo>> call) {
     Optional<OsdInfo> answer =
         call.copy()
             .completeOnTimeout(Optional.empty(), maxWait.toNanos(), TimeUnit.NANOSECONDS)
             .join();
-    if (!call.isDone() && overdue.add(name)) {
-      var unused = call.thenRun(() -> overdue.remove(name));
+    if (answer.isPresent() || (call.isDone() && call.join().isEmpty())) {
+      lateCalls.remove(name);
+      return answer;
+    }
+    LateCall late =
+        lateCalls.merge(
+            name,
+            new LateCall(call, now, 1),
+            (last, next) -> last.pausesAt(now) ? last : new LateCall(call, now, last.count() + 1));
+    if (late.count() >= LATE_CALLS_BEFORE_REPORT) {
+      // The guard itself reports a call that fails or times out.
+      var unused =
+          call.thenAccept(
+              lateAnswer ->
+                  lateAnswer.ifPresent(
+                      osd ->
+                          guard.reportFault(
+                              "keeps taking more than the "
+                                  + maxWait.toMillis()
+                                  + " ms that a read waits")));
     }
     return answer;
   }

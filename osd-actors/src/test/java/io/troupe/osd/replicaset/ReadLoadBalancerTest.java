@@ -12,6 +12,7 @@ import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.policy.ReplicaSelectionPolicy;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
+import io.troupe.actors.time.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -111,6 +113,36 @@ final class ReadLoadBalancerTest {
 
     assertThat(calls).hasValueLessThanOrEqualTo(1);
     released.complete(true);
+  }
+
+  @Test
+  void aSlowPluginIsPausedAndReported() {
+    Semaphore answers = new Semaphore(0);
+    AtomicInteger calls = new AtomicInteger();
+    usePlugin(
+        Duration.ZERO,
+        replicas -> {
+          calls.incrementAndGet();
+          answers.acquireUninterruptibly();
+          return replicas.getLast();
+        });
+    long started = now;
+    int released = 0;
+    Deadline deadline = Deadline.after(Duration.ofSeconds(20));
+
+    while (registry.list().getFirst().fault().isEmpty() && !deadline.hasExpired()) {
+      assertThat(read(READER, 1, ONE, TWO)).contains(ONE);
+      if (released < calls.get()) {
+        released++;
+        answers.release();
+      }
+      Thread.onSpinWait();
+    }
+
+    assertThat(registry.list().getFirst().fault().orElseThrow()).contains("that a read waits");
+    assertThat((long) calls.get())
+        .isLessThanOrEqualTo(1 + (now - started) / VolumeReplicaSelector.PAUSE.toNanos());
+    answers.release(calls.get());
   }
 
   private Optional<NodeId> read(ReadLoadBalancer by, int client, long near, NodeId... candidates) {
