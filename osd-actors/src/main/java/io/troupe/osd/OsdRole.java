@@ -377,14 +377,17 @@ public final class OsdRole implements AutoCloseable {
 
   /**
    * Returns the bytes of data that no other OSD has, or empty if they are not counted yet. During a
-   * drain the result is at least 1 while any file is still placed here.
+   * drain the result is at least 1 while any file is still placed here, or any shard is stored
+   * here: older clients know nothing of shards, and take 0 to mean that the OSD can be stopped.
    */
   public Optional<Long> unreplicatedBytes() {
     OsdDrainer drainer = osdDrainer;
     Optional<Long> bytes = store.contentBytes();
-    return drainer == null || drainer.isDone() || !isDraining()
-        ? bytes
-        : bytes.map(b -> Math.max(1, b));
+    boolean isNeeded =
+        isDraining()
+            && ((drainer != null && !drainer.isDone())
+                || Optional.ofNullable(sets).filter(ReplicaSetHost::hasShards).isPresent());
+    return isNeeded ? bytes.map(b -> Math.max(1, b)) : bytes;
   }
 
   /** Returns why a drain cannot migrate any of the remaining data. */

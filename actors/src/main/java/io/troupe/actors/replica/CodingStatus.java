@@ -31,10 +31,28 @@ public record CodingStatus(
     int openSegment,
     int codedBelow,
     Optional<String> blocked) {
-  /** The size of a set's shards on one OSD. */
-  public record ShardUsage(NodeId osd, long bytes) {}
+  /**
+   * The size of a set's shards on one OSD.
+   *
+   * @param isOnline whether the status counts the OSD as online. A busy master reports an older
+   *     state
+   */
+  public record ShardUsage(NodeId osd, long bytes, boolean isOnline) {}
 
   public CodingStatus {
     shards = List.copyOf(shards);
+  }
+
+  public CodingStatus withOpenSegment(int segment) {
+    return new CodingStatus(
+        waitingBytes,
+        codedBytes,
+        degradedBytes,
+        unreadableBytes,
+        spareShards,
+        shards,
+        segment,
+        codedBelow,
+        blocked);
   }
 }

@@ -80,7 +80,7 @@ class MetricsServerTest {
                     2,
                     0,
                     0,
-                    List.of(new CodingStatus.ShardUsage(NODE, 12)),
+                    List.of(new CodingStatus.ShardUsage(NODE, 12, true)),
                     1,
                     1,
                     Optional.of("no OSD"))));

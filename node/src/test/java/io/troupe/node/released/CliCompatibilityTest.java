@@ -42,7 +42,17 @@ class CliCompatibilityTest {
     Set<String> now = describeCli();
     Files.write(CURRENT, now);
 
-    assertThat(now).containsAll(Files.readAllLines(version.resolve("verbs.txt")));
+    assertThat(Files.readAllLines(version.resolve("verbs.txt")))
+        .filteredOn(line -> !now.contains(line) && !now.contains(asOptional(line)))
+        .as("released subcommands, options and arguments that are missing or have changed")
+        .isEmpty();
+  }
+
+  /**
+   * A required positional argument may become optional: every released command line stays valid.
+   */
+  private static String asOptional(String line) {
+    return line.replaceFirst("(argument \\S+ takes) 1$", "$1 0..1");
   }
 
   @ParameterizedTest

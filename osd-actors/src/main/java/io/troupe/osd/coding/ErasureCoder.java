@@ -126,9 +126,12 @@ public final class ErasureCoder {
     this.buffers = new RowBuffers(settings.code());
   }
 
-  /** Returns the state after the last step; empty until the index has been scanned once. */
+  /**
+   * Returns the state before the running job or scan; empty until the index has been scanned once.
+   * The open segment is current, because callers derive from it which data has been written so far.
+   */
   public Optional<CodingStatus> status() {
-    return status;
+    return status.map(s -> s.withOpenSegment(CodingSchedule.segmentOf(allocations.end())));
   }
 
   /** Has the segments below a number coded now, whatever their age. */
@@ -379,7 +382,10 @@ public final class ErasureCoder {
                 unreadable,
                 leastSpare,
                 usage.entrySet().stream()
-                    .map(e -> new CodingStatus.ShardUsage(e.getKey(), e.getValue()))
+                    .map(
+                        e ->
+                            new CodingStatus.ShardUsage(
+                                e.getKey(), e.getValue(), planner.isOnline(e.getKey())))
                     .toList(),
                 CodingSchedule.segmentOf(allocations.end()),
                 backlog.codedBelow(),

@@ -42,6 +42,10 @@ final class RepairPlanner {
         hosts.get(shard.osd()), () -> ShardHost.unknown(shard.osd()));
   }
 
+  boolean isOnline(NodeId osd) {
+    return hosts.getOrDefault(osd, ShardHost.unknown(osd)).state().isOnline();
+  }
+
   /** Returns how many more shards a stripe can lose. */
   int spareShards(Stripe stripe) {
     return (int)

@@ -297,4 +297,8 @@ final class LocalReplicaRegistry {
     shards.close();
     List.copyOf(joined.keySet()).forEach(this::end);
   }
+
+  boolean hasShards() {
+    return shards.hasShards();
+  }
 }

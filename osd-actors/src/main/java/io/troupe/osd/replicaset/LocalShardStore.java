@@ -7,12 +7,15 @@ import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.DirectorySegmentDisk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.Behavior;
 
 /**
@@ -33,6 +36,27 @@ final class LocalShardStore {
 
   Collection<LocalReplicaDisk> disks() {
     return disks.values();
+  }
+
+  /**
+   * Whether any shard file has data, including those that no master has asked for since the start.
+   */
+  boolean hasShards() {
+    if (Files.notExists(directory)) {
+      return false;
+    }
+    try (Stream<Path> shards =
+        Files.find(
+            directory,
+            2,
+            (path, file) ->
+                file.isRegularFile()
+                    && file.size() > 0
+                    && String.valueOf(path.getFileName()).startsWith("segment-"))) {
+      return shards.findAny().isPresent();
+    } catch (IOException | UncheckedIOException e) {
+      return true; // for example, a file was deleted meanwhile; the next call decides
+    }
   }
 
   /** Creates the entity of a shard file; see {@link SegmentReplicaEntity#create}. */

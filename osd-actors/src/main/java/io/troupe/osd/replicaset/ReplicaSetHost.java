@@ -200,6 +200,11 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     }
   }
 
+  /** Whether this OSD stores shards of any coded set. Reads the disk. */
+  public boolean hasShards() {
+    return members.hasShards();
+  }
+
   /** Creates the entity that answers {@link ReplicaCommand.Coding} for a set. */
   public Behavior<ReplicaCommand> coding(int set) {
     return Behaviors.receiveMessage(

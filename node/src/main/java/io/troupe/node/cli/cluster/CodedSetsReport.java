@@ -73,7 +73,22 @@ public record CodedSetsReport(
         unanswered.put(reply.getKey(), e.detail());
       }
     }
-    return new CodedSetsReport(answered, unanswered);
+    return new CodedSetsReport(answered, unanswered).withoutOutdated(view);
+  }
+
+  /** Treats a set as unanswered if its status still counts on the shards of an offline OSD. */
+  CodedSetsReport withoutOutdated(DirectoryView view) {
+    Map<Integer, CodingStatus> current = new TreeMap<>();
+    Map<Integer, String> unknown = new TreeMap<>(unanswered);
+    answered.forEach(
+        (set, status) -> {
+          if (status.shards().stream().anyMatch(s -> s.isOnline() && !view.isOnline(s.osd()))) {
+            unknown.put(set, "its master has not yet noticed that an OSD is offline");
+          } else {
+            current.put(set, status);
+          }
+        });
+    return new CodedSetsReport(current, unknown);
   }
 
   public boolean isEmpty() {

@@ -57,7 +57,15 @@ final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
 
   @Override
   String progressText(OsdEvacuationStatus now) {
-    return now.text() + files(now).map(f -> "; " + f + " left to migrate").orElse("");
+    // Shards make an OSD report data without files.
+    boolean mayHaveOnlyShards =
+        !now.coding().isEmpty()
+            && now.osd().flatMap(ServiceRecord::filesOnlyHere).filter(n -> n == 0).isPresent();
+    return now.text()
+        + files(now)
+            .filter(f -> !mayHaveOnlyShards)
+            .map(f -> "; " + f + " left to migrate")
+            .orElse("");
   }
 
   @Override

@@ -65,8 +65,7 @@ final class OsdListCommand implements Callable<Integer> {
                 "LABELS",
                 rows.stream().map(row -> String.join(",", labels.apply(row))).toList()));
         if (!coding.isEmpty()) {
-          System.out.println();
-          System.out.println(freeSpace(view));
+          System.err.println(freeSpace(view)); // scripts parse standard output as a table
         }
       }
     }

@@ -31,9 +31,6 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
   /** Allows for a set's new master to check the last writes of the failed master. */
   private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(30);
 
-  /** Lets the masters of coded sets learn from the DIR which OSDs are offline. */
-  private static final Duration VIEW_DELAY = Duration.ofSeconds(2);
-
   @Override
   NodeId resolveNode(DirectoryView view, String nodeName) {
     return PartitionArgument.resolveLeavingOsd(view, nodeName);
@@ -82,16 +79,13 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
    */
   private static CodedSetsReport awaitShardReports(CliConnection troupe, DirectoryView view)
       throws InterruptedException {
-    if (view.sets().stream().allMatch(set -> set.redundancy().code().isEmpty())) {
-      return CodedSetsReport.EMPTY;
-    }
     Deadline deadline = Deadline.after(FAILOVER_TIMEOUT);
-    CodedSetsReport coding;
-    do {
-      TimeUnit.MILLISECONDS.sleep(VIEW_DELAY.toMillis());
+    CodedSetsReport coding = CodedSetsReport.fetch(troupe, view);
+    while (coding.unanswered().keySet().stream().anyMatch(set -> view.canServe(OsdId.ofSet(set)))
+        && !deadline.hasExpired()) {
+      TimeUnit.MILLISECONDS.sleep(500);
       coding = CodedSetsReport.fetch(troupe, view);
-    } while (coding.unanswered().keySet().stream().anyMatch(set -> view.canServe(OsdId.ofSet(set)))
-        && !deadline.hasExpired());
+    }
     return coding;
   }
 

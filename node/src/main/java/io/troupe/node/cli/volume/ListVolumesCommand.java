@@ -4,6 +4,8 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
@@ -20,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -50,12 +53,12 @@ public final class ListVolumesCommand implements Callable<Integer> {
       Map<VolumeId, Redundancy> roots = rootRedundancies(troupe, volumes);
       Function<VolumeRecord, Redundancy> redundancy =
           v -> roots.getOrDefault(v.id(), new Redundancy(v.policy().replicas()));
-      ClusterPolicies policies = troupe.await(troupe.admin().policies());
+      Optional<ClusterPolicies> policies = policies(troupe);
       if (json) {
         System.out.println(
             JsonOutput.of(
                 volumes.stream()
-                    .map(v -> json(v, redundancy.apply(v), policies.volume(v.id())))
+                    .map(v -> json(v, redundancy.apply(v), policies.map(p -> p.volume(v.id()))))
                     .toList()));
       } else {
         List<String> lines = new ArrayList<>();
@@ -79,10 +82,25 @@ public final class ListVolumesCommand implements Callable<Integer> {
             TrailingColumn.append(
                 lines,
                 "POLICIES",
-                volumes.stream().map(v -> policiesColumn(policies.volume(v.id()))).toList()));
+                volumes.stream()
+                    .map(v -> policies.map(p -> policiesColumn(p.volume(v.id()))).orElse(""))
+                    .toList()));
       }
     }
     return 0;
+  }
+
+  /** Returns empty for a restricted key, which may list volumes but not their policies. */
+  private static Optional<ClusterPolicies> policies(CliConnection troupe)
+      throws InterruptedException {
+    try {
+      return Optional.of(troupe.await(troupe.admin().policies()));
+    } catch (FsException e) {
+      if (e.errno() == Errno.EACCES) {
+        return Optional.empty();
+      }
+      throw e;
+    }
   }
 
   private static String copiesColumn(Redundancy redundancy) {
@@ -100,9 +118,13 @@ public final class ListVolumesCommand implements Callable<Integer> {
   }
 
   private static Map<String, Object> json(
-      VolumeRecord volume, Redundancy redundancy, VolumePolicyNames names) {
+      VolumeRecord volume, Redundancy redundancy, Optional<VolumePolicyNames> policies) {
     Map<String, Object> all = new LinkedHashMap<>(JsonOutput.volume(volume));
     JsonOutput.putRedundancy(all, redundancy);
+    if (policies.isEmpty()) {
+      return all;
+    }
+    VolumePolicyNames names = policies.get();
     all.put("placement", VolumePolicyOptions.displayName(PolicyKind.PLACEMENT, names.placement()));
     all.put(
         "replicaSelection",

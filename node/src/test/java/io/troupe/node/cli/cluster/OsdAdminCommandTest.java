@@ -380,7 +380,7 @@ final class OsdAdminCommandTest {
                 spare < 1 ? 2048 : 0,
                 spare < 0 ? 2048 : 0,
                 spare,
-                List.of(new CodingStatus.ShardUsage(node(1), 1024)),
+                List.of(new CodingStatus.ShardUsage(node(1), 1024, spare == 1)),
                 1,
                 1,
                 Arrays.stream(blocked).findFirst())),
@@ -412,6 +412,18 @@ final class OsdAdminCommandTest {
         .contains("unreadable", "troupe decommission");
     assertThat(OsdRemoveCommand.refusalReason(view, List.of(), SILENT, node(1)).orElseThrow())
         .contains("did not report");
+  }
+
+  @Test
+  void distrustsAMasterThatStillCountsOnAnOfflineOsd() {
+    DirectoryView view = view(with(osd(1, false, 0, 0), 2, 3));
+
+    CodedSetsReport outdated = shards(1).withoutOutdated(view);
+
+    assertThat(OsdRemoveCommand.refusalReason(view, List.of(), outdated, node(1)).orElseThrow())
+        .contains("did not report");
+    assertThat(shards(0).withoutOutdated(view)).isEqualTo(shards(0));
+    assertThat(shards(1).withoutOutdated(view(with(osd(1), 2, 3)))).isEqualTo(shards(1));
   }
 
   @Test
