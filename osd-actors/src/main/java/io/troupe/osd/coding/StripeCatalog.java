@@ -26,7 +26,10 @@ final class StripeCatalog {
   /** Finds the files that a late write of a failed job has recreated. */
   private static final long AUDIT_MILLIS = Duration.ofMinutes(10).toMillis();
 
-  private static final long RETRY_MILLIS = Duration.ofSeconds(5).toMillis();
+  /**
+   * Short, because an OSD that has just restarted is listed as online a moment before it answers.
+   */
+  private static final long RETRY_MILLIS = 100;
 
   /**
    * When an OSD is to be audited next, unless it restarts before.
