@@ -334,7 +334,8 @@ public final class OsdRole implements AutoCloseable {
                   && request.lengthBytes() >= ReadRedirectRequestFields.LEAST_BYTES) {
                 readBalancer.recordRead(request.lengthBytes(), System.nanoTime());
               }
-              if (!ReplicaSetHost.isSegment(request.file()) || request.referral().isPresent()) {
+              if (!ReplicaSetHost.isSegment(request.file())
+                  || request.referral().filter(reader -> !reader.isForRecovery()).isPresent()) {
                 clientRequests.increment();
               }
               ObjectRequestWithPayload task =

@@ -28,6 +28,9 @@ public record ReadRedirectRequestFields(Step step, int client, long about) {
   /** For smaller reads, the extra message takes longer than the data. */
   public static final int LEAST_BYTES = 64 << 10;
 
+  /** In place of a load, marks a fetch by an OSD that rebuilds a shard. Since protocol 20. */
+  public static final long FOR_RECOVERY = -1;
+
   private static final Step[] STEPS = Step.values();
   private static final int STEP_BITS = 8;
   private static final int STEP_MASK = (1 << STEP_BITS) - 1;
@@ -35,6 +38,11 @@ public record ReadRedirectRequestFields(Step step, int client, long about) {
   /** Returns a number that distinguishes a node from the other members of a set. */
   public static long number(NodeId node) {
     return node.uuid().getLeastSignificantBits();
+  }
+
+  /** Whether this is a fetch {@link #FOR_RECOVERY}. */
+  public boolean isForRecovery() {
+    return step == Step.FETCHES && about == FOR_RECOVERY;
   }
 
   /** Encodes everything except {@link #about} for a frame; never 0. */

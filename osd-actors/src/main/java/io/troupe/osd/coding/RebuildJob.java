@@ -58,7 +58,7 @@ final class RebuildJob implements StripeJob {
               bytesAt(requested),
               wanted,
               reader.faults().missingIn(stripe),
-              ShardClient.ReadMode.BACKGROUND);
+              ShardClient.ReadMode.RECOVERY);
       reads.add(
           new RowRead(reader.client(), row, buffers.at(requested, row.bytes()), reader.rules()));
       requested += row.bytes();

@@ -16,6 +16,11 @@ public interface ShardClient {
   enum ReadMode {
     /** A client waits. The OSD uses its page cache. */
     FOREGROUND,
+    /**
+     * A rebuild. The OSD reads ahead, keeps nothing in its page cache, and does not count the read
+     * as client activity.
+     */
+    RECOVERY,
     /** The OSD reads its disk. */
     BACKGROUND
   }

@@ -338,7 +338,11 @@ final class SegmentReplicaEntity {
           }
           try {
             MemorySegment bytes = ThreadLocalReadBuffer.ofThisThread().asSlice(0, r.lengthBytes());
-            openFile.read(r.object() * OBJECT_BYTES + r.offsetInObject(), bytes.asByteBuffer());
+            long offset = r.object() * OBJECT_BYTES + r.offsetInObject();
+            openFile.read(offset, bytes.asByteBuffer());
+            if (reader.isForRecovery()) {
+              openFile.writeOutAndEvict(offset, r.lengthBytes());
+            }
             task.responder().ok(bytes, 0);
           } catch (IOException e) { // it may have been deleted, or closed, meanwhile
             task.responder()

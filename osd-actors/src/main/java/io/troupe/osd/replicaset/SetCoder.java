@@ -22,8 +22,9 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +47,12 @@ final class SetCoder {
   private final Environment environment;
   private final ObjectIndexRecordStore records;
   private final CodedDisk disk;
-  private final CountDownLatch stopping = new CountDownLatch(1);
+
+  /** A permit ends the current pause. */
+  private final Semaphore wakeups = new Semaphore(0);
+
+  private final AtomicInteger requestedBelow = new AtomicInteger();
+  private volatile boolean isStopped;
   private volatile Optional<ErasureCoder> coder = Optional.empty();
   private long warnedAt = System.nanoTime() - WARN_NANOS;
 
@@ -90,14 +96,15 @@ final class SetCoder {
 
   /** Does not wait for the current step. Its commit is refused once another member serves. */
   void stop() {
-    stopping.countDown();
+    isStopped = true;
+    wakeups.release();
   }
 
   private void work(ErasureCoder started, GroupLeadershipTerm leadership) {
     try {
-      Duration pause = Duration.ZERO;
-      while (!stopping.await(pause.toNanos(), TimeUnit.NANOSECONDS) && !leadership.hasEnded()) {
-        pause = leadership.serves() ? step(started, leadership) : NOT_SERVING;
+      while (!isStopped && !leadership.hasEnded()) {
+        Duration pause = leadership.serves() ? step(started, leadership) : NOT_SERVING;
+        boolean unused = wakeups.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -114,7 +121,7 @@ final class SetCoder {
     } catch (IOException
         | RuntimeException
         | OutOfMemoryError e) { // without this thread no shard is rebuilt
-      if (stopping.getCount() > 0 && leadership.serves() && startedAt - warnedAt >= WARN_NANOS) {
+      if (!isStopped && leadership.serves() && startedAt - warnedAt >= WARN_NANOS) {
         warnedAt = startedAt;
         LOG.warn("set={} event=coding-failed cause=\"{}\"", set, e.toString());
       }
@@ -125,6 +132,9 @@ final class SetCoder {
   /** Answers a {@link ReplicaCommand.Coding}. */
   Result<CodingStatus> request(int codeBelow) {
     coder.ifPresent(c -> c.codeBelow(codeBelow));
+    if (requestedBelow.getAndAccumulate(codeBelow, Math::max) < codeBelow) {
+      wakeups.release();
+    }
     return coder
         .flatMap(ErasureCoder::status)
         .map(Result::ok)

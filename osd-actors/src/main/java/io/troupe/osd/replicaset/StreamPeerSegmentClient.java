@@ -166,12 +166,11 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
    * Reads as a redirected client does: concurrently, through the page cache, and with ENOENT for a
    * missing file.
    */
-  CompletionStage<Void> readCached(NodeId member, int segment, long offset, MemorySegment into) {
+  CompletionStage<Void> fetch(
+      NodeId member, int segment, long offset, MemorySegment into, long load) {
     var fetch =
         new ReadRedirectRequestFields(
-            ReadRedirectRequestFields.Step.FETCHES,
-            streams.clientId(),
-            ReadLoadBalancer.UNLIMITED_LOAD);
+            ReadRedirectRequestFields.Step.FETCHES, streams.clientId(), load);
     return transfer(ObjectRequest.Kind.READ, Optional.of(fetch), member, segment, offset, into)
         .thenAccept(incarnation -> {});
   }

@@ -11,6 +11,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.osd.coding.ShardClient;
 import io.troupe.osd.coding.ShardHost;
 import io.troupe.osd.coding.Stripe;
@@ -93,9 +94,15 @@ record StreamShardClient(
       Stripe.Shard shard, long offset, MemorySegment into, ReadMode mode) {
     return ReplicatedSegmentFile.startOrFail(
         () ->
-            mode == ReadMode.FOREGROUND
-                ? segments.readCached(shard.osd(), id(shard), offset, into)
-                : segments.read(shard.osd(), id(shard), offset, into));
+            switch (mode) {
+              case FOREGROUND ->
+                  segments.fetch(
+                      shard.osd(), id(shard), offset, into, ReadLoadBalancer.UNLIMITED_LOAD);
+              case RECOVERY ->
+                  segments.fetch(
+                      shard.osd(), id(shard), offset, into, ReadRedirectRequestFields.FOR_RECOVERY);
+              case BACKGROUND -> segments.read(shard.osd(), id(shard), offset, into);
+            });
   }
 
   @Override

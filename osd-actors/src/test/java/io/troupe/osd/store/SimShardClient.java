@@ -118,7 +118,7 @@ public final class SimShardClient implements ShardClient {
                 throw new IOException("a bad sector");
               } else if (osd.disk().has(shard.file())) {
                 osd.disk().open(shard.file()).read(offset, into.asByteBuffer());
-              } else if (mode == ReadMode.FOREGROUND) {
+              } else if (mode != ReadMode.BACKGROUND) {
                 throw new NoSuchFileException("shard " + shard.file());
               } else {
                 into.fill((byte) 0);
