@@ -2,6 +2,7 @@ package io.troupe.actors.serialization;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
@@ -90,6 +91,8 @@ final class RandomRecordGenerator {
     } else if (c == OperationId.class) {
       return new OperationId(
           (UUID) of(UUID.class), random.nextInt(OperationId.PLACES), 1 + random.nextInt(1 << 30));
+    } else if (c == ErasureCode.class) {
+      return new ErasureCode(2 + random.nextInt(15), 1 + random.nextInt(2));
     } else if (c == StripingPolicy.class) {
       return new StripingPolicy(1 << (12 + random.nextInt(9)), 1 + random.nextInt(4));
     } else if (c == ReplicaLocation.class) {
