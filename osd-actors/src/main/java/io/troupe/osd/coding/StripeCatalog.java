@@ -31,11 +31,13 @@ final class StripeCatalog {
    */
   private static final long RETRY_MILLIS = 100;
 
+  private static final int RETRY_GROWTH = 8;
+
   /**
    * When an OSD is to be audited next, unless it restarts before.
    *
-   * @param retryMillis 0 unless the last audit has failed. It doubles with each failure, so that
-   *     the timeouts of a hung OSD leave time for other work
+   * @param retryMillis 0 unless the last audit has failed. It grows with each failure, so that the
+   *     timeouts of a hung OSD leave time for other work
    */
   private record Audit(long process, long dueAtMillis, long retryMillis) {}
 
@@ -157,7 +159,9 @@ final class StripeCatalog {
             audit(host.osd())
                 ? 0
                 : Math.clamp(
-                    audit == null ? 0 : 2 * audit.retryMillis(), RETRY_MILLIS, AUDIT_MILLIS);
+                    audit == null ? 0 : RETRY_GROWTH * audit.retryMillis(),
+                    RETRY_MILLIS,
+                    AUDIT_MILLIS);
         audits.put(
             host.osd(),
             new Audit(host.process(), nowMillis + (retry == 0 ? AUDIT_MILLIS : retry), retry));
