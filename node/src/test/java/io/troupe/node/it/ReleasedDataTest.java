@@ -226,7 +226,8 @@ final class ReleasedDataTest {
         "protocol-6/three",
         "protocol-11/three",
         "5c46062e/three",
-        "protocol-18/three"
+        "protocol-18/three",
+        "protocol-20/three"
       })
   @LongTest
   void threeNodesServeAllData(String archive) throws Exception {
@@ -234,7 +235,10 @@ final class ReleasedDataTest {
     List<NodeRuntime> running = new ArrayList<>();
     try {
       // A mount of release 0.1 is still registered, and delays the protocol upgrade for this long.
-      startThree(dir, Map.of("troupe.osd.replace-after", "10s"), running);
+      startThree(
+          dir,
+          Map.of("troupe.osd.replace-after", "10s", "troupe.node.labels", "disk=ssd"),
+          running);
       assertIntact(running.getFirst());
       for (NodeRuntime node : running) {
         TestConditionPoller.holds(
