@@ -159,7 +159,9 @@ final class StripeCatalog {
             audit(host.osd())
                 ? 0
                 : Math.clamp(
-                    audit == null ? 0 : RETRY_GROWTH * audit.retryMillis(),
+                    audit == null || audit.process() != host.process()
+                        ? 0
+                        : RETRY_GROWTH * audit.retryMillis(),
                     RETRY_MILLIS,
                     AUDIT_MILLIS);
         audits.put(

@@ -59,4 +59,27 @@ class StripeCatalogTest {
 
     assertThat(audits).isBetween(3, 10);
   }
+
+  @Test
+  void aRestartEndsTheBackoffOfAnOsd() throws IOException {
+    StripeCatalog catalog = catalog(SimObjectStore.emptyRecords());
+    catalog.refresh();
+    ShardHost hung = cluster.hosts().getFirst();
+    ShardHost restarted =
+        new ShardHost(
+            hung.osd(),
+            hung.state(),
+            hung.host(),
+            hung.zone(),
+            hung.freeBytes(),
+            true,
+            hung.process() + 1);
+    cluster.osds().getFirst().state = ShardHost.State.AWAY;
+    for (long now = 0; now < 100_000; now += 1_000) {
+      boolean unused = catalog.auditNext(List.of(hung), now);
+    }
+
+    assertThat(catalog.auditNext(List.of(restarted), 100_000)).isTrue();
+    assertThat(catalog.auditNext(List.of(restarted), 101_000)).isTrue();
+  }
 }

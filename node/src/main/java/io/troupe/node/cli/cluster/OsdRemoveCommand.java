@@ -138,6 +138,15 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
                   + " If it is permanently lost, see troupe recover --help")
               .formatted(Pluralizer.count(waiting, "replica set")));
     }
+    if (status.drains()
+        && status.record().filesOnlyHere().equals(Optional.of(0L))
+        && OsdTableRow.mayHaveUnreplicatedFiles(view, status.record())
+        && !coding.mayNeed(node)
+        && coding.unanswered().isEmpty()) {
+      return Optional.of(
+          "its drain had not finished, although it last reported no unreplicated file data: restart it, or run troupe decommission "
+              + node);
+    }
     if (OsdTableRow.mayHaveUnreplicatedFiles(view, status.record())) {
       return Optional.of(
           "it holds unreplicated files: restart it, or accept their loss with troupe"
