@@ -1,6 +1,7 @@
 package io.troupe.osd;
 
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
@@ -378,17 +379,23 @@ public final class OsdRole implements AutoCloseable {
 
   /**
    * Returns the bytes of data that no other OSD has, or empty if they are not counted yet. During a
-   * drain the result is at least 1 while any file is still placed here, or any shard is stored
-   * here: older clients know nothing of shards, and take 0 to mean that the OSD can be stopped.
+   * drain the result is at least 1 while any file is still placed here, and then {@link
+   * ServiceRecord#ONLY_SHARDS} while any shard file is left.
    */
   public Optional<Long> unreplicatedBytes() {
     OsdDrainer drainer = osdDrainer;
     Optional<Long> bytes = store.contentBytes();
-    boolean isNeeded =
-        isDraining()
-            && ((drainer != null && !drainer.isDone())
-                || Optional.ofNullable(sets).filter(ReplicaSetHost::hasShards).isPresent());
-    return isNeeded ? bytes.map(b -> Math.max(1, b)) : bytes;
+    if (!isDraining()) {
+      return bytes;
+    }
+    if (drainer != null && !drainer.isDone()) {
+      return bytes.map(b -> Math.max(1, b));
+    }
+    return bytes.map(
+        b ->
+            b == 0 && Optional.ofNullable(sets).filter(ReplicaSetHost::hasShards).isPresent()
+                ? ServiceRecord.ONLY_SHARDS
+                : b);
   }
 
   /** Returns why a drain cannot migrate any of the remaining data. */

@@ -45,6 +45,13 @@ public record ServiceRecord(
   /** An OSD with less than a tenth of its space free joins a set only if no other OSD can. */
   private static final int MIN_FREE_DIVISOR = 10;
 
+  /**
+   * The {@link #onlyHere} of a draining OSD that has no files left, but still has shard files. No
+   * real size has this value. It is positive because a client without erasure codes takes 0 to mean
+   * that the OSD can be stopped.
+   */
+  public static final long ONLY_SHARDS = 2;
+
   public ServiceRecord {
     roles = List.copyOf(roles);
   }
@@ -281,5 +288,13 @@ public record ServiceRecord(
 
   public boolean has(Role role) {
     return roles.contains(role);
+  }
+
+  /**
+   * Whether a drain has left only shard files here. The masters of the coded sets know whether any
+   * of them is still needed.
+   */
+  public boolean hasOnlyShards() {
+    return onlyHere.filter(bytes -> bytes == ONLY_SHARDS).isPresent();
   }
 }

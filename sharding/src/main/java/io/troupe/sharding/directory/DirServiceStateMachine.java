@@ -571,6 +571,7 @@ final class DirServiceStateMachine {
         && a.build().equals(b.build())
         && a.zone().equals(b.zone())
         && hasSoleCopies(a) == hasSoleCopies(b)
+        && a.hasOnlyShards() == b.hasOnlyShards()
         && a.damagedObjects() == b.damagedObjects()
         && a.storageFault().equals(b.storageFault())
         && a.requestPort() == b.requestPort()

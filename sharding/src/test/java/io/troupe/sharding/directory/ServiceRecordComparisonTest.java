@@ -79,4 +79,26 @@ final class ServiceRecordComparisonTest {
           .isEqualTo(LOAD.contains(changed.getName()));
     }
   }
+
+  /** Otherwise {@code troupe osd remove} could accept an OSD that has got a file since. */
+  @Test
+  void distinguishesShardsFromSmallFiles() {
+    assertThat(
+            DirServiceStateMachine.sameService(
+                withOnlyHere(ServiceRecord.ONLY_SHARDS), withOnlyHere(1)))
+        .isFalse();
+  }
+
+  private static ServiceRecord withOnlyHere(long bytes) {
+    return new ServiceRecord(
+        ONE.node(),
+        ONE.roles(),
+        ONE.address(),
+        ONE.stream(),
+        1,
+        1,
+        ONE.build(),
+        ONE.zone(),
+        Optional.of(bytes));
+  }
 }

@@ -50,22 +50,29 @@ final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
 
   /** Whether no further files will be migrated off the OSD. */
   static boolean hasNoPendingMigrations(ServiceRecord osd) {
-    return osd.onlyHere().filter(bytes -> bytes == 0).isPresent()
+    return OsdTableRow.reportsNoFiles(osd)
         || osd.stays().isPresent()
         || osd.protocol() < ProtocolVersions.MOVES;
   }
 
   @Override
   String progressText(OsdEvacuationStatus now) {
-    // Shards make an OSD report data without files.
-    boolean mayHaveOnlyShards =
-        !now.coding().isEmpty()
-            && now.osd().flatMap(ServiceRecord::filesOnlyHere).filter(n -> n == 0).isPresent();
     return now.text()
-        + files(now)
-            .filter(f -> !mayHaveOnlyShards)
-            .map(f -> "; " + f + " left to migrate")
-            .orElse("");
+        + files(now).map(f -> "; " + f + " left to migrate").orElse("")
+        + offlineRemedy(now).map(remedy -> "; " + remedy).orElse("");
+  }
+
+  /**
+   * Returns what to do about an OSD that went offline before its files had moved, which nothing
+   * else can move.
+   */
+  private static Optional<String> offlineRemedy(OsdEvacuationStatus now) {
+    return now.osd()
+        .filter(osd -> now.isOffline() && OsdTableRow.mayHaveUnreplicatedFiles(now.view(), osd))
+        .map(
+            osd ->
+                "its files cannot move while it is offline: restart it, or accept their loss with troupe decommission "
+                    + osd.node());
   }
 
   @Override
@@ -80,8 +87,7 @@ final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
 
   /** Returns what the operator must still do before stopping the node, if anything. */
   static Optional<String> remainingManualStep(OsdEvacuationStatus now) {
-    Optional<Long> bytes = now.osd().flatMap(ServiceRecord::onlyHere);
-    if (bytes.filter(b -> b == 0).isPresent()) {
+    if (now.osd().filter(OsdTableRow::reportsNoFiles).isPresent()) {
       return now.osd()
           .filter(osd -> OsdTableRow.storesMetadata(now.view(), osd))
           .map(
@@ -102,7 +108,7 @@ final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
   /** Describes the unreplicated files left on the OSD, if it has counted them. */
   private static Optional<String> files(OsdEvacuationStatus now) {
     return now.osd()
-        .filter(osd -> osd.onlyHere().filter(bytes -> bytes > 0).isPresent())
+        .filter(osd -> osd.onlyHere().isPresent() && !OsdTableRow.reportsNoFiles(osd))
         .flatMap(
             osd ->
                 osd.filesOnlyHere()

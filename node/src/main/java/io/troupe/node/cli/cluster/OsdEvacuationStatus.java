@@ -23,6 +23,10 @@ import java.util.stream.Collectors;
  */
 record OsdEvacuationStatus(
     DirectoryView view, List<PartitionStatus> reports, CodedSetsReport coding, NodeId node) {
+  private static final String OFFLINE =
+      "it is offline: other OSDs replace it after troupe.osd.replace-after, or"
+          + " immediately after troupe osd remove";
+
   List<OsdSet> remainingSets() {
     return view.setsOf(node);
   }
@@ -37,11 +41,18 @@ record OsdEvacuationStatus(
     return remainingSets().isEmpty() && coding.hasNoShardsOn(node);
   }
 
+  /** Whether the OSD is offline and may still return. */
+  boolean isOffline() {
+    return !view.isOnline(node) && osd().filter(r -> !r.isGivenUp()).isPresent();
+  }
+
   String text() {
     List<OsdSet> left = remainingSets();
     Optional<String> shards = coding.remainingOn(node);
     return left.isEmpty()
-        ? shards.orElse("no replica set needs it any more")
+        ? shards
+            .map(text -> isOffline() && coding.shardBytes(node) > 0 ? text + "; " + OFFLINE : text)
+            .orElse("no replica set needs it any more")
         : Pluralizer.count(left.size(), "replica set")
             + " left to move; "
             + describeActivity(left)
@@ -80,9 +91,8 @@ record OsdEvacuationStatus(
     if (view.sets().stream().anyMatch(s -> !s.keepers().isSettled())) {
       return "other sets are backfilled first";
     }
-    if (!view.isOnline(node) && osd().filter(r -> !r.isGivenUp()).isPresent()) {
-      return "it is offline: other OSDs replace it after troupe.osd.replace-after, or"
-          + " immediately after troupe osd remove";
+    if (isOffline()) {
+      return OFFLINE;
     }
     Optional<NodeId> offline =
         left.stream()

@@ -97,9 +97,15 @@ record OsdTableRow(
 
   /** Whether the OSD holds no data that is still needed. */
   boolean isEmpty() {
-    return sets == 0
-        && coding.hasNoShardsOn(osd().node())
-        && osd().onlyHere().filter(bytes -> bytes == 0).isPresent();
+    return sets == 0 && coding.hasNoShardsOn(osd().node()) && reportsNoFiles(osd());
+  }
+
+  /**
+   * Whether the OSD has reported that it has no unreplicated files. It may still have shard files,
+   * possibly ones that it cannot delete.
+   */
+  static boolean reportsNoFiles(ServiceRecord osd) {
+    return osd.hasOnlyShards() || osd.onlyHere().filter(bytes -> bytes == 0).isPresent();
   }
 
   /**
@@ -109,7 +115,7 @@ record OsdTableRow(
   static boolean mayHaveUnreplicatedFiles(DirectoryView view, ServiceRecord osd) {
     return osd.has(Role.OSD)
         && osd.onlyHere()
-            .map(bytes -> bytes > 0)
+            .map(bytes -> !reportsNoFiles(osd))
             .orElseGet(() -> view.volumes().stream().anyMatch(v -> v.policy().replicas() < 2));
   }
 
@@ -128,7 +134,9 @@ record OsdTableRow(
    * counted.
    */
   static String formatUnreplicated(long unreplicatedBytes) {
-    return unreplicatedBytes == 1 ? "little" : ByteSize.format(unreplicatedBytes);
+    return unreplicatedBytes == 1 || unreplicatedBytes == ServiceRecord.ONLY_SHARDS
+        ? "little"
+        : ByteSize.format(unreplicatedBytes);
   }
 
   String text() {

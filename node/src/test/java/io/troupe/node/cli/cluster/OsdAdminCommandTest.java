@@ -24,6 +24,7 @@ import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.volume.SetReplicaCountCommand;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -415,6 +416,45 @@ final class OsdAdminCommandTest {
   }
 
   @Test
+  void shardFilesThatNoStripeNamesDoNotBlockADrain() {
+    ServiceStatus draining = osd(1, true, ServiceRecord.ONLY_SHARDS, 0).draining(true);
+    DirectoryView view = view(with(draining, 2, 3));
+    OsdDrainCommand drain = new OsdDrainCommand();
+    OsdEvacuationStatus moved =
+        new OsdEvacuationStatus(view, List.of(), CodedSetsReport.EMPTY, node(1));
+
+    assertThat(drain.isDone(new OsdEvacuationStatus(view, List.of(), shards(1), node(1))))
+        .isFalse();
+    assertThat(drain.isDone(new OsdEvacuationStatus(view, List.of(), SILENT, node(1)))).isFalse();
+    assertThat(drain.isDone(moved)).isTrue();
+    assertThat(drain.finalMessage(moved)).contains("is empty");
+    assertThat(OsdTableRow.of(view, List.of(), CodedSetsReport.EMPTY, draining).json())
+        .containsEntry("status", "empty");
+  }
+
+  @Test
+  void anOsdThatDiesDuringItsDrainNeedsDecommissionOnlyForUnreplicatedFiles() {
+    DirectoryView onlyShards =
+        view(with(osd(1, false, ServiceRecord.ONLY_SHARDS, 0).draining(true), 2, 3));
+    DirectoryView emptyFiles = view(with(osd(1, false, 1, 0).draining(true), 2, 3));
+    OsdDrainCommand drain = new OsdDrainCommand();
+
+    assertThat(
+            drain.progressText(new OsdEvacuationStatus(onlyShards, List.of(), shards(0), node(1))))
+        .contains("it is offline", "troupe osd remove")
+        .doesNotContain("files");
+    assertThat(OsdRemoveCommand.refusalReason(onlyShards, List.of(), shards(0), node(1))).isEmpty();
+    assertThat(OsdRemoveCommand.refusalReason(onlyShards, List.of(), shards(-1), node(1)))
+        .isPresent();
+    assertThat(
+            drain.progressText(new OsdEvacuationStatus(emptyFiles, List.of(), shards(0), node(1))))
+        .contains("restart it", "troupe decommission");
+    assertThat(
+            OsdRemoveCommand.refusalReason(emptyFiles, List.of(), shards(0), node(1)).orElseThrow())
+        .contains("troupe decommission");
+  }
+
+  @Test
   void distrustsAMasterThatStillCountsOnAnOfflineOsd() {
     DirectoryView view = view(with(osd(1, false, 0, 0), 2, 3));
 
@@ -456,5 +496,54 @@ final class OsdAdminCommandTest {
         .contains("unknown");
     assertThat(ReplicaSetHealth.of(view, List.of(), shards(0)).json())
         .containsEntry("degraded", true);
+  }
+
+  @Test
+  void statusDoesNotAdviseDeletingFilesJustAfterAnOsdHasRestarted() {
+    assertThat(new CodingWarnings(view(with(osd(1), 2, 3)), shards(-1)).lines())
+        .hasSize(2)
+        .allMatch(line -> line.endsWith("run troupe status again in a few seconds"));
+  }
+
+  @Test
+  void statusLimitsTheReasonsOfBlockedSets() {
+    Map<Integer, CodingStatus> sets = new HashMap<>();
+    for (int i = 1; i <= 20; i++) {
+      sets.put(22_000 + i, shards(1, "reason " + i).answered().get(22_001));
+    }
+
+    assertThat(
+            new CodingWarnings(view(with(osd(1), 2, 3)), new CodedSetsReport(sets, Map.of()))
+                .lines())
+        .hasSize(4)
+        .last()
+        .asString()
+        .contains("20 reasons");
+  }
+
+  @Test
+  void statusWarnsAboutShardsOnOneHostEvenIfOtherHostsExist() {
+    ServiceStatus onFirstHost =
+        new ServiceStatus(
+            new ServiceRecord(node(4), List.of(Role.OSD), "h1:2552", Optional.empty(), 1, 1),
+            true,
+            0);
+    DirectoryView view = view(with(onFirstHost, 1, 2, 3));
+
+    assertThat(new CodingWarnings(view, shardsOn(1, 2, 3)).lines()).isEmpty();
+    assertThat(new CodingWarnings(view, shardsOn(1, 2, 4)).lines())
+        .singleElement()
+        .asString()
+        .startsWith("shards of code 2+1 share a host");
+  }
+
+  private static CodedSetsReport shardsOn(int... osds) {
+    List<CodingStatus.ShardUsage> shards =
+        Arrays.stream(osds)
+            .mapToObj(n -> new CodingStatus.ShardUsage(node(n), 1024, true))
+            .toList();
+    return new CodedSetsReport(
+        Map.of(22_001, new CodingStatus(0, 2048, 0, 0, 1, shards, 1, 1, Optional.empty())),
+        Map.of());
   }
 }
