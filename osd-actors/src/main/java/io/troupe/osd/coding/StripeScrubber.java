@@ -47,18 +47,18 @@ final class StripeScrubber {
    * due.
    */
   Optional<Duration> step(long nowMillis) throws IOException {
-    // A stripe that has changed, or has a known fault, begins again later.
+    // A stripe that has changed, or has lost a shard, begins again later.
     current =
         current.filter(
             s ->
                 catalog.get(s.stripe().segment()).equals(Optional.of(s.stripe()))
-                    && isHealthy(s.stripe()));
+                    && hasAllShards(s.stripe()));
     if (current.isEmpty()) {
       offset = 0;
       hasFoundDamage = false;
       current =
           catalog.all().stream()
-              .filter(s -> isDue(s, nowMillis) && isHealthy(s))
+              .filter(s -> isDue(s, nowMillis) && hasAllShards(s))
               .min(Comparator.comparingLong(Stripe::verifiedAtMillis))
               .flatMap(s -> reader.index().load(s.segment()));
     }
@@ -77,8 +77,14 @@ final class StripeScrubber {
             >= Math.min(interval.toMillis(), stripe.isDamaged() ? DAMAGED_MILLIS : Long.MAX_VALUE);
   }
 
-  private boolean isHealthy(Stripe stripe) {
-    return stripe.shards().stream().allMatch(reader::isUsable);
+  /**
+   * A corrupt shard counts, because its rebuild may fail for as long as a sector is unreadable, and
+   * the other ranges must not decay meanwhile.
+   */
+  private boolean hasAllShards(Stripe stripe) {
+    return stripe.shards().stream()
+        .allMatch(
+            shard -> reader.client().isReachable(shard.osd()) && !reader.faults().isMissing(shard));
   }
 
   private void verifyRow(StripeIndex.Loaded loaded, long nowMillis) throws IOException {
@@ -105,8 +111,9 @@ final class StripeScrubber {
       LOG.warn("segment={} offset={} event=shard-corrupt", stripe.segment(), offset);
     } else if (outcome.unreachable() != 0) {
       dueAtMillis = nowMillis + Duration.ofSeconds(1).toMillis();
-    } else if (isHealthy(stripe)) {
-      hasFoundDamage |= !outcome.isComplete();
+    } else {
+      // Only a rebuild marks a stripe as damaged.
+      hasFoundDamage |= stripe.isDamaged() && !outcome.isComplete();
       offset += bytes;
     }
     if (offset == stripe.shardBytes()) {

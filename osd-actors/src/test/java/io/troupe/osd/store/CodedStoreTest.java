@@ -173,6 +173,22 @@ class CodedStoreTest {
   }
 
   @Test
+  void theScrubRepairsTheRestOfAStripeWithABadSector() throws Exception {
+    codeFourChunks();
+    holder(0).addBadSector(shard(0).file(), 3);
+    holder(1).loseDisk();
+    coder.runAfter(Duration.ZERO);
+    flipBit(2, CHUNK);
+
+    coder.runAfter(Duration.ofHours(2));
+    CodingStatus status = coder.runAfter(Duration.ofMinutes(10));
+
+    assertThat(status.unreadableBytes()).isPositive();
+    holder(1).state = ShardHost.State.AWAY;
+    assertThat(read(3)).isEmpty();
+  }
+
+  @Test
   void disksThatFailForAWhileKeepTheirShards() throws Exception {
     codeFourChunks();
     List<SimShardOsd> failing = List.of(holder(0), holder(1));
