@@ -8,14 +8,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /** Waits for other OSDs. */
-final class Replies {
+public final class Replies {
   private Replies() {}
 
   /**
    * Returns the result. A disk thread is replaced while it waits, because the other OSD may be
    * waiting for one of ours.
    */
-  static <T> T await(CompletionStage<T> stage) throws IOException {
+  public static <T> T await(CompletionStage<T> stage) throws IOException {
     try {
       return CallerRunsThread.awaitPeer(stage.toCompletableFuture());
     } catch (CompletionException e) {
@@ -25,7 +25,7 @@ final class Replies {
   }
 
   /** Whether a request has failed with that error. */
-  static boolean hasErrno(IOException failure, Errno errno) {
+  public static boolean hasErrno(IOException failure, Errno errno) {
     return failure.getCause() instanceof FsException e && e.errno() == errno;
   }
 }

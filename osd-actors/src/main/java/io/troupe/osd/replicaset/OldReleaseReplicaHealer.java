@@ -5,6 +5,7 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ReplicaScrubResult;
+import io.troupe.osd.coding.Replies;
 import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.osd.store.RecoverySourcePeer;
 import io.troupe.osd.store.ReplicaRepairContext;
@@ -82,8 +83,7 @@ final class OldReleaseReplicaHealer {
         && seen.completeTo() < to
         && master.now() - markedAt >= WATERMARK_INTERVAL_NANOS) {
       markedAt = master.now();
-      ReplicatedSegmentFile.await(
-          replicaSetClient.advanceWatermark(node, seen, seen.withWatermark(to)));
+      Replies.await(replicaSetClient.advanceWatermark(node, seen, seen.withWatermark(to)));
     }
   }
 

@@ -3,6 +3,7 @@ package io.troupe.osd.replicaset;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
+import io.troupe.osd.coding.Replies;
 import io.troupe.osd.store.RecoverySourcePeer;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -55,8 +56,7 @@ final class RecoverySourceSelector {
     @Override
     public boolean holds(long below) {
       try {
-        return ReplicatedSegmentFile.await(replicaSetClient.report(node)).progress().completeTo()
-            >= below;
+        return Replies.await(replicaSetClient.report(node)).progress().completeTo() >= below;
       } catch (IOException e) {
         return false;
       }

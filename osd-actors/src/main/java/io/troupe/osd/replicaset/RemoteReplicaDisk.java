@@ -1,6 +1,8 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.NodeId;
+import io.troupe.osd.coding.Replies;
 import io.troupe.osd.store.SegmentDisk;
 import io.troupe.osd.store.SegmentFileHandle;
 import java.io.IOException;
@@ -112,10 +114,9 @@ final class RemoteReplicaDisk implements SegmentDisk {
       requireAnswers();
       byte[] bytes = new byte[into.remaining()]; // the caller's memory is confined to its thread
       try {
-        ReplicatedSegmentFile.await(
-            replicaSetClient.read(node, id, offset, MemorySegment.ofArray(bytes)));
+        Replies.await(replicaSetClient.read(node, id, offset, MemorySegment.ofArray(bytes)));
       } catch (IOException e) {
-        isSilent = !ReplicatedSegmentFile.isRemoteDiskError(e);
+        isSilent = !Replies.hasErrno(e, Errno.EIO);
         throw e;
       }
       into.put(bytes);
@@ -127,14 +128,13 @@ final class RemoteReplicaDisk implements SegmentDisk {
       byte[] bytes = new byte[from.remaining()];
       from.get(bytes);
       incarnations.add(
-          ReplicatedSegmentFile.await(
-              replicaSetClient.write(node, id, offset, MemorySegment.ofArray(bytes))));
+          Replies.await(replicaSetClient.write(node, id, offset, MemorySegment.ofArray(bytes))));
     }
 
     @Override
     public void force() throws IOException {
       requireAnswers();
-      incarnations.add(ReplicatedSegmentFile.await(replicaSetClient.sync(node, id)));
+      incarnations.add(Replies.await(replicaSetClient.sync(node, id)));
       if (incarnations.size() > 1) {
         throw new IOException(name() + " has lost unsynced writes");
       }

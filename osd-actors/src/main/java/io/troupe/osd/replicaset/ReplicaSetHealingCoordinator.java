@@ -5,6 +5,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.osd.coding.Replies;
 import io.troupe.osd.store.BlockAllocationTracker;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.ReplicaHealingCheckpoint;
@@ -120,7 +121,7 @@ public final class ReplicaSetHealingCoordinator implements LocalReplicaMaintaine
       NodeId node, CompletionStage<ReplicaStatusReport> reply, Optional<GroupMemberId> id) {
     MonitoredMember monitoredMember = contact(node);
     try {
-      ReplicaStatusReport report = ReplicatedSegmentFile.await(reply);
+      ReplicaStatusReport report = Replies.await(reply);
       monitoredMember.legacy =
           monitoredMember.legacy.filter(
               l -> !report.healsItself() && l.continuesIn(report.state()));
@@ -266,8 +267,7 @@ public final class ReplicaSetHealingCoordinator implements LocalReplicaMaintaine
           one =
               legacy.isPresent()
                   ? legacy.get().check(file, from, below)
-                  : ReplicatedSegmentFile.await(
-                      replicaSetClient.check(m.node(), file, from, below));
+                  : Replies.await(replicaSetClient.check(m.node(), file, from, below));
         }
       } catch (IOException e) {
         LOG.debug("member={} event=not-checked cause=\"{}\"", m.node(), e.getMessage());

@@ -1,11 +1,11 @@
 package io.troupe.osd.replicaset;
 
-import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ByteRange;
 import io.troupe.lsm.disk.NoSpaceException;
+import io.troupe.osd.coding.Replies;
 import io.troupe.osd.store.NoQuorumException;
 import io.troupe.osd.store.ReplicaUnreachableException;
 import io.troupe.osd.store.SegmentFileHandle;
@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -238,9 +237,10 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
   private void readCopy(PeerSegmentClient.Member m, long offset, ByteBuffer into)
       throws IOException {
     try {
-      await(disk.replicaSetClient().read(m.node(), id, offset, MemorySegment.ofBuffer(into)));
+      Replies.await(
+          disk.replicaSetClient().read(m.node(), id, offset, MemorySegment.ofBuffer(into)));
     } catch (IOException e) {
-      if (isRemoteDiskError(e)) {
+      if (Replies.hasErrno(e, Errno.EIO)) {
         throw e; // the member replied with a disk error
       }
       throw new ReplicaUnreachableException(m.isLost(), e);
@@ -284,7 +284,8 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
     }
     boolean done = false;
     try {
-      var unused = await(taken.whenAcknowledged(LOCAL_NODE)); // resends read from the local disk
+      var unused =
+          Replies.await(taken.whenAcknowledged(LOCAL_NODE)); // resends read from the local disk
       SyncQuorumTracker syncQuorumTracker =
           new SyncQuorumTracker(disk.replicaSetClient().members());
       ReplicaCompletenessTracker.SegmentSync sync =
@@ -434,20 +435,6 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
         syncQuorumTracker.recordReply(member, false);
       }
     }
-  }
-
-  static <T> T await(CompletionStage<T> stage) throws IOException {
-    try {
-      return CallerRunsThread.awaitPeer(stage.toCompletableFuture());
-    } catch (CompletionException e) {
-      Throwable cause = e.getCause() == null ? e : e.getCause();
-      throw new IOException(String.valueOf(cause.getMessage()), cause);
-    }
-  }
-
-  /** Whether the member replied with an error of its disk. */
-  static boolean isRemoteDiskError(IOException e) {
-    return e.getCause() instanceof FsException f && f.errno() == Errno.EIO;
   }
 
   // ---- operations without a quorum

@@ -1,6 +1,7 @@
 package io.troupe.osd.replicaset;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.osd.coding.Replies;
 import io.troupe.osd.store.SegmentFileHandle;
 import io.troupe.osd.store.ZeroBlockBitmap;
 import java.io.IOException;
@@ -112,6 +113,6 @@ final class UnsyncedBlockResender {
 
   private static long await(CompletionStage<Long> reply, SyncQuorumTracker quorum)
       throws IOException {
-    return ReplicatedSegmentFile.await(quorum.unlessMajority(reply));
+    return Replies.await(quorum.unlessMajority(reply));
   }
 }
