@@ -110,43 +110,51 @@ public final class CodedDisk implements SegmentDisk {
     uncoded.remove(file.id(), file);
   }
 
+  /** Where the blocks of a read are stored. */
+  public sealed interface Location {}
+
+  /** No block lies in a coded segment, so the members have copies of all. */
+  public record InCopies() implements Location {}
+
+  /** Some blocks are coded, and no single reachable OSD has all blocks. */
+  public record Scattered() implements Location {}
+
   /**
-   * Where a client can fetch blocks itself.
+   * One OSD has all blocks in its shards, where a client can fetch them itself.
    *
    * @param runs blocks of shard files, whose numbers stand in place of segment numbers
    */
-  public record ShardRuns(NodeId osd, List<ReadRedirect.BlockRun> runs) {}
+  public record ShardRuns(NodeId osd, List<ReadRedirect.BlockRun> runs) implements Location {}
 
-  /** Whether any of the runs lies in a coded segment, of which the members have no copies. */
-  public boolean isAnyCoded(List<ReadRedirect.BlockRun> runs) {
-    return runs.stream().anyMatch(run -> reader.index().get(run.segment()).isPresent());
-  }
-
-  /** Locates runs of segments in the shards; empty unless one reachable OSD has all of them. */
-  public Optional<ShardRuns> locate(List<ReadRedirect.BlockRun> runs) {
+  /** Locates runs of segments. */
+  public Location locate(List<ReadRedirect.BlockRun> runs) {
     Set<NodeId> osds = new HashSet<>();
     List<ReadRedirect.BlockRun> located = new ArrayList<>();
     for (ReadRedirect.BlockRun run : runs) {
       Optional<StripeIndex.Loaded> stripe = reader.index().load(run.segment());
-      List<StripeContents.Piece> pieces =
-          stripe
-              .map(s -> s.contents().locate(run.firstBlock(), run.checksums().length))
-              .orElse(List.of());
-      if (pieces.isEmpty() || pieces.getFirst().blocks() != run.checksums().length) {
-        return Optional.empty();
+      if (stripe.isEmpty()) {
+        continue;
       }
-      Stripe.Shard shard = stripe.orElseThrow().stripe().shards().get(pieces.getFirst().shard());
+      List<StripeContents.Piece> pieces =
+          stripe.get().contents().locate(run.firstBlock(), run.checksums().length);
+      if (pieces.isEmpty() || pieces.getFirst().blocks() != run.checksums().length) {
+        return new Scattered();
+      }
+      Stripe.Shard shard = stripe.get().stripe().shards().get(pieces.getFirst().shard());
       if (!reader.isUsable(shard)) {
-        return Optional.empty();
+        return new Scattered();
       }
       osds.add(shard.osd());
       located.add(
           new ReadRedirect.BlockRun(
               shard.file(), pieces.getFirst().blockInShard(), run.checksums()));
     }
-    return osds.size() == 1
-        ? Optional.of(new ShardRuns(osds.iterator().next(), located))
-        : Optional.empty();
+    if (located.isEmpty()) {
+      return new InCopies();
+    }
+    return located.size() == runs.size() && osds.size() == 1
+        ? new ShardRuns(osds.iterator().next(), located)
+        : new Scattered();
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.replicated.GroupMemberId;
+import io.troupe.osd.coding.CodedDisk;
 import io.troupe.osd.persistence.ObjectIndexPersistenceAdapter;
 import io.troupe.osd.replica.ObjectStoreWithLeadership;
 import io.troupe.osd.replica.ReplicaEntity;
@@ -235,23 +236,28 @@ final class ReplicaSetMaster {
     if (runs.isEmpty()) {
       return Optional.empty();
     }
-    if (coder.filter(c -> c.disk().isAnyCoded(runs.get())).isPresent()) {
-      return coder.get().redirect(runs.get(), range.replyMetadata(), sharing);
-    }
-    long below =
-        runs.get().stream()
-            .mapToLong(r -> ((long) r.segment() << 32) + r.firstBlock() + r.checksums().length)
-            .max()
-            .orElse(0);
-    return sharing
-        .choose(
-            selector,
-            range.owner().file().volume(),
-            reader,
-            range.length(),
-            () -> disk.membersHolding(below),
-            System.nanoTime())
-        .map(c -> new ReadRedirect(c.member(), c.load(), range.replyMetadata(), runs.get()));
+    return switch (coder.map(c -> c.disk().locate(runs.get())).orElseGet(CodedDisk.InCopies::new)) {
+      case CodedDisk.ShardRuns shards -> SetCoder.redirect(shards, range.replyMetadata(), sharing);
+      case CodedDisk.Scattered _ -> Optional.empty();
+      case CodedDisk.InCopies _ ->
+          sharing
+              .choose(
+                  selector,
+                  range.owner().file().volume(),
+                  reader,
+                  range.length(),
+                  () -> disk.membersHolding(endOf(runs.get())),
+                  System.nanoTime())
+              .map(c -> new ReadRedirect(c.member(), c.load(), range.replyMetadata(), runs.get()));
+    };
+  }
+
+  /** Returns the location after the last block of the runs. */
+  private static long endOf(List<ReadRedirect.BlockRun> runs) {
+    return runs.stream()
+        .mapToLong(r -> ((long) r.segment() << 32) + r.firstBlock() + r.checksums().length)
+        .max()
+        .orElse(0);
   }
 
   /**

@@ -20,7 +20,6 @@ import io.troupe.sharding.group.GroupLeadershipTerm;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -115,9 +114,9 @@ final class SetCoder {
     long startedAt = System.nanoTime();
     try {
       ErasureCoder.Step step = started.step(System.currentTimeMillis());
-      return step.bytes() == 0
-          ? step.pause()
-          : environment.pace().pauseAfterCoding(step.bytes(), startedAt, System.nanoTime());
+      // An idle coder asks too, so that the throttle has a recent sample of the clients' activity when a job starts.
+Duration throttled = environment.pace().pauseAfterCoding(step.bytes(), startedAt, System.nanoTime());
+return step.bytes() == 0 ? step.pause() : throttled;
     } catch (IOException
         | RuntimeException
         | OutOfMemoryError e) { // without this thread no shard is rebuilt
@@ -147,23 +146,23 @@ final class SetCoder {
    * Sends the reader to the OSD that has the blocks, even if that is this one: no thread then waits
    * for the read.
    */
-  Optional<ReadRedirect> redirect(
-      List<ReadRedirect.BlockRun> runs, ObjectIoResult reply, ReadLoadBalancer sharing) {
-    return disk.locate(runs)
-        .filter(found -> sharing.allowsRedirectTo(found.osd(), System.nanoTime()))
-        .map(
-            found ->
-                new ReadRedirect(
-                    found.osd(),
-                    ReadLoadBalancer.UNLIMITED_LOAD,
-                    reply,
-                    found.runs().stream()
-                        .map(
-                            run ->
-                                new ReadRedirect.BlockRun(
-                                    ReplicaSetSegmentId.ofShard(run.segment()),
-                                    run.firstBlock(),
-                                    run.checksums()))
-                        .toList()));
+  static Optional<ReadRedirect> redirect(
+      CodedDisk.ShardRuns found, ObjectIoResult reply, ReadLoadBalancer sharing) {
+    if (!sharing.allowsRedirectTo(found.osd(), System.nanoTime())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new ReadRedirect(
+            found.osd(),
+            ReadLoadBalancer.UNLIMITED_LOAD,
+            reply,
+            found.runs().stream()
+                .map(
+                    run ->
+                        new ReadRedirect.BlockRun(
+                            ReplicaSetSegmentId.ofShard(run.segment()),
+                            run.firstBlock(),
+                            run.checksums()))
+                .toList()));
   }
 }
