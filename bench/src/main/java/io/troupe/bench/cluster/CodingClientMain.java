@@ -10,15 +10,15 @@ import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.CommandFailedException;
+import io.troupe.node.cli.volume.CodingRun;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.IntUnaryOperator;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -56,7 +56,7 @@ public final class CodingClientMain implements Callable<Integer> {
   }
 
   private static CodingClient.State state(CliConnection troupe) throws InterruptedException {
-    Optional<CodedSetsReport> answer = fetch(troupe, Map.of());
+    Optional<CodedSetsReport> answer = fetch(troupe, set -> 0);
     CodedSetsReport report = answer.orElse(CodedSetsReport.EMPTY);
     return new CodingClient.State(
         answer.isPresent(),
@@ -66,46 +66,38 @@ public final class CodingClientMain implements Callable<Integer> {
         report.shardBytes());
   }
 
-  /** Sends the requests of {@code troupe code}. The first answer of a set fixes its goal. */
+  /**
+   * Sends the requests of {@code troupe code}. Unlike that command, it waits for a set that is
+   * blocked.
+   */
   private static long code(CliConnection troupe) throws InterruptedException {
     long start = System.nanoTime();
     Deadline deadline = Deadline.after(CODE_LIMIT);
-    Map<Integer, Integer> goals = new HashMap<>();
-    while (true) {
-      boolean hasRequested = !goals.isEmpty();
-      Optional<CodedSetsReport> report = fetch(troupe, goals);
+    CodingRun run = new CodingRun();
+    for (boolean isFirst = true; ; isFirst = false) {
+      Optional<CodedSetsReport> report = fetch(troupe, run::goal);
       report.ifPresent(
-          r ->
-              r.answered()
-                  .forEach((set, status) -> goals.putIfAbsent(set, status.openSegment() + 1)));
-      if (report
-          .filter(
-              r ->
-                  r.answered().entrySet().stream()
-                      .allMatch(
-                          set ->
-                              set.getValue().codedBelow() >= goals.getOrDefault(set.getKey(), 0)))
-          .isPresent()) {
+          r -> run.update(r, set -> true, Duration.ofNanos(System.nanoTime() - start)));
+      if (report.isPresent() && run.hasEnded() && run.failure().isEmpty()) {
         return System.nanoTime() - start;
       }
       DataMismatchException.throwUnless(
           !deadline.hasExpired(),
           "coding has not ended after " + CODE_LIMIT.toSeconds() + " s: " + report);
-      if (hasRequested || report.isEmpty()) {
+      // The first answers only fix the goals, so the request that starts the coding follows at
+      // once.
+      if (!isFirst) {
         Thread.sleep(POLL_INTERVAL);
       }
     }
   }
 
   /** Returns the answers of all sets; empty while the DIR or a set fails over. */
-  private static Optional<CodedSetsReport> fetch(CliConnection troupe, Map<Integer, Integer> goals)
+  private static Optional<CodedSetsReport> fetch(CliConnection troupe, IntUnaryOperator goals)
       throws InterruptedException {
     try {
       return Optional.of(
-              CodedSetsReport.fetch(
-                  troupe,
-                  troupe.awaitWithRetry(troupe.admin()::status),
-                  set -> goals.getOrDefault(set, 0)))
+              CodedSetsReport.fetch(troupe, troupe.awaitWithRetry(troupe.admin()::status), goals))
           .filter(report -> report.unanswered().isEmpty());
     } catch (FsException | CommandFailedException e) {
       return Optional.empty();

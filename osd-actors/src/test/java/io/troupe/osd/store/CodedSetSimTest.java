@@ -80,7 +80,7 @@ class CodedSetSimTest {
     private final List<SimCodedSet.Master> deposed = new ArrayList<>();
     private Optional<SimCodedSet.Node> full = Optional.empty();
 
-    /** Who waits for a reply, so that others may act meanwhile. */
+    /** The actor that is waiting for a reply. The other actors may run during the wait. */
     private Actor waiting = Actor.NONE;
 
     private boolean hasCodedDuringRead;

@@ -15,7 +15,7 @@ import java.util.function.IntPredicate;
  * answer, so that later writes do not prolong the run, and is repeated in each request, so that a
  * new master learns it. Has no I/O.
  */
-final class CodingRun {
+public final class CodingRun {
   /** Outlasts a failover and the new master's scan of its index. */
   static final Duration MAX_SILENCE = Duration.ofMinutes(2);
 
@@ -39,7 +39,7 @@ final class CodingRun {
   private long totalBytes;
 
   /** Returns the {@link ReplicaCommand.Coding#codeBelow} of the next request. */
-  int goal(int set) {
+  public int goal(int set) {
     return Optional.ofNullable(sets.get(set)).map(SetState::goal).orElse(0);
   }
 
@@ -49,7 +49,7 @@ final class CodingRun {
    * @param hasQuorum by set. One without a quorum is not waited for as long as one that fails over
    * @param now the time since the start of the run
    */
-  void update(CodedSetsReport report, IntPredicate hasQuorum, Duration now) {
+  public void update(CodedSetsReport report, IntPredicate hasQuorum, Duration now) {
     failures.clear();
     report.answered().forEach((set, status) -> onAnswer(set, status, now));
     report
@@ -93,13 +93,13 @@ final class CodingRun {
   }
 
   /** Whether every set is done or cannot progress. */
-  boolean hasEnded() {
+  public boolean hasEnded() {
     return sets.entrySet().stream()
         .allMatch(e -> e.getValue().isDone() || failures.containsKey(e.getKey()));
   }
 
   /** Returns why sets cannot progress, if there are any. */
-  Optional<String> failure() {
+  public Optional<String> failure() {
     return failures.values().stream().distinct().limit(MAX_REASONS).reduce((a, b) -> a + "; " + b);
   }
 
