@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -190,7 +191,7 @@ final class CodedVolumeTest {
   }
 
   @Test
-  void drainMovesShardsAndDeletionFreesThem() throws Exception {
+  void drainMovesShardsAndTheirLastReferenceFreesThem() throws Exception {
     try (OsdClusterFixture cluster = new OsdClusterFixture(dir)) {
       address = cluster.address();
       startOsds(cluster, TEST_JVM, 4);
@@ -199,9 +200,21 @@ final class CodedVolumeTest {
           TroupeVolume one = get(client.openVolume("one"))) {
         ModelFile file = new ModelFile(one, "/file", 12 * MIB);
         troupe("code one");
+        get(one.createSnapshot("last"));
+        ModelFile later = new ModelFile(one, "/later", 4 * MIB);
+        troupe("code one");
         drainMovesShards(file);
 
-        get(one.delete("/file"));
+        get(one.delete(file.path));
+        get(one.delete(later.path));
+
+        TestConditionPoller.holds(
+            "only the shards of the snapshot are left",
+            LIMIT,
+            () -> shardFileBytes() < (18 + 1) * MIB);
+        assertContent(one, "/.snapshots/last/file", file.expected);
+
+        get(one.removeSnapshot("last"));
 
         TestConditionPoller.holds("the shards are deleted", LIMIT, () -> shardFileBytes() < MIB);
       }
@@ -233,6 +246,11 @@ final class CodedVolumeTest {
 
   private void drainMovesShards(ModelFile file) throws IOException {
     int victim = fullestOfFirstOsds();
+    // No master deletes this file, so it stays like one whose deletion fails.
+    Files.write(
+        Files.createDirectories(dir.resolve("osd" + victim + "/objects/shards/22999"))
+            .resolve("segment-00000001"),
+        new byte[1]);
 
     assertThat(troupe("osd drain " + OsdClusterFixture.uuid(osds.get(victim))))
         .contains("is empty");
