@@ -108,7 +108,7 @@ final class PolicyGuardTest {
     }
     release.complete("late");
 
-    // The clock stands still, so a suspension would never end.
+    // The test does not advance the clock, so a suspension would never end.
     Optional<String> answer = Optional.empty();
     for (int i = 0; i < 1_000 && answer.isEmpty(); i++) {
       answer = call(guard, () -> "fine");

@@ -1,12 +1,13 @@
 package io.troupe.gateway.authorization;
 
+import static io.troupe.gateway.authorization.AuthorizationFixture.ATTEMPT;
+import static io.troupe.gateway.authorization.AuthorizationFixture.attributes;
+import static io.troupe.gateway.authorization.AuthorizationFixture.lookup;
+import static io.troupe.gateway.authorization.AuthorizationFixture.nobody;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
-import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.access.WriteBackAuthorizationContext;
-import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -14,7 +15,6 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.AccessOperation;
 import io.troupe.actors.policy.AccessRequest;
 import io.troupe.actors.policy.AuthorizationPolicy;
@@ -22,46 +22,30 @@ import io.troupe.actors.policy.LoadedPolicy;
 import io.troupe.actors.policy.PolicyGuard;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.policy.PolicyRegistry;
-import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.volume.BufferedMetadataChange;
-import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
-import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.RootActorPath;
-import org.apache.pekko.actor.testkit.typed.internal.FunctionRef;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
-import scala.runtime.BoxedUnit;
 
 /**
  * Tests the questions to a policy, for a key that maps the client's user 1001 to the cluster's
  * 2001.
  */
 final class PolicyAuthorizerTest {
-  private static final VolumeId VOLUME = new VolumeId(new UUID(1, 1));
+
   private static final long DIRECTORY = 2;
   private static final long NEW_INODE = 3;
-  private static final UidGidMap MAP = UidGidMap.parse("1001=2001");
+
   private static final Caller CALLER = new Caller(1001, 1001);
-  private static final RequestAttemptContext ATTEMPT =
-      new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, 1), false);
 
   private final List<AccessRequest> asked = new CopyOnWriteArrayList<>();
-
-  private static <T> ActorRef<T> nobody() {
-    return new FunctionRef<>(
-        new RootActorPath(Address.apply("pekko", "test"), "/").child("nobody"),
-        (message, self) -> BoxedUnit.UNIT);
-  }
 
   private Optional<PolicyGuard<AuthorizationPolicy>> loaded(Predicate<AccessRequest> rule) {
     AuthorizationPolicy policy =
@@ -86,36 +70,12 @@ final class PolicyAuthorizerTest {
   private static Result<VolumeCommand> authorize(
       Optional<PolicyGuard<AuthorizationPolicy>> guard, VolumeCommand command) {
     Attributes directory =
-        new Attributes(
-                DIRECTORY,
-                FileType.DIRECTORY.bits() | 0777,
-                2,
-                0,
-                0,
-                0,
-                0,
-                0,
-                FileTime.EPOCH,
-                FileTime.EPOCH,
-                FileTime.EPOCH)
-            .withTrees(List.of(DIRECTORY));
+        attributes(DIRECTORY, FileType.DIRECTORY.bits() | 0777, 0, 0).withTrees(List.of(DIRECTORY));
     AuthorizedInodeLookup lookup =
-        new AuthorizedInodeLookup(
-            CertificateSubject.newUntrustedClient(
-                "pc",
-                new ClientKeyPermissions(
-                    true,
-                    Optional.empty(),
-                    Optional.of(new ClientKeyPermissions.Users(MAP, MAP)),
-                    false)),
-            VOLUME,
-            (file, name) ->
-                file.inode() == DIRECTORY
-                    ? AsyncResultCombinators.ok(
-                        new InodePermissions(directory, new byte[0], 1, 0, Optional.empty()))
-                    : AsyncResultCombinators.failed(Errno.ENOENT),
-            new SearchPermissionCache(() -> 0),
-            true);
+        lookup(
+            "1001=2001",
+            Map.of(DIRECTORY, new InodePermissions(directory, new byte[0], 1, 0, Optional.empty())),
+            () -> 0);
     return new PolicyAuthorizer(new VolumeAuthorization("home", "own", guard), lookup)
         .authorize(command, command)
         .toCompletableFuture()

@@ -1,5 +1,10 @@
 package io.troupe.gateway.authorization;
 
+import static io.troupe.gateway.authorization.AuthorizationFixture.ATTEMPT;
+import static io.troupe.gateway.authorization.AuthorizationFixture.VOLUME;
+import static io.troupe.gateway.authorization.AuthorizationFixture.attributes;
+import static io.troupe.gateway.authorization.AuthorizationFixture.lookup;
+import static io.troupe.gateway.authorization.AuthorizationFixture.nobody;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.access.ClientKeyPermissions;
@@ -7,11 +12,8 @@ import io.troupe.actors.access.InodePermissions;
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.access.UidGidMap;
 import io.troupe.actors.access.WriteBackAuthorizationContext;
-import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
-import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
@@ -22,7 +24,6 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.security.CertificateSubject;
@@ -30,7 +31,6 @@ import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.DentryPrecondition;
-import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.Requester;
@@ -49,26 +49,21 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.RootActorPath;
-import org.apache.pekko.actor.testkit.typed.internal.FunctionRef;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import scala.runtime.BoxedUnit;
 
 /**
  * Tests authorization for a key that maps the client's users and groups 1001 and 1002 to the
  * cluster's 2001 and 2002.
  */
 final class RequestAuthorizerTest {
-  private static final VolumeId VOLUME = new VolumeId(new UUID(1, 1));
+
   private static final long ROOT = FileId.ROOT_INODE;
   private static final int OWN = 2001;
   private static final int OTHER_USER = 3000;
   private static final Name NAME = Name.of("n");
-  private static final UidGidMap MAP = UidGidMap.parse("1001-1002=2001");
+
   private static final ReplicaLocationList XLOCS =
       new ReplicaLocationList(
           1,
@@ -79,22 +74,7 @@ final class RequestAuthorizerTest {
   private final Map<Long, InodePermissions> inodes = new HashMap<>();
   private long nanos;
   private final RequestAuthorizer authorizer =
-      new RequestAuthorizer(
-          new AuthorizedInodeLookup(
-              CertificateSubject.newUntrustedClient(
-                  "pc",
-                  new ClientKeyPermissions(
-                      true,
-                      Optional.empty(),
-                      Optional.of(new ClientKeyPermissions.Users(MAP, MAP)),
-                      false)),
-              VOLUME,
-              (file, name) ->
-                  inodes.containsKey(file.inode())
-                      ? AsyncResultCombinators.ok(inodes.get(file.inode()))
-                      : AsyncResultCombinators.failed(Errno.ENOENT, ""),
-              new SearchPermissionCache(() -> nanos),
-              true));
+      new RequestAuthorizer(lookup("1001-1002=2001", inodes, () -> nanos));
 
   RequestAuthorizerTest() {
     put(ROOT, ROOT, FileType.DIRECTORY.bits() | 0755, 0, 0, 0);
@@ -102,13 +82,10 @@ final class RequestAuthorizerTest {
 
   private void put(
       long inode, long parent, int mode, int uid, int gid, long target, Acl.Entry... acl) {
-    Attributes a =
-        new Attributes(
-            inode, mode, 1, uid, gid, 0, 0, 0, FileTime.EPOCH, FileTime.EPOCH, FileTime.EPOCH);
     inodes.put(
         inode,
         new InodePermissions(
-            a,
+            attributes(inode, mode, uid, gid),
             acl.length == 0 ? new byte[0] : new Acl(List.of(acl)).encode(),
             parent,
             target,
@@ -117,12 +94,6 @@ final class RequestAuthorizerTest {
 
   private void file(long inode, long parent, int mode, int uid, int gid, Acl.Entry... acl) {
     put(inode, parent, FileType.REGULAR.bits() | mode, uid, gid, 0, acl);
-  }
-
-  private static <T> ActorRef<T> nobody() {
-    return new FunctionRef<>(
-        new RootActorPath(Address.apply("pekko", "test"), "/").child("nobody"),
-        (message, self) -> BoxedUnit.UNIT);
   }
 
   private Result<Optional<ReplicaLocationList>> use(long inode, int uid, int rights) {
@@ -136,8 +107,7 @@ final class RequestAuthorizerTest {
 
   private Result<VolumeCommand.Once> change(int uid, VolumeCommand.Change change) {
     RequestAttemptContext attempt =
-        new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, 1), false)
-            .by(new Requester("a lie", OptionalInt.of(uid)), List.of());
+        ATTEMPT.by(new Requester("a lie", OptionalInt.of(uid)), List.of());
     return authorizer
         .authorize(new VolumeCommand.Once(attempt, change))
         .toCompletableFuture()
@@ -252,11 +222,7 @@ final class RequestAuthorizerTest {
 
     VolumeCommand claim =
         authorized(new VolumeCommand.Claim(7, List.of(3L, 4L, 9L), nobody(), 5)).orThrow();
-    VolumeCommand once =
-        authorized(
-                new VolumeCommand.Once(
-                    new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, 1), false), batch))
-            .orThrow();
+    VolumeCommand once = authorized(new VolumeCommand.Once(ATTEMPT, batch)).orThrow();
 
     assertThat(((VolumeCommand.Claim) claim).inodes()).containsExactly(4L);
     assertThat(((VolumeCommand.Claim) claim).number()).isEqualTo(5);

@@ -1,5 +1,8 @@
 package io.troupe.gateway.authorization;
 
+import static io.troupe.gateway.authorization.AuthorizationFixture.VOLUME;
+import static io.troupe.gateway.authorization.AuthorizationFixture.attributes;
+import static io.troupe.gateway.authorization.AuthorizationFixture.nobody;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.access.ClientKeyPermissions;
@@ -12,7 +15,6 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.StoreSnapshotRequest;
 import io.troupe.actors.security.CertificateSubject;
@@ -28,8 +30,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * now.
  */
 final class SnapshotAuthorizationTest {
-  private static final VolumeId VOLUME = new VolumeId(new UUID(1, 1));
+
   private static final long DIRECTORY = 2;
   private static final FileId FILE = new FileId(VOLUME, 3);
   private static final ClientKeyPermissions GRANT =
@@ -52,9 +52,7 @@ final class SnapshotAuthorizationTest {
           file.equals(FILE)
               ? 0100666
               : file.inode() == DIRECTORY && snapshot == 1 ? 040700 : 040755;
-      Attributes a =
-          new Attributes(
-              file.inode(), mode, 1, 0, 0, 0, 0, 0, FileTime.EPOCH, FileTime.EPOCH, FileTime.EPOCH);
+      Attributes a = attributes(file.inode(), mode, 0, 0);
       return AsyncResultCombinators.ok(
           new InodePermissions(a, new byte[0], Math.max(1, file.inode() - 1), 0, Optional.empty()));
     }
@@ -75,10 +73,6 @@ final class SnapshotAuthorizationTest {
             new Permissions(0),
             new SearchPermissionCache(() -> 0),
             true));
-  }
-
-  private static <T> ActorRef<T> nobody() {
-    return TestInbox.<T>create().getRef();
   }
 
   private static String outcome(CompletionStage<? extends Result<?>> stage) {
