@@ -3,7 +3,12 @@ package io.troupe.node.plugins;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URL;
+import java.net.URLConnection;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -13,7 +18,7 @@ import java.util.jar.JarFile;
 /**
  * A class that may be a plug-in.
  *
- * @param file its source file or jar
+ * @param file its source file, or the jar or service file that lists it
  * @param location {@code FILE:LINE}, for errors
  * @param isDeclared whether the class was meant to be loaded: its jar lists it, or its source file
  *     is named after it
@@ -42,16 +47,8 @@ record PluginCandidate(String className, Path file, String location, boolean isD
           file.stream()
               .filter(e -> SERVICE_FILES.stream().anyMatch(e.getName()::startsWith))
               .toList()) {
-        List<String> lines =
-            new String(file.getInputStream(entry).readAllBytes(), UTF_8).lines().toList();
-        for (int i = 0; i < lines.size(); i++) {
-          String name = lines.get(i).replaceFirst("#.*", "").strip();
-          if (!name.isEmpty()) {
-            found.putIfAbsent(
-                name,
-                new PluginCandidate(name, jar, jar + "!/" + entry.getName() + ":" + (i + 1), true));
-          }
-        }
+        parse(file.getInputStream(entry), jar, jar + "!/" + entry.getName())
+            .forEach(c -> found.putIfAbsent(c.className(), c));
       }
     } catch (IOException e) {
       throw new PluginException(jar + " is not a readable jar: " + e.getMessage());
@@ -59,7 +56,45 @@ record PluginCandidate(String className, Path file, String location, boolean isD
     return List.copyOf(found.values());
   }
 
-  boolean isInJar() {
-    return file.toString().endsWith(".jar");
+  /**
+   * Returns the providers of an interface in all jars and in the {@code Class-Path} of their
+   * manifests, as {@link java.util.ServiceLoader} finds them.
+   */
+  static List<PluginCandidate> providersOf(Class<?> type, PluginClassLoader classes)
+      throws IOException {
+    String serviceFile = "META-INF/services/" + type.getName();
+    List<PluginCandidate> found = new ArrayList<>();
+    for (URL resource : Collections.list(classes.findResources(serviceFile))) {
+      Path file = PluginClassLoader.fileOf(resource);
+      URLConnection connection = resource.openConnection();
+      connection.setUseCaches(false);
+      found.addAll(
+          parse(
+              connection.getInputStream(),
+              file,
+              file.endsWith(serviceFile) ? file.toString() : file + "!/" + serviceFile));
+    }
+    return found;
+  }
+
+  /** Reads and closes a service file. */
+  private static List<PluginCandidate> parse(InputStream serviceFile, Path file, String location)
+      throws IOException {
+    try (serviceFile) {
+      List<String> lines = new String(serviceFile.readAllBytes(), UTF_8).lines().toList();
+      List<PluginCandidate> found = new ArrayList<>();
+      for (int i = 0; i < lines.size(); i++) {
+        String name = lines.get(i).replaceFirst("#.*", "").strip();
+        if (!name.isEmpty()) {
+          found.add(new PluginCandidate(name, file, location + ":" + (i + 1), true));
+        }
+      }
+      return found;
+    }
+  }
+
+  /** Whether a service file lists the class, instead of a source file defining it. */
+  boolean isListed() {
+    return !file.toString().endsWith(".java");
   }
 }

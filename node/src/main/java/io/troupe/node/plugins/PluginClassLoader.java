@@ -9,6 +9,7 @@ import java.io.OutputStream;
 import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.net.URLDecoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
@@ -23,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.IntStream;
 
 /**
  * Loads the classes of all plug-ins, so that sources and jars can use each other. Troupe's own
@@ -36,13 +36,12 @@ final class PluginClassLoader extends URLClassLoader {
   private static final int HASH_BYTES = 6;
 
   private final Map<String, CompiledClass> compiled;
-  private final List<Path> jars;
 
   PluginClassLoader(Map<String, CompiledClass> compiled, List<Path> jars)
       throws MalformedURLException {
     super(NAME, new URL[0], PluginClassLoader.class.getClassLoader());
     this.compiled = Map.copyOf(compiled);
-    this.jars = List.copyOf(jars);
+
     for (Path jar : jars) {
       addURL(jar.toUri().toURL());
     }
@@ -68,7 +67,9 @@ final class PluginClassLoader extends URLClassLoader {
       String name = pending.remove();
       CompiledClass source = compiled.get(name);
       if (source == null) {
-        jarOf(name).ifPresent(files::add);
+        Optional.ofNullable(findResource(name.replace('.', '/') + ".class"))
+            .map(PluginClassLoader::fileOf)
+            .ifPresent(files::add);
       } else {
         files.add(source.source());
         source.references().stream().filter(seen::add).forEach(pending::add);
@@ -83,13 +84,17 @@ final class PluginClassLoader extends URLClassLoader {
     return hash(new ByteArrayInputStream(String.join("", hashes).getBytes(UTF_8)));
   }
 
-  private Optional<Path> jarOf(String className) {
-    String resource = String.valueOf(findResource(className.replace('.', '/') + ".class"));
-    URL[] urls = getURLs();
-    return IntStream.range(0, urls.length)
-        .filter(i -> resource.startsWith("jar:" + urls[i] + "!"))
-        .mapToObj(jars::get)
-        .findFirst();
+  /**
+   * Returns the jar that contains a resource, or the resource's own file if it is in a directory.
+   */
+  static Path fileOf(URL resource) {
+    String path = resource.getPath();
+    String file =
+        resource.getProtocol().equals("jar")
+            ? path.substring(path.indexOf(':') + 1, path.lastIndexOf("!/"))
+            : path;
+    // A Class-Path entry need not be a valid URI.
+    return Path.of(URLDecoder.decode(file.replace("+", "%2B"), UTF_8));
   }
 
   private static String hash(InputStream in) throws IOException {

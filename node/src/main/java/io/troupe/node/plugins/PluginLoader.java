@@ -98,6 +98,14 @@ public final class PluginLoader {
       compiled.forEach(
           (name, compiledClass) -> candidates.add(PluginCandidate.of(name, compiledClass)));
       jars.forEach(jar -> candidates.addAll(PluginCandidate.listedIn(jar)));
+      // Earlier releases also found login plug-ins through the Class-Path of a jar's manifest.
+      for (PluginType<?> type : types) {
+        for (PluginCandidate provider : PluginCandidate.providersOf(type.type(), classes)) {
+          if (candidates.stream().noneMatch(c -> c.className().equals(provider.className()))) {
+            candidates.add(provider);
+          }
+        }
+      }
       for (PluginCandidate candidate : candidates) {
         try {
           load(candidate, classes);
@@ -148,7 +156,7 @@ public final class PluginLoader {
    * itself.
    */
   private boolean isListedAgain(PluginCandidate candidate, Class<?> type) {
-    return candidate.isInJar()
+    return candidate.isListed()
         && loaded.stream()
             .anyMatch(
                 p ->
@@ -162,7 +170,7 @@ public final class PluginLoader {
         !LoadedPolicy.kindsOf(type).isEmpty()
             || types.stream().anyMatch(t -> t.type().isAssignableFrom(type));
     if (!hasKind || Modifier.isAbstract(type.getModifiers())) {
-      if (candidate.isInJar()) {
+      if (candidate.isListed()) {
         throw new PluginException(
             candidate.location()
                 + ": "

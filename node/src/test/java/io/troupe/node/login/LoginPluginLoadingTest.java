@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
+import io.troupe.actors.policy.LoadedPolicy;
 import io.troupe.node.config.SettingsSection;
 import io.troupe.node.keys.ClusterKeyFixture;
 import io.troupe.node.plugins.PluginLoader;
@@ -56,7 +57,11 @@ final class LoginPluginLoadingTest {
   @TempDir Path dir;
 
   private void writeJar(Map<String, byte[]> files) throws IOException {
-    try (JarOutputStream jar = new JarOutputStream(Files.newOutputStream(dir.resolve("own.jar")))) {
+    writeJar(dir.resolve("own.jar"), files);
+  }
+
+  private static void writeJar(Path path, Map<String, byte[]> files) throws IOException {
+    try (JarOutputStream jar = new JarOutputStream(Files.newOutputStream(path))) {
       for (Map.Entry<String, byte[]> file : files.entrySet()) {
         jar.putNextEntry(new JarEntry(file.getKey()));
         jar.write(file.getValue());
@@ -121,6 +126,38 @@ final class LoginPluginLoadingTest {
         .isEqualTo(4005);
     Plugins.open(LoginServerFixture.config(plugins + "mapping = system"));
     assertRefused(plugins + "authentication = ldap", "'ldap' is already defined");
+  }
+
+  @Test
+  void findsPluginsThroughTheClassPathOfAManifest() throws IOException {
+    Map<String, byte[]> files = compile(SOURCE);
+    Path classes = dir.resolve("classes");
+    for (String name :
+        List.of("Own$Who.class", "META-INF/services/" + Authentication.class.getName())) {
+      Files.createDirectories(classes.resolve(name).getParent());
+      Files.write(classes.resolve(name), files.remove(name));
+    }
+    writeJar(dir.resolve("c++ lib.jar"), files);
+    Path plugins = Files.createDirectory(dir.resolve("plugins"));
+    writeJar(
+        plugins.resolve("pointer.jar"),
+        Map.of(
+            "META-INF/MANIFEST.MF",
+            "Manifest-Version: 1.0\nClass-Path: ../absent.jar ../c++%20lib.jar ../classes/\n"
+                .getBytes(StandardCharsets.UTF_8)));
+    Config config =
+        LoginServerFixture.config(
+            "authentication = own, mapping = own, plugins = \"%s\"".formatted(plugins));
+
+    NodePlugins loaded = NodePlugins.load(config, true);
+
+    assertThat(loaded.openLogins(config).accounts().of("alice").orElseThrow().uid())
+        .isEqualTo(4005);
+    assertThat(loaded.loaded())
+        .filteredOn(plugin -> !plugin.isBuiltIn())
+        .extracting(LoadedPolicy::hash)
+        .hasSize(2)
+        .doesNotHaveDuplicates();
   }
 
   @Test
