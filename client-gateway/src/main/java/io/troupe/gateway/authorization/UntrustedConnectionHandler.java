@@ -92,6 +92,11 @@ record UntrustedConnectionHandler(
       replyTo.tell(
           Result.failed(
               Errno.EAGAIN, "this node has no replica of metadata partition " + partition.get()));
+    } else if (command instanceof ClientRequestEnvelope.ToReplica c && hasUnknownPolicy(c)) {
+      entities.askForNewer();
+      // Clients retry OSD requests only after ETIMEDOUT.
+      replyTo.tell(
+          Result.failed(Errno.ETIMEDOUT, "this node does not know volume " + c.file().volume()));
     } else if (grant().isLimited()
         && RequestAllowList.isWriteBack(command)
         && dirViewCache.view().protocol() < ProtocolVersions.BULK_TRANSFERS) {
@@ -105,6 +110,16 @@ record UntrustedConnectionHandler(
     } else {
       dispatch(command, replyTo);
     }
+  }
+
+  /**
+   * Whether the request is subject to the policy of a volume that is not in this node's view.
+   * Requests to an MRC need no such check, because a node accepts them only for its own partitions.
+   */
+  private boolean hasUnknownPolicy(ClientRequestEnvelope.ToReplica c) {
+    return grant().isLimited()
+        && !RequestedAccess.of(c.file().inode(), c.command()).isEmpty()
+        && dirViewCache.view().volume(c.file().volume()).isEmpty();
   }
 
   private static Optional<PartitionId> partitionOf(ClientRequestEnvelope command) {
@@ -254,7 +269,7 @@ record UntrustedConnectionHandler(
     if (!grant.isLimited()) {
       return authorized;
     }
-    // A node that has just started may learn of the volume and its policy only during the check.
+
     return AsyncResultCombinators.then(
         authorized,
         passed ->
