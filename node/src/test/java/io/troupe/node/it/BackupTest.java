@@ -3,6 +3,7 @@ package io.troupe.node.it;
 import static io.troupe.node.it.ClientCalls.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
@@ -212,6 +213,57 @@ stat -c '%t:%T' device && dd if=sparse bs=1 skip=699999998 count=12 status=none 
   private static List<String> listing(TroupeClient client, String volume) throws Exception {
     try (VolumeFileSystem fs = get(client.openFileSystem(volume))) {
       return VolumeTreeListing.of(fs, FileId.ROOT_INODE);
+    }
+  }
+
+  @Test
+  void aRestoreKeepsThePoliciesUnlessTheyAreReplaced() throws Exception {
+    Path plugins = Files.createDirectory(dir.resolve("plugins"));
+    for (String example : List.of("NoDelete.java", "LeastUsedPlacement.java")) {
+      Files.copy(Path.of("../examples/plugins", example), plugins.resolve(example));
+    }
+    ShellRunner.run(dir, "chmod -R go-w plugins");
+    String withPlugins = "-Dtroupe.plugins=" + plugins;
+    VolumePolicyNames saved = new VolumePolicyNames("least-used", "", "no-delete");
+    List<String> files;
+    try (OsdClusterFixture cluster = new OsdClusterFixture(dir.resolve("source"), withPlugins)) {
+      cluster.osd(NodeLaunchMode.TEST_JVM, 1, withPlugins);
+      String node = " --node " + cluster.address();
+      troupe("mkvol data --placement least-used --authorization no-delete" + node);
+      try (TroupeClient client = cluster.connect();
+          TroupeVolume data = get(client.openVolume("data"))) {
+        MultiTenantClusterFixture.write(data, "/file", "text".repeat(500_000));
+        files = listing(client, "data");
+        troupe("backup create data dest" + node);
+
+        troupe("backup restore dest copy" + node);
+
+        assertThat(policies(client, "copy")).isEqualTo(saved);
+        assertThat(listing(client, "copy")).isEqualTo(files);
+      }
+    }
+
+    Files.delete(plugins.resolve("LeastUsedPlacement.java"));
+    try (OsdClusterFixture cluster = new OsdClusterFixture(dir.resolve("target"), withPlugins)) {
+      cluster.osd(NodeLaunchMode.TEST_JVM, 1, withPlugins);
+      String node = " --node " + cluster.address();
+      assertThat(attempt("backup restore dest copy" + node).output())
+          .hasLineCount(1)
+          .contains("placement policy least-used is not loaded", "--placement free-space")
+          .doesNotContain("--authorization");
+
+      troupe("backup restore dest copy --placement free-space" + node);
+
+      try (TroupeClient client = cluster.connect()) {
+        assertThat(policies(client, "copy")).isEqualTo(saved.withPlacement(""));
+        assertThat(listing(client, "copy")).isEqualTo(files);
+      }
+    }
+  }
+
+  private static VolumePolicyNames policies(TroupeClient client, String volume) throws Exception {
+    try (VolumeFileSystem fs = get(client.openFileSystem(volume))) {
+      return get(client.admin().policies()).volume(fs.volume());
     }
   }
 }

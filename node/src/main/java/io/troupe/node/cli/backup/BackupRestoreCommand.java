@@ -196,18 +196,27 @@ final class BackupRestoreCommand implements Callable<Integer> {
                   mayBeTooSmall
                       ? "; on a smaller cluster, use --replicas, --metadata-replicas or --width"
                       : "",
-                  policyHint(names)),
+                  policyHint(names, e.detail())),
           e);
     }
   }
 
-  private static String policyHint(VolumePolicyNames names) {
+  /**
+   * Suggests dropping only the policies that the refusal is about, so that a user who follows the
+   * hint does not lose the authorization policy because of a missing label or OSD.
+   */
+  private static String policyHint(VolumePolicyNames names, String refusal) {
+    boolean refusesAll = refusal.startsWith("policies need a newer version");
     String options =
         VolumePolicyNames.KINDS.stream()
             .filter(kind -> !names.of(kind).isEmpty())
+            .filter(kind -> refusesAll || refusal.contains(kind.label() + " policy "))
             .map(kind -> " --" + kind.label() + " " + VolumePolicyNames.defaultName(kind))
             .collect(Collectors.joining());
-    return options.isEmpty() ? "" : "; to restore without the volume's policies, use" + options;
+    return options.isEmpty()
+        ? ""
+        : "; to restore without %s, use%s"
+            .formatted(refusesAll ? "policies" : "that policy", options);
   }
 
   private TreeRestorer.Outcome fillOrExplain(
