@@ -2,7 +2,6 @@ package io.troupe.node.cli.cluster;
 
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.fs.ErasureCode;
@@ -18,20 +17,46 @@ import java.util.stream.Collectors;
 
 /** Lists the problems of erasure-coded data, one line each with cause and remedy. Pure. */
 record CodingWarnings(DirectoryView view, CodedSetsReport coding) {
+  /** Each set can have a reason of its own. */
+  private static final int MAX_BLOCKED_REASONS = 3;
+
+  private static final String RECHECK =
+      "an OSD has just come back online, so run troupe status again in a few seconds";
+
   List<String> lines() {
     List<String> lines = new ArrayList<>();
     unreadable().ifPresent(lines::add);
     degraded().ifPresent(lines::add);
-    coding.blocked().forEach(reason -> lines.add("coding or rebuilding is blocked: " + reason));
-    if (!coding.unanswered().isEmpty()) {
-      lines.add(
-          "the state of the shards of %s is unknown (%s); this is normal for a few seconds after a start or failover"
-              .formatted(
-                  Pluralizer.count(coding.unanswered().size(), "replica set"),
-                  coding.unanswered().values().iterator().next()));
-    }
+    lines.addAll(blocked());
+    unanswered().ifPresent(lines::add);
     sharedHosts().ifPresent(lines::add);
     return lines;
+  }
+
+  private List<String> blocked() {
+    List<String> reasons = coding.blocked();
+    List<String> lines = new ArrayList<>();
+    reasons.stream()
+        .limit(MAX_BLOCKED_REASONS)
+        .forEach(reason -> lines.add("coding or rebuilding is blocked: " + reason));
+    if (reasons.size() > MAX_BLOCKED_REASONS) {
+      lines.add(
+          "coding or rebuilding is blocked for %d reasons in all; troupe status --json lists them"
+              .formatted(reasons.size()));
+    }
+    return lines;
+  }
+
+  private Optional<String> unanswered() {
+    return coding.unanswered().entrySet().stream()
+        .findFirst()
+        .map(
+            first ->
+                "the state of the shards of %s is unknown (set %d: %s); this is normal for a few seconds after a start or failover"
+                    .formatted(
+                        Pluralizer.count(coding.unanswered().size(), "replica set"),
+                        first.getKey(),
+                        first.getValue()));
   }
 
   private Optional<String> unreadable() {
@@ -44,13 +69,15 @@ record CodingWarnings(DirectoryView view, CodedSetsReport coding) {
             .filter(r -> !r.isGivenUp())
             .map(ServiceRecord::address)
             .collect(Collectors.joining(", "));
+    String remedy =
+        !offline.isEmpty()
+            ? "restart " + offline
+            : missesRestart(status -> status.unreadableBytes() > 0)
+                ? RECHECK
+                : "find the affected files with troupe check, and restore or delete them";
     return Optional.of(
-        "up to %s of coded data is unreadable, because too many shards are missing: %s"
-            .formatted(
-                ByteSize.format(bytes),
-                offline.isEmpty()
-                    ? "find the affected files with troupe check, and restore or delete them"
-                    : "restart " + offline));
+        "up to %s of coded data is unreadable, because too many shards are missing or corrupt: %s"
+            .formatted(ByteSize.format(bytes), remedy));
   }
 
   private Optional<String> degraded() {
@@ -65,17 +92,28 @@ record CodingWarnings(DirectoryView view, CodedSetsReport coding) {
         waits
             ? "the rebuild starts when an OSD has been offline for troupe.osd.replace-after, or"
                 + " immediately after troupe osd remove or troupe decommission"
-            : coding.blocked().isEmpty() && spare >= 0
-                ? "the rebuild is running"
-                : "not all of them can be rebuilt now";
+            : missesRestart(status -> true)
+                ? RECHECK
+                : coding.blocked().isEmpty() && spare >= 0
+                    ? "the rebuild is running"
+                    : "not all of them can be rebuilt now";
     return Optional.of(
         "%s of coded data has missing shards (degraded); %s; %s"
             .formatted(
                 ByteSize.format(coding.sum(CodingStatus::degradedBytes)),
                 spare > 0
-                    ? "it tolerates one more OSD failure"
+                    ? "it tolerates "
+                        + (spare == 1 ? "one more OSD failure" : spare + " more OSD failures")
                     : "stopping or losing another OSD may make data unreadable",
                 rebuild));
+  }
+
+  /** Whether a master still counts the shards of an online OSD as missing. */
+  private boolean missesRestart(Predicate<CodingStatus> of) {
+    return coding.answered().values().stream()
+        .filter(of)
+        .flatMap(status -> status.shards().stream())
+        .anyMatch(shards -> !shards.isOnline() && view.isOnline(shards.osd()));
   }
 
   private List<ServiceRecord> offlineHolders(Predicate<CodingStatus> of) {
@@ -88,21 +126,26 @@ record CodingWarnings(DirectoryView view, CodedSetsReport coding) {
 
   /** Offline OSDs count, because their shards stay where they are. */
   private Optional<String> sharedHosts() {
-    long hosts =
-        view.services().stream()
-            .map(ServiceStatus::record)
-            .filter(r -> r.has(Role.OSD))
-            .map(ServiceRecord::host)
-            .distinct()
-            .count();
     return coding.answered().entrySet().stream()
-        .filter(e -> !e.getValue().shards().isEmpty())
-        .flatMap(e -> OsdSet.codeOf(e.getKey()).stream())
-        .filter(code -> code.shards() > hosts)
+        .flatMap(
+            e -> OsdSet.codeOf(e.getKey()).filter(code -> sharesHosts(e.getValue(), code)).stream())
         .max(Comparator.comparingInt(ErasureCode::shards))
         .map(
             code ->
-                "shards of code %s share a host: start OSDs on at least %d hosts"
+                "shards of code %s share a host: start OSDs on at least %d hosts that the volume's placement policy allows"
                     .formatted(code, code.shards()));
+  }
+
+  /**
+   * Counts the hosts that hold the set's shards, because its placement policy may exclude the
+   * others.
+   */
+  private boolean sharesHosts(CodingStatus status, ErasureCode code) {
+    List<String> hosts =
+        status.shards().stream()
+            .flatMap(shards -> view.service(shards.osd()).stream())
+            .map(s -> s.record().host())
+            .toList();
+    return hosts.stream().distinct().count() < Math.min(hosts.size(), code.shards());
   }
 }

@@ -10,39 +10,70 @@ import io.troupe.actors.policy.LoadedPolicy;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.policy.PolicyStatus;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Lists the problems with the plug-ins of online nodes, one line each with cause and remedy. */
 public final class PluginWarnings {
+  private static final int MAX_NAMED_NODES = 5;
+
   private PluginWarnings() {}
 
   /** Returns the faults of plug-ins, and the differences between nodes. */
   public static List<String> of(DirectoryView view, ClusterPolicies policies) {
-    List<String> lines = new ArrayList<>();
+    return Stream.concat(ofFaults(view, policies).stream(), ofDifferences(view, policies).stream())
+        .toList();
+  }
+
+  /**
+   * Returns one line for each faulty plug-in, with the fault of the first node that reports one.
+   */
+  private static List<String> ofFaults(DirectoryView view, ClusterPolicies policies) {
+    Map<String, PolicyStatus> firstReports = new TreeMap<>();
+    Map<String, List<String>> nodes = new HashMap<>();
     for (ServiceRecord node : online(view)) {
       for (PolicyStatus plugin : policies.node(node.node()).plugins()) {
-        plugin
-            .fault()
-            .ifPresent(
-                fault ->
-                    lines.add(
-                        "%s on node %s %s; %s: fix %s and restart the node"
-                            .formatted(
-                                describe(plugin.kind(), plugin.name()),
-                                node.address(),
-                                fault,
-                                consequence(plugin.kind()),
-                                plugin.source())));
+        if (plugin.fault().isPresent()) {
+          String what = describe(plugin.kind(), plugin.name());
+          firstReports.putIfAbsent(what, plugin);
+          nodes.computeIfAbsent(what, w -> new ArrayList<>()).add(node.address());
+        }
       }
     }
-    lines.addAll(ofDifferences(view, policies));
+    List<String> lines = new ArrayList<>();
+    firstReports.forEach(
+        (what, plugin) -> {
+          List<String> faulty = Objects.requireNonNull(nodes.get(what));
+          lines.add(
+              "%s on node %s %s%s; when it fails, %s: fix %s and restart the node"
+                  .formatted(
+                      what,
+                      faulty.getFirst(),
+                      plugin.fault().orElseThrow(),
+                      faulty.size() == 1
+                          ? ""
+                          : " (it has failed on "
+                              + faulty.size()
+                              + " nodes; see troupe plugins list)",
+                      consequence(plugin.kind()),
+                      plugin.source()));
+        });
     return lines;
+  }
+
+  private static String abbreviate(List<String> nodes) {
+    return String.join(", ", nodes.stream().limit(MAX_NAMED_NODES).toList())
+        + (nodes.size() > MAX_NAMED_NODES
+            ? " and " + (nodes.size() - MAX_NAMED_NODES) + " more"
+            : "");
   }
 
   /**
@@ -75,7 +106,7 @@ public final class PluginWarnings {
         if (!missing.isEmpty()) {
           lines.add(
               "%s is missing on %s; where it is needed, %s: copy it into troupe.plugins there and restart"
-                  .formatted(describe(kind, name), String.join(", ", missing), consequence(kind)));
+                  .formatted(describe(kind, name), abbreviate(missing), consequence(kind)));
         }
         if (nodesByHash.size() > 1) {
           lines.add(
@@ -83,7 +114,7 @@ public final class PluginWarnings {
                   .formatted(
                       describe(kind, name),
                       nodesByHash.entrySet().stream()
-                          .map(e -> e.getKey() + " on " + String.join(", ", e.getValue()))
+                          .map(e -> e.getKey() + " on " + abbreviate(e.getValue()))
                           .collect(Collectors.joining("; "))));
         }
       }

@@ -17,6 +17,7 @@ import io.troupe.actors.policy.PolicyStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class PluginWarningsTest {
@@ -86,5 +87,26 @@ final class PluginWarningsTest {
         .singleElement()
         .asString()
         .contains("gone is missing on h:1, h:2", "requests are refused");
+  }
+
+  @Test
+  void aLargeClusterGetsOneShortLineForEachProblem() {
+    List<ServiceStatus> nodes =
+        IntStream.rangeClosed(1, 50).mapToObj(n -> service(n, Role.OSD, true)).toList();
+    PolicyStatus faulty =
+        new PolicyStatus(
+            PolicyKind.PLACEMENT, "own", "Own.java", "aa", Optional.of("returned null"));
+    ClusterPolicies policies =
+        ClusterPolicies.NONE.withNodes(
+            IntStream.rangeClosed(1, 30)
+                .mapToObj(n -> new NodePolicies(node(n), List.of(), List.of(faulty)))
+                .toList());
+
+    assertThat(
+            PluginWarnings.of(new DirectoryView(new ViewVersion(1, 1), nodes, List.of()), policies))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("on node h:1 returned null", "failed on 30 nodes"),
+            line ->
+                assertThat(line).contains("missing on h:31, h:32, h:33, h:34, h:35 and 15 more;"));
   }
 }
