@@ -31,9 +31,12 @@ final class CodingSchedule {
     return (int) (location >>> Integer.SIZE);
   }
 
-  /** Makes the segments below a number codable at once. */
-  void request(int below) {
-    requestedBelow.accumulateAndGet(below, Math::max);
+  /**
+   * Makes the segments below a number codable at once, and returns whether that includes further
+   * ones.
+   */
+  boolean request(int below) {
+    return requestedBelow.getAndAccumulate(below, Math::max) < below;
   }
 
   int requestedBelow() {

@@ -3,6 +3,7 @@ package io.troupe.osd.coding;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.CodingStatus;
+import io.troupe.osd.coding.JobFailures.Task;
 import io.troupe.osd.store.BlockAllocationTracker;
 import io.troupe.osd.store.ObjectIndexRecordStore;
 import io.troupe.osd.store.ReferencedBlockIndex;
@@ -11,7 +12,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,16 +36,16 @@ public final class ErasureCoder {
   private static final Logger LOG = LoggerFactory.getLogger(ErasureCoder.class);
   private static final Duration IDLE = Duration.ofMillis(250);
 
-  /** The delay after a segment's first failure. It doubles with each further one. */
-  private static final long FIRST_RETRY_MILLIS = 1000;
+  /**
+   * A search for work visits every stripe, so an idle coder waits a millisecond for this many of
+   * them before the next.
+   */
+  private static final int STRIPES_PER_REST_MILLI = 10;
 
-  private static final long MAX_RETRY_MILLIS = Duration.ofMinutes(10).toMillis();
+  private static final long MAX_REST_MILLIS = Duration.ofSeconds(10).toMillis();
 
   /** An OSD that has failed a write is avoided for this long. */
   private static final long AVOID_MILLIS = Duration.ofMinutes(1).toMillis();
-
-  /** A failure is reported as blocking once it has happened this often in a row. */
-  private static final int FAILURES_UNTIL_BLOCKED = 3;
 
   /**
    * The coder's configuration.
@@ -67,16 +67,11 @@ public final class ErasureCoder {
   }
 
   /**
-   * Coding and rebuilding are postponed separately: a stripe that cannot be rebuilt may still be
-   * coded again.
+   * A search that has found no work.
+   *
+   * @param requestedBelow see {@link CodingSchedule#requestedBelow}
    */
-  private record Task(int segment, boolean isRebuild) {
-    static Task of(StripeJob job) {
-      return new Task(job.segment(), job instanceof RebuildJob);
-    }
-  }
-
-  private record Failure(int count, long retryAtMillis, String cause) {}
+  private record IdleSearch(long atMillis, int requestedBelow) {}
 
   private final Settings settings;
   private final CodedDisk disk;
@@ -88,13 +83,15 @@ public final class ErasureCoder {
   private final StripeScrubber scrubber;
   private final RowBuffers buffers;
 
-  private final Map<Task, Failure> failures = new LinkedHashMap<>();
+  private final JobFailures failures = new JobFailures();
 
   /** The states of the OSDs at the previous step. */
   private Map<NodeId, ShardHost.State> states = Map.of();
 
   private final Map<NodeId, Long> failedAtMillis = new HashMap<>();
   private Optional<StripeJob> job = Optional.empty();
+  private Optional<IdleSearch> idle = Optional.empty();
+  private boolean isScrubbing;
   private long nowMillis;
   private volatile Optional<CodingStatus> status = Optional.empty();
 
@@ -121,7 +118,7 @@ public final class ErasureCoder {
             catalog,
             allocations,
             schedule,
-            segment -> isPostponed(new Task(segment, false)));
+            segment -> failures.isPostponed(new Task(segment, false), nowMillis));
     this.scrubber = new StripeScrubber(reader, catalog, settings.scrubInterval());
     this.buffers = new RowBuffers(settings.code());
   }
@@ -134,9 +131,12 @@ public final class ErasureCoder {
     return status.map(s -> s.withOpenSegment(CodingSchedule.segmentOf(allocations.end())));
   }
 
-  /** Has the segments below a number coded now, whatever their age. */
-  public void codeBelow(int segment) {
-    schedule.request(Math.min(segment, CodingSchedule.segmentOf(allocations.end()) + 1));
+  /**
+   * Has the segments below a number coded now, whatever their age. Returns whether that includes
+   * segments that were not requested before.
+   */
+  public boolean codeBelow(int segment) {
+    return schedule.request(Math.min(segment, CodingSchedule.segmentOf(allocations.end()) + 1));
   }
 
   /**
@@ -160,10 +160,12 @@ public final class ErasureCoder {
     if (catalog.auditNext(hosts, now)) {
       return Step.CONTINUE;
     }
-    boolean canCode =
-        planner
-            .place(settings.code(), settings.segmentBytes() / settings.code().dataShards(), 0)
-            .isPresent();
+    if (idle.filter(this::isRecent).isPresent()) {
+      return isScrubbing ? scrub() : new Step(0, IDLE);
+    }
+    int requestedBelow = schedule.requestedBelow();
+    idle = Optional.empty();
+    boolean canCode = placeStripe(planner, 0).isPresent();
     if (backlog.isScanning() || !backlog.hasScanned()) {
       boolean unused = backlog.scan(canCode, now);
       return Step.CONTINUE;
@@ -178,7 +180,20 @@ public final class ErasureCoder {
       return Step.CONTINUE;
     }
     buffers.release();
-    return new Step(0, scrubber.step(now).orElse(IDLE));
+    idle = Optional.of(new IdleSearch(now, requestedBelow));
+    return scrub();
+  }
+
+  private boolean isRecent(IdleSearch search) {
+    return search.requestedBelow() == schedule.requestedBelow()
+        && Math.abs(nowMillis - search.atMillis())
+            < Math.min(MAX_REST_MILLIS, catalog.all().size() / STRIPES_PER_REST_MILLI);
+  }
+
+  private Step scrub() throws IOException {
+    Optional<Duration> pause = scrubber.step(nowMillis);
+    isScrubbing = pause.isPresent();
+    return new Step(0, pause.orElse(IDLE));
   }
 
   // ---- starting jobs
@@ -189,17 +204,19 @@ public final class ErasureCoder {
         hosts.stream().collect(Collectors.toMap(ShardHost::osd, ShardHost::state));
     if (!now.equals(states)) {
       states = now;
-      failures.clear();
+      idle = Optional.empty();
+      failures.removeIf(task -> true);
     }
   }
 
-  private boolean isPostponed(Task task) {
-    Failure failure = failures.get(task);
-    return failure != null && nowMillis < failure.retryAtMillis();
+  private Optional<Map<Integer, NodeId>> placeStripe(RepairPlanner planner, long seed) {
+    return planner.place(
+        settings.code(), settings.segmentBytes() / settings.code().dataShards(), seed);
   }
 
   private Stream<Stripe> dueStripes() {
-    return catalog.all().stream().filter(stripe -> !isPostponed(new Task(stripe.segment(), true)));
+    return catalog.all().stream()
+        .filter(stripe -> !failures.isPostponed(new Task(stripe.segment(), true), nowMillis));
   }
 
   /** The stripes with the least redundancy come first. */
@@ -242,13 +259,7 @@ public final class ErasureCoder {
     Optional<Map.Entry<Integer, LiveBlocks>> next = backlog.takeNext();
     if (next.isPresent()) {
       int segment = next.get().getKey();
-      Map<Integer, NodeId> targets =
-          planner
-              .place(
-                  settings.code(),
-                  settings.segmentBytes() / settings.code().dataShards(),
-                  nowMillis + segment)
-              .orElseThrow();
+      Map<Integer, NodeId> targets = placeStripe(planner, nowMillis + segment).orElseThrow();
       job =
           Optional.of(
               new EncodeJob(
@@ -303,7 +314,7 @@ public final class ErasureCoder {
                 .toList());
       }
     }
-    failures.remove(Task.of(running));
+    failures.removeIf(Task.of(running)::equals);
     return Step.CONTINUE;
   }
 
@@ -324,13 +335,9 @@ public final class ErasureCoder {
     if (cause instanceof ShardWriter.TargetException e) {
       failedAtMillis.put(e.osd(), nowMillis);
     }
-    int count =
-        1 + Optional.ofNullable(failures.get(Task.of(failed))).map(Failure::count).orElse(0);
-    long delay =
-        Math.min(MAX_RETRY_MILLIS, FIRST_RETRY_MILLIS << Math.min(count - 1, Integer.SIZE));
-    failures.put(
-        Task.of(failed), new Failure(count, nowMillis + delay, String.valueOf(cause.getMessage())));
-    LOG.atLevel(count == FAILURES_UNTIL_BLOCKED ? Level.WARN : Level.DEBUG)
+    boolean isBlocked =
+        failures.add(Task.of(failed), String.valueOf(cause.getMessage()), nowMillis);
+    LOG.atLevel(isBlocked ? Level.WARN : Level.DEBUG)
         .log(
             "objects={} segment={} event=not-coded cause=\"{}\"",
             disk.name(),
@@ -342,54 +349,21 @@ public final class ErasureCoder {
 
   private void publishStatus(RepairPlanner planner, boolean canCode) {
     reader.faults().retain(catalog.all());
-    failures
-        .keySet()
-        .removeIf(
-            task ->
-                task.isRebuild()
-                    ? catalog
-                        .get(task.segment())
-                        .filter(s -> planner.needsRepair(s) || planner.spread(s).isPresent())
-                        .isEmpty()
-                    : !backlog.isPending(task.segment()));
-    long coded = 0;
-    long degraded = 0;
-    long unreadable = 0;
-    int leastSpare = settings.code().parityShards();
-    Map<NodeId, Long> usage = new LinkedHashMap<>();
-    job.ifPresent(
-        running ->
-            running
-                .writer()
-                .targets()
-                .values()
-                .forEach(shard -> usage.put(shard.osd(), (long) Stripe.BLOCK)));
-    for (Stripe stripe : catalog.all()) {
-      int spare = planner.spareShards(stripe);
-      long bytes = backlog.liveBytes(stripe);
-      leastSpare = Math.min(leastSpare, spare);
-      coded += bytes;
-      degraded += spare < stripe.code().parityShards() ? bytes : 0;
-      unreadable += spare < 0 || stripe.isDamaged() ? bytes : 0;
-      stripe.shards().forEach(shard -> usage.merge(shard.osd(), stripe.shardBytes(), Long::sum));
-    }
+    failures.removeIf(
+        task ->
+            task.isRebuild()
+                ? catalog
+                    .get(task.segment())
+                    .filter(s -> planner.needsRepair(s) || planner.spread(s).isPresent())
+                    .isEmpty()
+                : !backlog.isPending(task.segment()));
+    StripeTotals totals = new StripeTotals(settings.code(), planner);
+    job.ifPresent(running -> running.writer().targets().values().forEach(totals::addUnfinished));
+    catalog.all().forEach(stripe -> totals.add(stripe, backlog.liveBytes(stripe)));
     status =
         Optional.of(
-            new CodingStatus(
-                backlog.waitingBytes(),
-                coded,
-                degraded,
-                unreadable,
-                leastSpare,
-                usage.entrySet().stream()
-                    .map(
-                        e ->
-                            new CodingStatus.ShardUsage(
-                                e.getKey(), e.getValue(), planner.isOnline(e.getKey())))
-                    .toList(),
-                CodingSchedule.segmentOf(allocations.end()),
-                backlog.codedBelow(),
-                blockedBy(planner, canCode)));
+            totals.toStatus(
+                backlog, CodingSchedule.segmentOf(allocations.end()), blockedBy(planner, canCode)));
   }
 
   private Optional<String> blockedBy(RepairPlanner planner, boolean canCode) {
@@ -400,9 +374,6 @@ public final class ErasureCoder {
           "code %s needs %d OSDs that are online, have free space and are not draining; start or add an OSD"
               .formatted(settings.code(), settings.code().shards()));
     }
-    return failures.values().stream()
-        .filter(failure -> failure.count() >= FAILURES_UNTIL_BLOCKED)
-        .map(Failure::cause)
-        .findFirst();
+    return failures.blockingCause();
   }
 }

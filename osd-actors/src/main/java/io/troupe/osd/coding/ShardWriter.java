@@ -33,11 +33,22 @@ final class ShardWriter {
 
   private record Request(Stripe.Shard shard, CompletionStage<Long> incarnation) {}
 
+  /**
+   * A disk with a write cache would otherwise start to flush only at the end, while the coder
+   * waits.
+   */
+  private static final int FLUSH_ROWS = 16;
+
   private final ShardClient client;
   private final Map<Integer, Stripe.Shard> targets;
   private final Set<CodingSafetyRule> rules;
   private final Deque<List<Request>> rows = new ArrayDeque<>();
   private final Map<Stripe.Shard, Long> incarnations = new HashMap<>();
+
+  /** The last intermediate syncs. */
+  private List<Request> flushes = List.of();
+
+  private int unflushedRows;
 
   /**
    * Creates a writer.
@@ -57,7 +68,14 @@ final class ShardWriter {
   /**
    * Starts to write a row. Its buffers must not change until {@link #awaitAllBut} has covered it.
    */
-  void write(long offset, int bytes, List<MemorySegment> buffers) {
+  void write(long offset, int bytes, List<MemorySegment> buffers) throws TargetException {
+    if (unflushedRows >= FLUSH_ROWS
+        && flushes.stream().allMatch(flush -> flush.incarnation().toCompletableFuture().isDone())) {
+      await(flushes);
+      flushes = requestSyncs();
+      unflushedRows = 0;
+    }
+    unflushedRows++;
     rows.add(
         targets.entrySet().stream()
             .map(
@@ -80,9 +98,14 @@ final class ShardWriter {
   void sync() throws TargetException {
     awaitAllBut(0);
     if (rules.contains(CodingSafetyRule.SYNC_BEFORE_COMMIT)) {
-      await(
-          targets.values().stream().map(shard -> new Request(shard, client.sync(shard))).toList());
+      List<Request> last = requestSyncs();
+      await(flushes);
+      await(last);
     }
+  }
+
+  private List<Request> requestSyncs() {
+    return targets.values().stream().map(shard -> new Request(shard, client.sync(shard))).toList();
   }
 
   private void await(List<Request> requests) throws TargetException {

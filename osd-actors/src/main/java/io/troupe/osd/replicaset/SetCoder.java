@@ -23,7 +23,6 @@ import java.util.EnumSet;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,7 +49,6 @@ final class SetCoder {
   /** A permit ends the current pause. */
   private final Semaphore wakeups = new Semaphore(0);
 
-  private final AtomicInteger requestedBelow = new AtomicInteger();
   private volatile boolean isStopped;
   private volatile Optional<ErasureCoder> coder = Optional.empty();
   private long warnedAt = System.nanoTime() - WARN_NANOS;
@@ -114,9 +112,11 @@ final class SetCoder {
     long startedAt = System.nanoTime();
     try {
       ErasureCoder.Step step = started.step(System.currentTimeMillis());
-      // An idle coder asks too, so that the throttle has a recent sample of the clients' activity when a job starts.
-Duration throttled = environment.pace().pauseAfterCoding(step.bytes(), startedAt, System.nanoTime());
-return step.bytes() == 0 ? step.pause() : throttled;
+      // An idle coder asks too, so that the throttle has a recent sample of the clients' activity
+      // when a job starts.
+      Duration throttled =
+          environment.pace().pauseAfterCoding(step.bytes(), startedAt, System.nanoTime());
+      return step.bytes() == 0 ? step.pause() : throttled;
     } catch (IOException
         | RuntimeException
         | OutOfMemoryError e) { // without this thread no shard is rebuilt
@@ -130,8 +130,7 @@ return step.bytes() == 0 ? step.pause() : throttled;
 
   /** Answers a {@link ReplicaCommand.Coding}. */
   Result<CodingStatus> request(int codeBelow) {
-    coder.ifPresent(c -> c.codeBelow(codeBelow));
-    if (requestedBelow.getAndAccumulate(codeBelow, Math::max) < codeBelow) {
+    if (coder.map(c -> c.codeBelow(codeBelow)).orElse(false)) {
       wakeups.release();
     }
     return coder

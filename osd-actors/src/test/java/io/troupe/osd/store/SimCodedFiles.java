@@ -255,9 +255,10 @@ final class SimCodedFiles {
                 .formatted(first + k, object, file.id, snapshot));
       }
     }
-    plan.segmentRuns()
-        .flatMap(set.master().disk::locate)
-        .ifPresent(redirect -> requireShardsHave(redirect, is));
+    if (plan.segmentRuns().map(set.master().disk::locate).orElse(null)
+        instanceof CodedDisk.ShardRuns redirect) {
+      requireShardsHave(redirect, is);
+    }
   }
 
   /** A redirect must lead to the right blocks, unless a fault has damaged them. */

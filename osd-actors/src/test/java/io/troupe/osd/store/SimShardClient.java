@@ -64,7 +64,7 @@ public final class SimShardClient implements ShardClient {
     return osds.get((int) id.uuid().getLeastSignificantBits() - 1);
   }
 
-  byte[] sent(int file) {
+  public byte[] sent(int file) {
     return sent.getOrDefault(file, new byte[0]);
   }
 
