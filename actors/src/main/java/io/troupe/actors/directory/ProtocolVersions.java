@@ -75,7 +75,10 @@ public final class ProtocolVersions {
   /** Adds erasure codes, node labels and the policies of volumes. */
   public static final int CODES = 20;
 
-  public static final int NEWEST = CODES;
+  /** Adds sites and read-only replicas. */
+  public static final int SITES = 21;
+
+  public static final int NEWEST = SITES;
 
   private ProtocolVersions() {}
 }
