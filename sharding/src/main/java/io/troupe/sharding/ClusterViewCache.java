@@ -4,6 +4,8 @@ import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.SiteDistances;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.id.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +45,18 @@ public final class ClusterViewCache implements Extension {
    */
   public ClusterPolicies policies() {
     return view.policies();
+  }
+
+  /** The round trips between sites that the DIR published last. */
+  public SiteDistances distances() {
+    return view.distances();
+  }
+
+  /** This node's site, the sites of all nodes, and the round trips between them. */
+  public SiteTopology topology() {
+    NodeId node = self;
+    ClusterPolicies policies = policies();
+    return new SiteTopology(node == null ? "" : policies.siteOf(node), policies, distances());
   }
 
   /** The node that this process is. Throws {@link IllegalStateException} before it has joined. */

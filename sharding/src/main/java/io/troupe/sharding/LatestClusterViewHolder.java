@@ -4,6 +4,7 @@ import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.ViewVersion;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,6 +29,8 @@ public final class LatestClusterViewHolder {
   /** Written before the view that it belongs to. */
   private volatile ClusterPolicies policies = ClusterPolicies.NONE;
 
+  private volatile SiteDistances distances = SiteDistances.NONE;
+
   /** When a reply last had at least the known version. */
   private long confirmedAt;
 
@@ -51,8 +54,13 @@ public final class LatestClusterViewHolder {
   }
 
   /** The policies of the current view, or of a newer one. */
-  ClusterPolicies policies() {
+  public ClusterPolicies policies() {
     return policies;
+  }
+
+  /** The round trips between sites that the DIR published last. */
+  public SiteDistances distances() {
+    return distances;
   }
 
   /** Adopts a view and its policies unless a newer view is known. */

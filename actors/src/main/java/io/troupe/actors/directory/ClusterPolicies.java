@@ -40,6 +40,16 @@ public record ClusterPolicies(
     return NodePolicies.none(node);
   }
 
+  /** Returns a node's {@code troupe.node.site}; empty if it has none. */
+  public String siteOf(NodeId node) {
+    for (NodePolicies n : nodes) {
+      if (n.node().equals(node)) {
+        return NodeLabels.siteIn(n.labels());
+      }
+    }
+    return "";
+  }
+
   /** Returns a volume's policies. */
   public VolumePolicyNames volume(VolumeId volume) {
     for (OfVolume v : volumes) {

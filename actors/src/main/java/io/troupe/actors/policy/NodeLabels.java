@@ -17,7 +17,22 @@ public final class NodeLabels {
 
   private static final Pattern LABEL = Pattern.compile("[\\w./-]{1,63}=[\\w./-]{1,63}");
 
+  /** The reserved label whose value is the node's {@code troupe.node.site}. */
+  public static final String SITE_KEY = "troupe.site";
+
+  private static final String SITE_PREFIX = SITE_KEY + "=";
+
   private NodeLabels() {}
+
+  /** Returns the site among a node's labels; empty if it has none. */
+  public static String siteIn(List<String> labels) {
+    for (String label : labels) {
+      if (label.startsWith(SITE_PREFIX)) {
+        return label.substring(SITE_PREFIX.length());
+      }
+    }
+    return "";
+  }
 
   /**
    * Returns this node's labels as {@code key=value}, sorted by key.

@@ -4,6 +4,7 @@ import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -111,6 +112,11 @@ public interface ClusterRpcClient {
 
   /** The newest view of the DIR that this process has. */
   DirectoryView view();
+
+  /** This client's site, the sites of the nodes, and the round trips between them. */
+  default SiteTopology topology() {
+    return SiteTopology.NONE;
+  }
 
   CompletionStage<DirectoryView> refresh();
 

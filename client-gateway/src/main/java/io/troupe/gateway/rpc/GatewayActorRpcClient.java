@@ -3,6 +3,7 @@ package io.troupe.gateway.rpc;
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
@@ -114,6 +115,11 @@ public record GatewayActorRpcClient(ClusterRpcClient delegate, GatewayMailbox ma
   @Override
   public DirectoryView view() {
     return delegate.view();
+  }
+
+  @Override
+  public SiteTopology topology() {
+    return delegate.topology();
   }
 
   @Override

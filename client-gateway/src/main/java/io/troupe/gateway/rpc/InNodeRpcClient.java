@@ -2,6 +2,7 @@ package io.troupe.gateway.rpc;
 
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -122,6 +123,11 @@ public record InNodeRpcClient(
   @Override
   public DirectoryView view() {
     return dirViewCache.view();
+  }
+
+  @Override
+  public SiteTopology topology() {
+    return dirViewCache.topology();
   }
 
   @Override
