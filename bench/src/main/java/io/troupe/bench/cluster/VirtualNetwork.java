@@ -56,9 +56,7 @@ public final class VirtualNetwork {
 
   /** Adds a host with an address of its own. */
   Host add(String name) throws IOException {
-    int number = ++hosts;
-    Host host = new Host(prefix + name, name, SUBNET + number, "port" + number);
-    shell.run("ip netns add " + host.namespace);
+    Host host = addUnconnected(name);
     shell.run(
         "ip -n "
             + hub
@@ -68,8 +66,19 @@ public final class VirtualNetwork {
             + host.namespace);
     shell.run("ip -n " + hub + " link set " + host.port + " master hub up");
     shell.run("ip -n " + host.namespace + " addr add " + host.address + "/24 dev eth0");
-    shell.run("ip -n " + host.namespace + " link set lo up");
+
     shell.run("ip -n " + host.namespace + " link set eth0 up");
+    return host;
+  }
+
+  /**
+   * Adds a host that has only a loopback device. The caller connects it, and assigns its address.
+   */
+  Host addUnconnected(String name) throws IOException {
+    int number = ++hosts;
+    Host host = new Host(prefix + name, name, SUBNET + number, "port" + number);
+    shell.run("ip netns add " + host.namespace);
+    shell.run("ip -n " + host.namespace + " link set lo up");
     return host;
   }
 
@@ -86,6 +95,11 @@ public final class VirtualNetwork {
       this.name = name;
       this.address = address;
       this.port = port;
+    }
+
+    /** Returns the name of its network namespace, as {@code ip netns} lists it. */
+    public String namespace() {
+      return namespace;
     }
 
     public String address() {

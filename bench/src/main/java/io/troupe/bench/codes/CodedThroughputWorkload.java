@@ -1,6 +1,8 @@
 package io.troupe.bench.codes;
 
 import io.troupe.bench.cluster.BenchNodeProcess;
+import io.troupe.bench.cluster.StampedFiles;
+import io.troupe.bench.report.TargetResults;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +17,7 @@ final class CodedThroughputWorkload {
   private CodedThroughputWorkload() {}
 
   /** The volumes take turns. Coding and deletion end before the next measurement begins. */
-  static void againstCopies(CodedVolume volume, int mib, CodeResults results)
+  static void againstCopies(CodedVolume volume, int mib, TargetResults results)
       throws IOException, InterruptedException {
     volume.cluster().run("mkvol", COPIES, "--replicas", "3");
     Path copiesMount = volume.cluster().mountTemporarily(COPIES).path();
@@ -54,7 +56,7 @@ final class CodedThroughputWorkload {
         1.0);
   }
 
-  static void degraded(CodedVolume volume, int mib, CodeResults results)
+  static void degraded(CodedVolume volume, int mib, TargetResults results)
       throws IOException, InterruptedException {
     StampedFiles files = volume.files(0, mib);
     files.write();

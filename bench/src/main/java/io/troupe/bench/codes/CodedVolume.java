@@ -4,8 +4,9 @@ import io.troupe.actors.fs.ErasureCode;
 import io.troupe.bench.cluster.BenchCluster;
 import io.troupe.bench.cluster.BenchNodeProcess;
 import io.troupe.bench.cluster.CodingClient;
+import io.troupe.bench.cluster.LocalDisk;
+import io.troupe.bench.cluster.StampedFiles;
 import io.troupe.bench.cluster.StoredFiles;
-import io.troupe.bench.objects.PageCacheEvictor;
 import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,11 +72,7 @@ final class CodedVolume implements AutoCloseable {
 
   /** Reads files that are in no page cache, and returns the MiB per second. */
   double readCold(StampedFiles files) throws IOException, InterruptedException {
-    for (Path path : files.paths()) {
-      PageCacheEvictor.drop(path);
-    }
-    disk().evict();
-    return files.read();
+    return disk().readCold(files);
   }
 
   /** Kills the OSD with the most shards, and returns it once the masters have noticed. */

@@ -1,5 +1,7 @@
 package io.troupe.bench.codes;
 
+import io.troupe.bench.cluster.StampedFiles;
+
 /**
  * One run of coding or rebuilding.
  *

@@ -6,6 +6,7 @@ import io.troupe.bench.cluster.TimedProcess;
 import io.troupe.bench.report.BenchDirectoryOption;
 import io.troupe.bench.report.BenchTempDirectory;
 import io.troupe.bench.report.DataMismatchException;
+import io.troupe.bench.report.TargetResults;
 import io.troupe.node.cli.volume.ErasureCodeConverter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,7 +97,7 @@ public final class ErasureCodeBench implements Callable<Integer> {
           "weed is not on the PATH; install SeaweedFS, or leave out REBUILD with --rows");
     }
     Path root = directory.scratch().root().toRealPath();
-    CodeResults results = new CodeResults();
+    TargetResults results = new TargetResults("codes");
     try {
       for (Row row : rows) {
         measure(row, root, results);
@@ -118,7 +119,7 @@ public final class ErasureCodeBench implements Callable<Integer> {
     return 0;
   }
 
-  private void measure(Row row, Path root, CodeResults results)
+  private void measure(Row row, Path root, TargetResults results)
       throws IOException, InterruptedException {
     switch (row) {
       case SPACE -> {

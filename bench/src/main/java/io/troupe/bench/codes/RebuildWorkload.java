@@ -1,9 +1,11 @@
 package io.troupe.bench.codes;
 
 import io.troupe.bench.cluster.BenchNodeProcess;
+import io.troupe.bench.cluster.StampedFiles;
 import io.troupe.bench.cluster.StoredFiles;
 import io.troupe.bench.report.BenchTempDirectory;
 import io.troupe.bench.report.DataMismatchException;
+import io.troupe.bench.report.TargetResults;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -19,7 +21,7 @@ final class RebuildWorkload {
 
   private RebuildWorkload() {}
 
-  static void run(CodedVolume volume, int mib, Path peerDirectory, CodeResults results)
+  static void run(CodedVolume volume, int mib, Path peerDirectory, TargetResults results)
       throws IOException, InterruptedException {
     StampedFiles files = volume.files(0, mib);
     files.write();
@@ -75,7 +77,7 @@ final class RebuildWorkload {
   }
 
   private static void compare(
-      String what, CodingWork ours, CodingWork theirs, CodeResults results) {
+      String what, CodingWork ours, CodingWork theirs, TargetResults results) {
     results.speed(
         what,
         ours.mibPerSecond() / theirs.mibPerSecond(),

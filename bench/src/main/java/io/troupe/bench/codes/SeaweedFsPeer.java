@@ -2,6 +2,8 @@ package io.troupe.bench.codes;
 
 import io.troupe.actors.time.Deadline;
 import io.troupe.bench.cluster.BenchCluster;
+import io.troupe.bench.cluster.LocalDisk;
+import io.troupe.bench.cluster.StampedFiles;
 import io.troupe.bench.cluster.StoredFiles;
 import io.troupe.bench.cluster.TimedProcess;
 import io.troupe.bench.report.BenchTempDirectory;

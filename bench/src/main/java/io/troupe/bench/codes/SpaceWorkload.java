@@ -1,5 +1,7 @@
 package io.troupe.bench.codes;
 
+import io.troupe.bench.cluster.StampedFiles;
+import io.troupe.bench.report.TargetResults;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,7 +16,7 @@ final class SpaceWorkload {
 
   private SpaceWorkload() {}
 
-  static void run(CodedVolume volume, int mib, double floor, double goal, CodeResults results)
+  static void run(CodedVolume volume, int mib, double floor, double goal, TargetResults results)
       throws IOException, InterruptedException {
     long before = volume.disk().allocatedBytes();
     List<StampedFiles> batches = new ArrayList<>();

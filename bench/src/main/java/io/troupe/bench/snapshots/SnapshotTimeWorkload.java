@@ -1,5 +1,8 @@
 package io.troupe.bench.snapshots;
 
+import io.troupe.bench.cluster.MooseFsPeer;
+import io.troupe.bench.cluster.TimedProcess;
+import io.troupe.bench.cluster.VirtualNetwork;
 import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.ResultPrinter;
 import java.io.IOException;
@@ -41,9 +44,33 @@ final class SnapshotTimeWorkload {
         1,
         0.3);
     if (hasPeer) {
-      try (MooseFsPeer peer = new MooseFsPeer(context)) {
-        PeerComparison.print(what, median, "mfsmakesnapshot", peer.timeSnapshot(volume), 0, 10);
+      PeerComparison.print(what, median, "mfsmakesnapshot", timePeer(context, volume), 0, 10);
+    }
+  }
+
+  /** Builds a tree like the volume's in MooseFS, and times one snapshot of it. */
+  private static TimedProcess.Outcome timePeer(SnapshotBenchContext context, PopulatedVolume like)
+      throws IOException, InterruptedException {
+    context.log("starting and filling MooseFS");
+    VirtualNetwork.Host host = context.cluster().metadata().getFirst().host();
+    try (MooseFsPeer peer = new MooseFsPeer(context.scratch("moosefs"), host, host)) {
+      Path mount = peer.start();
+      Path tree = Files.createDirectory(mount.resolve("tree"));
+      Path first = GeneratedFiles.directory(tree, 0);
+      like.unpack(first);
+      // Each copy has inodes of its own and shares the chunks. Writing them would take many
+      // minutes.
+      for (int i = 1; i < like.directories(); i++) {
+        peer.run("mfsmakesnapshot", first.toString(), GeneratedFiles.directory(tree, i).toString());
       }
+      TimedProcess.Outcome outcome =
+          peer.run("mfsmakesnapshot", tree.toString(), mount.resolve("snapshot").toString());
+      DataMismatchException.throwUnless(
+          Files.exists(
+              GeneratedFiles.file(
+                  GeneratedFiles.directory(mount.resolve("snapshot"), like.directories() - 1), 0)),
+          "the snapshot of MooseFS is incomplete");
+      return outcome;
     }
   }
 }

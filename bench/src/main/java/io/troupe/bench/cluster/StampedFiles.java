@@ -1,4 +1,4 @@
-package io.troupe.bench.codes;
+package io.troupe.bench.cluster;
 
 import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
@@ -11,36 +11,45 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Four large, incompressible files in a directory. Each 4 KiB block is stamped with its file and
- * offset, so generating and verifying the data takes little CPU time.
+ * Large, incompressible files in a directory. Each 4 KiB block is stamped with its file and offset,
+ * so generating and verifying the data takes little CPU time.
  *
  * @param seed distinguishes the data from that of other directories
  * @param mib the size of the files together
  */
-record StampedFiles(Path directory, int seed, int mib) {
-  static final int MIB = 1 << 20;
-  private static final int FILES = 4;
+public record StampedFiles(Path directory, int seed, int mib, int files) {
+  public static final int MIB = 1 << 20;
+  private static final int DEFAULT_FILES = 4;
   private static final int BLOCK_BYTES = 4096;
 
-  long bytes() {
+  public StampedFiles(Path directory, int seed, int mib) {
+    this(directory, seed, mib, DEFAULT_FILES);
+  }
+
+  /** Returns the same files as another mount shows them. */
+  public StampedFiles in(Path otherDirectory) {
+    return new StampedFiles(otherDirectory, seed, mib, files);
+  }
+
+  public long bytes() {
     return (long) mib * MIB;
   }
 
-  List<Path> paths() {
-    return IntStream.range(0, FILES)
+  public List<Path> paths() {
+    return IntStream.range(0, files)
         .mapToObj(file -> directory.resolve("f" + seed + "-" + file))
         .toList();
   }
 
   /** Writes and syncs one file after the other, and returns the MiB per second. */
-  double write() throws IOException {
+  public double write() throws IOException {
     ByteBuffer data = pattern();
     long start = System.nanoTime();
-    for (int file = 0; file < FILES; file++) {
+    for (int file = 0; file < files; file++) {
       try (FileChannel out =
           FileChannel.open(
               paths().get(file), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-        for (int part = file; part < mib; part += FILES) {
+        for (int part = file; part < mib; part += files) {
           stamp(data, part);
           while (data.hasRemaining()) {
             out.write(data);
@@ -53,21 +62,21 @@ record StampedFiles(Path directory, int seed, int mib) {
   }
 
   /** Reads and compares one file after the other, and returns the MiB per second. */
-  double read() throws IOException {
+  public double read() throws IOException {
     ByteBuffer expected = pattern();
     ByteBuffer actual = ByteBuffer.allocateDirect(MIB);
     long start = System.nanoTime();
-    for (int file = 0; file < FILES; file++) {
+    for (int file = 0; file < files; file++) {
       Path path = paths().get(file);
       try (FileChannel in = FileChannel.open(path)) {
-        for (int part = file; part < mib; part += FILES) {
+        for (int part = file; part < mib; part += files) {
           actual.clear();
           while (actual.hasRemaining()) {
             DataMismatchException.throwUnless(in.read(actual) >= 0, path + " is too short");
           }
           stamp(expected, part);
           DataMismatchException.throwUnless(
-              actual.flip().mismatch(expected) < 0, path + " differs in MiB " + part / FILES);
+              actual.flip().mismatch(expected) < 0, path + " differs in MiB " + part / files);
         }
         DataMismatchException.throwUnless(in.size() == in.position(), path + " is too long");
       }

@@ -1,7 +1,5 @@
-package io.troupe.bench.snapshots;
+package io.troupe.bench.cluster;
 
-import io.troupe.bench.cluster.TimedProcess;
-import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,50 +9,32 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * MooseFS with a master, three chunk servers and a mount, on the host of the benchmark's cluster.
- */
-final class MooseFsPeer implements AutoCloseable {
+/** MooseFS with a master, three chunk servers and a mount, on hosts of the benchmark's cluster. */
+public final class MooseFsPeer implements AutoCloseable {
   private static final int COPIES = 3;
   private static final int FIRST_CHUNK_SERVER_PORT = 9431;
   private static final Duration START_LIMIT = Duration.ofSeconds(60);
   private static final String COMMON_SETTINGS =
       "WORKING_USER = root\nWORKING_GROUP = root\nNICE_LEVEL = 0\n";
-  private final SnapshotBenchContext context;
+  private final VirtualNetwork.Host servers;
+  private final VirtualNetwork.Host client;
   private final Path state;
   private final Path mount;
   private final String address;
   private final Deque<TimedProcess> processes = new ArrayDeque<>();
 
-  MooseFsPeer(SnapshotBenchContext context) throws IOException {
-    this.context = context;
-    this.state = Files.createDirectory(context.scratch("moosefs"));
+  /** Prepares a new directory for the servers' data and the mount point. */
+  public MooseFsPeer(Path directory, VirtualNetwork.Host servers, VirtualNetwork.Host client)
+      throws IOException {
+    this.servers = servers;
+    this.client = client;
+    this.state = Files.createDirectory(directory);
     this.mount = Files.createDirectory(state.resolve("mount"));
-    this.address = context.cluster().metadata().getFirst().host().address();
+    this.address = servers.address();
   }
 
-  /** Builds a tree like the volume's, and times one snapshot of it. */
-  TimedProcess.Outcome timeSnapshot(PopulatedVolume like) throws IOException, InterruptedException {
-    context.log("starting and filling MooseFS");
-    start();
-    Path tree = Files.createDirectory(mount.resolve("tree"));
-    Path first = GeneratedFiles.directory(tree, 0);
-    like.unpack(first);
-    // Each copy has inodes of its own and shares the chunks. Writing them would take many minutes.
-    for (int i = 1; i < like.directories(); i++) {
-      run("mfsmakesnapshot", first.toString(), GeneratedFiles.directory(tree, i).toString());
-    }
-    TimedProcess.Outcome outcome =
-        run("mfsmakesnapshot", tree.toString(), mount.resolve("snapshot").toString());
-    DataMismatchException.throwUnless(
-        Files.exists(
-            GeneratedFiles.file(
-                GeneratedFiles.directory(mount.resolve("snapshot"), like.directories() - 1), 0)),
-        "the snapshot of MooseFS is incomplete");
-    return outcome;
-  }
-
-  private void start() throws IOException, InterruptedException {
+  /** Starts all processes, and returns the mount point. */
+  public Path start() throws IOException, InterruptedException {
     Path master = Files.createDirectory(state.resolve("master"));
     Files.writeString(master.resolve("metadata.mfs"), "MFSM NEW");
     startServer(
@@ -66,7 +46,7 @@ final class MooseFsPeer implements AutoCloseable {
         "MATOML_LISTEN_HOST = " + address,
         "MATOCS_LISTEN_HOST = " + address,
         "MATOCL_LISTEN_HOST = " + address);
-    awaitOutput("the master of MooseFS", "ss -Hltn | grep -F " + address + ":9421", 1);
+    awaitOutput(servers, "the master of MooseFS", "ss -Hltn | grep -F " + address + ":9421", 1);
     for (int i = 0; i < COPIES; i++) {
       Path server = Files.createDirectory(state.resolve("chunks" + i));
       Path disks =
@@ -82,17 +62,16 @@ final class MooseFsPeer implements AutoCloseable {
           "CSSERV_LISTEN_HOST = " + address,
           "CSSERV_LISTEN_PORT = " + (FIRST_CHUNK_SERVER_PORT + i));
     }
-    awaitOutput("the chunk servers of MooseFS", "ss -Htn state established sport = :9420", COPIES);
+    awaitOutput(
+        servers, "the chunk servers of MooseFS", "ss -Htn state established sport = :9420", COPIES);
     processes.push(
         TimedProcess.start(
             state,
-            context
-                .cluster()
-                .onFirstHost(
-                    List.of(
-                        "mfsmount", "-f", "-H", address, "-o", "mfsnice=0", mount.toString()))));
-    awaitOutput("the mount of MooseFS", "grep -F ' " + mount + " ' /proc/self/mounts", 1);
+            client.wrapCommand(
+                List.of("mfsmount", "-f", "-H", address, "-o", "mfsnice=0", mount.toString()))));
+    awaitOutput(client, "the mount of MooseFS", "grep -F ' " + mount + " ' /proc/self/mounts", 1);
     run("mfssetgoal", Integer.toString(COPIES), mount.toString());
+    return mount;
   }
 
   private void startServer(String program, Path data, String... settings) throws IOException {
@@ -102,14 +81,17 @@ final class MooseFsPeer implements AutoCloseable {
             COMMON_SETTINGS + "DATA_PATH = " + data + "\n" + String.join("\n", settings) + "\n");
     processes.push(
         TimedProcess.start(
-            state,
-            context.cluster().onFirstHost(List.of(program, "-c", file.toString(), "-f", "start"))));
+            state, servers.wrapCommand(List.of(program, "-c", file.toString(), "-f", "start"))));
   }
 
-  private void awaitOutput(String what, String script, int lines)
+  private void awaitOutput(VirtualNetwork.Host host, String what, String script, int lines)
       throws IOException, InterruptedException {
     long end = System.nanoTime() + START_LIMIT.toNanos();
-    while (run("sh", "-c", script + " || :").output().lines().count() < lines) {
+    while (TimedProcess.run(state, host.wrapCommand(List.of("sh", "-c", script + " || :")))
+            .output()
+            .lines()
+            .count()
+        < lines) {
       if (!processes.element().isAlive() || System.nanoTime() - end > 0) {
         throw new IOException(
             what + " did not start: " + processes.element().await(Duration.ZERO).output());
@@ -118,8 +100,9 @@ final class MooseFsPeer implements AutoCloseable {
     }
   }
 
-  private TimedProcess.Outcome run(String... command) throws IOException, InterruptedException {
-    return TimedProcess.run(state, context.cluster().onFirstHost(List.of(command)));
+  /** Runs a tool on the host of the mount. */
+  public TimedProcess.Outcome run(String... command) throws IOException, InterruptedException {
+    return TimedProcess.run(state, client.wrapCommand(List.of(command)));
   }
 
   @Override

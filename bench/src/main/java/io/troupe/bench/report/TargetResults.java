@@ -1,31 +1,51 @@
-package io.troupe.bench.codes;
+package io.troupe.bench.report;
 
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValueFactory;
-import io.troupe.bench.report.BenchmarkReport;
-import io.troupe.bench.report.ResultPrinter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 /** Prints each result when it is known, and collects the results for {@code --json}. */
-final class CodeResults {
+public final class TargetResults {
   private final List<Map<String, Object>> rows = new ArrayList<>();
 
+  private final String benchmark;
+
+  public TargetResults(String benchmark) {
+    this.benchmark = benchmark;
+  }
+
   /** Records a ratio of which more is better. */
-  void speed(String what, double ratio, String detail, double floor, double goal) {
+  public void speed(String what, double ratio, String detail, double floor, double goal) {
     ResultPrinter.ratio(what, ratio, detail, floor, goal);
     add(what, ratio, detail, floor, goal);
   }
 
   /** Records a ratio of which less is better. */
-  void space(String what, double ratio, String detail, double floor, double goal) {
+  public void space(String what, double ratio, String detail, double floor, double goal) {
     ResultPrinter.overhead(what, ratio, detail, floor, goal);
     add(what, ratio, detail, floor, goal);
   }
 
+  /** Records a quantity of which less is better. */
+  public void cost(
+      String what, double value, String unit, String detail, double floor, double goal) {
+    ResultPrinter.print(
+        what,
+        "%.3f %s (%s)".formatted(value, unit, detail),
+        "floor %s %s, goal %s %s".formatted(floor, unit, goal, unit),
+        value <= floor,
+        value <= goal);
+    rows.add(
+        Map.of(
+            "work", what, "value", value, "unit", unit, "detail", detail, "floor", floor, "goal",
+            goal));
+  }
+
   /** Records the ratio of the medians of two series in MiB per second. */
-  void medians(String what, List<Double> ours, List<Double> baseline, double floor, double goal) {
+  public void medians(
+      String what, List<Double> ours, List<Double> baseline, double floor, double goal) {
     speed(
         what,
         ResultPrinter.median(ours) / ResultPrinter.median(baseline),
@@ -43,9 +63,9 @@ final class CodeResults {
     rows.add(Map.of("work", what, "ratio", ratio, "detail", detail, "floor", floor, "goal", goal));
   }
 
-  String json() {
+  public String json() {
     return ConfigValueFactory.fromAnyRef(
-            Map.of("benchmark", "codes", "machine", BenchmarkReport.machine(), "rows", rows))
+            Map.of("benchmark", benchmark, "machine", BenchmarkReport.machine(), "rows", rows))
         .render(ConfigRenderOptions.concise().setFormatted(true));
   }
 }

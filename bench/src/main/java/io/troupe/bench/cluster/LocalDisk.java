@@ -1,8 +1,6 @@
-package io.troupe.bench.codes;
+package io.troupe.bench.cluster;
 
 import io.troupe.actors.time.Deadline;
-import io.troupe.bench.cluster.StoredFiles;
-import io.troupe.bench.cluster.TimedProcess;
 import io.troupe.bench.objects.PageCacheEvictor;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,12 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Measures and prepares the directories in which servers keep their data. */
-record LocalDisk(List<Path> directories) {
+public record LocalDisk(List<Path> directories) {
   private static final Duration SETTLE_LIMIT = Duration.ofMinutes(2);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   /** Returns the space that the files take, without their holes. */
-  long allocatedBytes() throws IOException, InterruptedException {
+  public long allocatedBytes() throws IOException, InterruptedException {
     // du fails if a file disappears meanwhile, but still prints the total.
     List<String> command =
         new ArrayList<>(
@@ -27,7 +25,7 @@ record LocalDisk(List<Path> directories) {
   }
 
   /** Waits until the allocated space has not changed by a MiB for some time, and returns it. */
-  long awaitRest(Duration quiet) throws IOException, InterruptedException {
+  public long awaitRest(Duration quiet) throws IOException, InterruptedException {
     Deadline limit = Deadline.after(SETTLE_LIMIT);
     Deadline rested = Deadline.after(quiet);
     long reference = allocatedBytes();
@@ -51,12 +49,12 @@ record LocalDisk(List<Path> directories) {
   }
 
   /** Writes the dirty pages of the file system, and returns the seconds that this took. */
-  double sync() throws IOException, InterruptedException {
+  public double sync() throws IOException, InterruptedException {
     return TimedProcess.run(Path.of("/"), List.of("sync", "-f", directories.getFirst().toString()))
         .seconds();
   }
 
-  List<Path> files() throws IOException {
+  public List<Path> files() throws IOException {
     List<Path> files = new ArrayList<>();
     for (Path directory : directories) {
       files.addAll(StoredFiles.below(directory));
@@ -64,8 +62,17 @@ record LocalDisk(List<Path> directories) {
     return files;
   }
 
+  /** Reads files that are in no page cache, and returns the MiB per second. */
+  public double readCold(StampedFiles files) throws IOException, InterruptedException {
+    for (Path path : files.paths()) {
+      PageCacheEvictor.drop(path);
+    }
+    evict();
+    return files.read();
+  }
+
   /** Removes all files from the page cache. */
-  void evict() throws IOException, InterruptedException {
+  public void evict() throws IOException, InterruptedException {
     sync();
     for (Path file : files()) {
       try {
