@@ -48,7 +48,21 @@ public final class BenchCluster implements AutoCloseable {
     /** Three metadata nodes. Each process has its own host, and may be short-lived. */
     FOR_FAULTS,
     /** One metadata node. All processes share a host, and rebalancing is off. */
-    FOR_SPEED
+    FOR_SPEED,
+    /** The caller adds the hosts and the nodes, which have the default settings. */
+    CUSTOM
+  }
+
+  /** A node to start, with further arguments for {@code troupe node}. */
+  public record NodePlan(
+      String name, VirtualNetwork.Host host, String roles, List<String> arguments) {
+    public NodePlan {
+      arguments = List.copyOf(arguments);
+    }
+
+    private boolean hasRole(String role) {
+      return List.of(roles.split(",", -1)).contains(role);
+    }
   }
 
   /** The number of OSDs, and their settings as {@code KEY=VALUE} below {@code troupe.osd}. */
@@ -113,16 +127,30 @@ public final class BenchCluster implements AutoCloseable {
   /** Like {@link #start(Layout, boolean, Path)}, with other OSDs. */
   public static BenchCluster start(Layout layout, boolean isSecured, Path root, OsdSetup osds)
       throws IOException, InterruptedException {
+    BenchCluster cluster = withoutNodes(layout, isSecured, root);
+    try {
+      cluster.startNodes(osds);
+      return cluster;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
+  }
+
+  /** Prepares a secured cluster for {@link #addUnconnectedHost} and {@link #addNodes}. */
+  public static BenchCluster withoutNodes(Path root) throws IOException {
+    return withoutNodes(Layout.CUSTOM, true, root);
+  }
+
+  private static BenchCluster withoutNodes(Layout layout, boolean isSecured, Path root)
+      throws IOException {
     String prefix = "troupe-" + ProcessHandle.current().pid() + "-";
     ClusterCleanupWatchdog watchdog = ClusterCleanupWatchdog.start(prefix, root);
     ShellProcessLauncher shell = ShellProcessLauncher.open();
     try {
-      BenchCluster cluster =
-          new BenchCluster(
-              layout, isSecured, root, shell, VirtualNetwork.create(shell, prefix), watchdog);
-      cluster.startNodes(osds);
-      return cluster;
-    } catch (IOException | InterruptedException | RuntimeException e) {
+      return new BenchCluster(
+          layout, isSecured, root, shell, VirtualNetwork.create(shell, prefix), watchdog);
+    } catch (IOException | RuntimeException e) {
       shell.close();
       watchdog.close();
       throw e;
@@ -130,25 +158,55 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   private void startNodes(OsdSetup setup) throws IOException, InterruptedException {
-    int metadataNodes = layout == Layout.FOR_FAULTS ? 3 : 1;
-    for (int i = 0; i < metadataNodes; i++) {
-      seeds.add(host("meta" + i).address() + ":" + (FIRST_PORT + i));
+    List<NodePlan> metadataPlans = new ArrayList<>();
+    for (int i = 0; i < (layout == Layout.FOR_FAULTS ? 3 : 1); i++) {
+      metadataPlans.add(new NodePlan("meta" + i, host("meta" + i), "dir,mrc", List.of()));
     }
-    for (int i = 0; i < metadataNodes; i++) {
-      metadata.add(node("meta" + i, "dir,mrc", List.of()));
-    }
+    addNodes(metadataPlans);
+    List<String> settings = setup.settings().stream().map(s -> "-Dtroupe.osd." + s).toList();
+    List<NodePlan> osdPlans = new ArrayList<>();
     for (int i = 0; i < setup.count(); i++) {
-      osds.add(
-          node("osd" + i, "osd", setup.settings().stream().map(s -> "-Dtroupe.osd." + s).toList()));
+      osdPlans.add(new NodePlan("osd" + i, host("osd" + i), "osd", settings));
     }
-    if (isSecured) {
-      bootstrapAuthority(metadata.getFirst());
-      start(metadata.subList(1, metadataNodes));
-      metadata.getFirst().awaitRunning();
+    addNodes(osdPlans);
+  }
+
+  /**
+   * Adds a host that has only a loopback device. The caller connects it, and assigns its address.
+   */
+  public VirtualNetwork.Host addUnconnectedHost(String name) throws IOException {
+    VirtualNetwork.Host host = network.addUnconnected(name);
+    hosts.put(name, host);
+    return host;
+  }
+
+  /**
+   * Starts nodes in parallel, and returns when they run. The first call must begin with all nodes
+   * that have the role DIR.
+   */
+  public void addNodes(List<NodePlan> plans) throws IOException, InterruptedException {
+    boolean bootstraps = isSecured && seeds.isEmpty();
+    for (int i = 0; i < plans.size() && plans.get(i).hasRole("dir"); i++) {
+      seeds.add(plans.get(i).host().address() + ":" + (nextPort + i));
+    }
+    List<BenchNodeProcess> nodes = new ArrayList<>();
+    for (NodePlan plan : plans) {
+      BenchNodeProcess node = node(plan);
+      nodes.add(node);
+      if (plan.hasRole("dir")) {
+        metadata.add(node);
+      }
+      if (plan.hasRole("osd")) {
+        osds.add(node);
+      }
+    }
+    if (bootstraps) {
+      bootstrapAuthority(nodes.getFirst());
+      start(nodes.subList(1, nodes.size()));
+      nodes.getFirst().awaitRunning();
     } else {
-      start(metadata);
+      start(nodes);
     }
-    start(osds);
   }
 
   /**
@@ -185,22 +243,24 @@ public final class BenchCluster implements AutoCloseable {
     return host;
   }
 
-  private BenchNodeProcess node(String name, String roles, List<String> more) throws IOException {
+  private BenchNodeProcess node(NodePlan plan) {
+    String name = plan.name();
     List<String> arguments = JvmCommandLine.build("node", layout == Layout.FOR_FAULTS);
     arguments.addAll(List.of("node", "-Dtroupe.directory.replicas=" + seeds.size(), security()));
-    arguments.add(
+    arguments.addAll(
         switch (layout) {
-          case FOR_FAULTS -> "-Dtroupe.osd.replace-after=30s";
-          case FOR_SPEED -> "-Dtroupe.directory.balance-interval=0s";
+          case FOR_FAULTS -> List.of("-Dtroupe.osd.replace-after=30s");
+          case FOR_SPEED -> List.of("-Dtroupe.directory.balance-interval=0s");
+          case CUSTOM -> List.of();
         });
     // All nodes start at once, possibly on a busy machine.
     arguments.add("-Dtroupe.node.join-timeout=5m");
-    arguments.addAll(List.of("--roles", roles, "--data", root.resolve(name).toString()));
+    arguments.addAll(List.of("--roles", plan.roles(), "--data", root.resolve(name).toString()));
     int port = nextPort++;
-    arguments.addAll(List.of("--host", host(name).address(), "--port", Integer.toString(port)));
+    arguments.addAll(List.of("--host", plan.host().address(), "--port", Integer.toString(port)));
     seeds.forEach(seed -> arguments.addAll(List.of("--seed", seed)));
-    arguments.addAll(more);
-    return new BenchNodeProcess(shell, name, host(name), port, root, arguments);
+    arguments.addAll(plan.arguments());
+    return new BenchNodeProcess(shell, name, plan.host(), port, root, arguments);
   }
 
   /** Creates a client process outside the cluster. */
@@ -262,12 +322,19 @@ public final class BenchCluster implements AutoCloseable {
 
   /** Mounts a volume with {@code troupe mount} until the result is closed. */
   public TemporaryMount mountTemporarily(String volume) throws IOException, InterruptedException {
-    Path mount = Files.createDirectories(root.resolve("mount-" + volume));
+    return mountTemporarily(volume, "mount-" + volume, metadata.getFirst().host(), List.of());
+  }
+
+  /** Like {@link #mountTemporarily(String)}, on any host and with further arguments. */
+  public TemporaryMount mountTemporarily(
+      String volume, String name, VirtualNetwork.Host host, List<String> arguments)
+      throws IOException, InterruptedException {
+    Path mount = Files.createDirectories(root.resolve(name));
     List<String> subcommand =
-        List.of("mount", volume, mount.toString(), "-Dtroupe.fuse.spare-process=false");
-    BenchNodeProcess process =
-        client(
-            "mount-" + volume, metadata.getFirst().host(), layout == Layout.FOR_FAULTS, subcommand);
+        new ArrayList<>(
+            List.of("mount", volume, mount.toString(), "-Dtroupe.fuse.spare-process=false"));
+    subcommand.addAll(arguments);
+    BenchNodeProcess process = client(name, host, layout == Layout.FOR_FAULTS, subcommand);
     start(List.of(process));
     return new TemporaryMount(mount, process);
   }
@@ -276,7 +343,8 @@ public final class BenchCluster implements AutoCloseable {
   public Path mountByNode(String volume) throws IOException, InterruptedException {
     Path mount = nextMount();
     List<String> more = List.of("--mount", volume + "=" + mount);
-    return mounted(mount, node("gateway" + mounts.size(), "gateway", more));
+    String name = "gateway" + mounts.size();
+    return mounted(mount, node(new NodePlan(name, host(name), "gateway", more)));
   }
 
   /** Mounts a volume with {@code troupe mount}, and returns the mount point. */
@@ -404,7 +472,7 @@ public final class BenchCluster implements AutoCloseable {
 
   /** Restarts all processes after they have exited. */
   public void startAll() throws IOException, InterruptedException {
-    start(Stream.concat(metadata.stream(), osds.stream()).toList());
+    start(Stream.concat(metadata.stream(), osds.stream()).distinct().toList());
     start(gateways);
   }
 
@@ -418,7 +486,7 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /** Returns the nodes with the roles DIR and MRC. */
+  /** Returns the nodes with the role DIR, which are MRCs too. */
   public List<BenchNodeProcess> metadata() {
     return metadata;
   }
@@ -428,7 +496,7 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   public List<BenchNodeProcess> all() {
-    return Stream.of(metadata, osds, gateways).flatMap(List::stream).toList();
+    return Stream.of(metadata, osds, gateways).flatMap(List::stream).distinct().toList();
   }
 
   public List<Path> mounts() {
