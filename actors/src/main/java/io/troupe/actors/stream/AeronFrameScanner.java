@@ -36,8 +36,13 @@ final class AeronFrameScanner {
 
   /** The term id and the term offset of a data frame, as a number that grows with the offset. */
   static long position(DirectBuffer frames, int at) {
-    return ((long) frames.getInt(at + TERM_ID_FIELD_OFFSET, LITTLE_ENDIAN) << Integer.SIZE)
-        + frames.getInt(at + TERM_OFFSET_FIELD_OFFSET, LITTLE_ENDIAN);
+    return position(
+        frames.getInt(at + TERM_ID_FIELD_OFFSET, LITTLE_ENDIAN),
+        frames.getInt(at + TERM_OFFSET_FIELD_OFFSET, LITTLE_ENDIAN));
+  }
+
+  static long position(int termId, int termOffset) {
+    return ((long) termId << Integer.SIZE) + termOffset;
   }
 
   /** Returns where the frame ends, or {@code at} if no whole frame lies before {@code limit}. */

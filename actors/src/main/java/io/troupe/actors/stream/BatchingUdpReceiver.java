@@ -2,6 +2,7 @@ package io.troupe.actors.stream;
 
 import io.aeron.driver.DataPacketDispatcher;
 import io.aeron.driver.MediaDriver;
+import io.aeron.driver.media.ImageConnection;
 import io.aeron.driver.media.ReceiveChannelEndpoint;
 import io.aeron.driver.media.UdpChannel;
 import io.aeron.protocol.DataHeaderFlyweight;
@@ -19,6 +20,7 @@ import org.agrona.concurrent.status.AtomicCounter;
  */
 final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
   private final MediaDriverLoop loop;
+  private final IncomingStreams incoming;
   private final UnsafeBuffer packet = new UnsafeBuffer(0, 0);
   private final DataHeaderFlyweight data = new DataHeaderFlyweight();
   private final SetupFlyweight setup = new SetupFlyweight();
@@ -29,9 +31,11 @@ final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
       DataPacketDispatcher dispatcher,
       AtomicCounter status,
       MediaDriver.Context context,
-      MediaDriverLoop loop) {
+      MediaDriverLoop loop,
+      IncomingStreams incoming) {
     super(channel, dispatcher, status, context);
     this.loop = loop;
+    this.incoming = incoming;
   }
 
   @Override
@@ -86,6 +90,7 @@ final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
         if (data.frameLength() > 0) {
           loop.received();
         }
+        requestGapBefore(data.frameLength() > 0 ? length : 0, from);
       }
       case HeaderFlyweight.HDR_TYPE_SETUP -> {
         setup.wrap(packet);
@@ -96,6 +101,34 @@ final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
         super.onRttMeasurement(rtt, packet, length, from, index);
       }
       default -> {}
+    }
+  }
+
+  private void requestGapBefore(int packetBytes, InetSocketAddress sender) {
+    int missing =
+        incoming.onPacket(
+            data.sessionId(), data.streamId(), AeronFrameScanner.position(packet, 0), packetBytes);
+    if (missing > 0) {
+      sendNakMessage(
+          new ImageConnection[] {new ImageConnection(0, sender)},
+          data.sessionId(),
+          data.streamId(),
+          data.termId(),
+          data.termOffset() - missing,
+          missing);
+    }
+  }
+
+  @Override
+  public void sendNakMessage(
+      ImageConnection[] senders, int session, int stream, int termId, int termOffset, int length) {
+    if (incoming.shouldRequest(
+        session,
+        stream,
+        AeronFrameScanner.position(termId, termOffset),
+        length,
+        System.nanoTime())) {
+      super.sendNakMessage(senders, session, stream, termId, termOffset, length);
     }
   }
 

@@ -151,6 +151,7 @@ final class MediaDriverLauncher {
       ObjectStreamSettings settings, Path directory, MediaDriverLoop loop) {
     DatagramSize datagram = settings.datagram();
     int buffer = bufferBytes();
+    IncomingStreams incoming = new IncomingStreams(buffer, datagram);
     return new MediaDriver.Context()
         .aeronDirectoryName(directory.toString())
         .threadingMode(ThreadingMode.INVOKER)
@@ -161,7 +162,7 @@ final class MediaDriverLauncher {
                     : new BatchingUdpSender(channel, status, context, datagram, loop))
         .receiveChannelEndpointSupplier(
             (channel, dispatcher, status, context) ->
-                new BatchingUdpReceiver(channel, dispatcher, status, context, loop))
+                new BatchingUdpReceiver(channel, dispatcher, status, context, loop, incoming))
         // The executor would poll a thousand times a second, more than all other work of an idle
         // node. It is not needed, because numeric addresses require no DNS lookup.
         .asyncExecutorEnabled(false)
@@ -172,7 +173,7 @@ final class MediaDriverLauncher {
         .socketRcvbufLength(buffer)
         .congestControlSupplier(
             (id, channel, stream, session, term, mtu, control, source, clock, c, counters) ->
-                new RttCongestionControl(term, buffer, datagram, clock.nanoTime()))
+                incoming.add(session, stream, term, clock.nanoTime()))
         .termBufferSparseFile(true)
         .performStorageChecks(true)
         .dirDeleteOnStart(true)

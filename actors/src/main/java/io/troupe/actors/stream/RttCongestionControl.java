@@ -3,13 +3,15 @@ package io.troupe.actors.stream;
 import io.aeron.driver.CongestionControl;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The receive window of one stream: how many bytes its sender may have in flight to this host. The
- * target grows with the round-trip time, since a fixed window limits the throughput of a long path.
- * It never exceeds the socket's receive buffer, because a busy peer looks like a distant one and
- * then sends its whole window in one burst. A loss halves the window, down to one batch, and each
- * window of data that arrives without loss enlarges it again. Used within the driver's duty cycle.
+ * The receive window of one stream: how many bytes its sender may have in flight to this host. On a
+ * local network the window is a part of the socket's receive buffer; a loss halves it, down to one
+ * batch, and each window of data that arrives without loss enlarges it again. Over a long path it
+ * is a {@link BandwidthWindow}, and the data behind a gap does not count against it. Used within
+ * the driver's duty cycle.
  */
 final class RttCongestionControl implements CongestionControl {
   /** Holds one batch of datagrams. */
@@ -23,19 +25,40 @@ final class RttCongestionControl implements CongestionControl {
   /** Shorter round trips count as local: a driver's own pauses are of this length. */
   private static final long LAN_RTT_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
-  private static final long MEASURE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /** A busy peer looks like a distant one, so a path is long only if this many probes were slow. */
+  private static final int FIRST_PROBES = 5;
+
+  private static final long FIRST_PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MIN_GROWTH_BYTES = MIN_BYTES / 4;
   private static final long UNKNOWN = -1;
 
   private final int minBytes;
   private final int lanBytes;
   private final int maxBytes;
-  private long lastProbeNanos;
-  private long roundTripNanos = LAN_RTT_NANOS;
-  private boolean measured;
-  private int window;
+  private final Consumer<RttCongestionControl> closed;
+  private final GapTracker gaps = new GapTracker();
 
-  /** The stream position from which the window may grow again. */
+  private long lastProbeNanos;
+  private int probes;
+  private int answers;
+
+  /** The round-trip time without queues, and the most recent one. */
+  private long roundTripNanos = Long.MAX_VALUE;
+
+  private long latestRoundTripNanos;
+
+  /** The highest position that has arrived, now and at the previous answer to a probe. */
+  private long highest;
+
+  private long highestAtAnswer;
+
+  /** Null on a local network. */
+  private @Nullable BandwidthWindow longPath;
+
+  private int lanWindow;
+
+  /** The stream position from which the local window may grow again. */
   private long growAt = UNKNOWN;
 
   /** Gaps before this position were sent before the last reduction, and do not cause another. */
@@ -46,33 +69,76 @@ final class RttCongestionControl implements CongestionControl {
    *
    * @param termBytes of the stream; Aeron allows half of it to be in flight
    * @param bufferBytes the socket's SO_RCVBUF, which Linux doubles to cover its own overhead
+   * @param closed called by {@link #close}
    */
-  RttCongestionControl(int termBytes, int bufferBytes, DatagramSize datagram, long now) {
-    this.maxBytes = Math.min(termBytes / 2, bufferBytes);
-    this.lanBytes = Math.min(maxBytes, Math.clamp(bufferBytes / 4, MIN_LAN_BYTES, MAX_LAN_BYTES));
+  RttCongestionControl(
+      int termBytes,
+      int bufferBytes,
+      DatagramSize datagram,
+      long now,
+      Consumer<RttCongestionControl> closed) {
+    this.maxBytes = termBytes / 2;
+    this.lanBytes =
+        Math.min(
+            Math.min(maxBytes, bufferBytes),
+            Math.clamp(bufferBytes / 4, MIN_LAN_BYTES, MAX_LAN_BYTES));
     this.minBytes = Math.min(lanBytes, Math.max(MIN_BYTES, 2 * datagram.bytes()));
-    this.window = lanBytes;
-    this.lastProbeNanos = now - MEASURE_NANOS;
+    this.lanWindow = lanBytes;
+    this.lastProbeNanos = now - PROBE_NANOS;
+    this.closed = closed;
   }
 
   @Override
   public boolean shouldMeasureRtt(long now) {
-    return now - lastProbeNanos >= MEASURE_NANOS;
+    return now - lastProbeNanos
+        >= (probes < FIRST_PROBES && roundTripNanos > LAN_RTT_NANOS
+            ? FIRST_PROBE_NANOS
+            : PROBE_NANOS);
   }
 
   @Override
   public void onRttMeasurementSent(long now) {
     lastProbeNanos = now;
+    probes = Math.min(FIRST_PROBES, probes + 1);
   }
 
   @Override
   public void onRttMeasurement(long now, long rttNanos, InetSocketAddress source) {
-    // Queues on the path lengthen the round trip, which must not enlarge the window at once.
-    roundTripNanos =
-        measured && rttNanos > roundTripNanos
-            ? roundTripNanos + (rttNanos - roundTripNanos) / 8
-            : Math.max(LAN_RTT_NANOS, rttNanos);
-    measured = true;
+    BandwidthWindow window = longPath;
+    // A longer route is believed only if this stream cannot have filled a queue.
+    if (window != null
+        && rttNanos > roundTripNanos
+        && (highest - highestAtAnswer < minBytes || window.bytes() == minBytes)) {
+      roundTripNanos += (rttNanos - roundTripNanos) / 8;
+    }
+    roundTripNanos = Math.min(roundTripNanos, rttNanos);
+    latestRoundTripNanos = rttNanos;
+    highestAtAnswer = highest;
+    answers = Math.min(FIRST_PROBES, answers + 1);
+    if (roundTripNanos <= LAN_RTT_NANOS || answers < FIRST_PROBES) {
+      longPath = null;
+    } else if (window == null) {
+      longPath = new BandwidthWindow(minBytes, lanWindow, maxBytes, highest, gaps.lostBytes(), now);
+    } else if (rttNanos > 2 * roundTripNanos) {
+      window.onQueue();
+    }
+  }
+
+  /** Records a packet, and returns how many bytes before it are to be requested at once. */
+  int onPacket(long position, int bytes) {
+    int missing = gaps.onPacket(position, bytes);
+    return longPath == null ? 0 : missing;
+  }
+
+  /** Returns whether a request for a gap is to be sent. */
+  boolean shouldRequest(long position, int bytes, long now) {
+    return longPath == null
+        || gaps.shouldRequest(
+            position,
+            bytes,
+            Math.clamp(latestRoundTripNanos, roundTripNanos, 2 * roundTripNanos)
+                + roundTripNanos / 2,
+            now);
   }
 
   @Override
@@ -80,29 +146,43 @@ final class RttCongestionControl implements CongestionControl {
       long now,
       long consumed,
       long lastStatus,
-      long highest,
+      long highestPosition,
       long rebuiltFrom,
       long rebuiltTo,
       boolean lost) {
+    highest = highestPosition;
+    BandwidthWindow window = longPath;
+    if (window == null) {
+      adjustLanWindow(lastStatus, rebuiltTo, lost);
+      return CongestionControl.packOutcome(lanWindow, false);
+    }
+    window.update(highest, gaps.lostBytes(), roundTripNanos, now);
+    // Rounded, because Aeron sends a status message for each change. Frequent ones keep the
+    // sender's bursts short.
+    long behindGap = Math.max(0, highest - rebuiltTo) / MIN_BYTES * MIN_BYTES;
+    return CongestionControl.packOutcome(
+        (int) Math.min(maxBytes, window.bytes() + behindGap),
+        consumed - lastStatus >= MIN_LAN_BYTES);
+  }
+
+  private void adjustLanWindow(long lastStatus, long rebuiltTo, boolean lost) {
     if (lost) {
       if (rebuiltTo >= reducedUntil) {
-        reducedUntil = Math.max(highest, lastStatus + window);
-        window = Math.max(minBytes, window / 2);
+        reducedUntil = Math.max(highest, lastStatus + lanWindow);
+        lanWindow = Math.max(minBytes, lanWindow / 2);
       }
-      growAt = reducedUntil + window;
+      growAt = reducedUntil + lanWindow;
     } else if (growAt == UNKNOWN) {
-      growAt = rebuiltTo + window;
+      growAt = rebuiltTo + lanWindow;
     } else if (rebuiltTo >= growAt) {
-      long target = Math.min(maxBytes, lanBytes * (roundTripNanos / LAN_RTT_NANOS));
-      window = (int) Math.min(target, window + Math.max(MIN_GROWTH_BYTES, window / 4));
-      growAt = rebuiltTo + window;
+      lanWindow = Math.min(lanBytes, lanWindow + Math.max(MIN_GROWTH_BYTES, lanWindow / 4));
+      growAt = rebuiltTo + lanWindow;
     }
-    return CongestionControl.packOutcome(window, false);
   }
 
   @Override
   public int initialWindowLength() {
-    return window;
+    return lanBytes;
   }
 
   @Override
@@ -111,5 +191,7 @@ final class RttCongestionControl implements CongestionControl {
   }
 
   @Override
-  public void close() {}
+  public void close() {
+    closed.accept(this);
+  }
 }

@@ -7,7 +7,6 @@ import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class RttCongestionControlTest {
   private static final long MILLI = 1_000_000;
@@ -19,7 +18,7 @@ final class RttCongestionControlTest {
   private long position;
 
   private static RttCongestionControl withBuffer(int bytes) {
-    return new RttCongestionControl(TERM, bytes, new DatagramSize(1408), 0);
+    return new RttCongestionControl(TERM, bytes, new DatagramSize(1408), 0, closed -> {});
   }
 
   private int afterReceiving(int bytes, boolean lost) {
@@ -47,21 +46,44 @@ final class RttCongestionControlTest {
     assertThat(after(100, 4 * MILLI, false)).isEqualTo(expected);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {128 << 10, 212_992, 2 << 20, 8 << 20})
-  void growsWithRttUpToSocketBuffer(int buffer) {
-    window = withBuffer(buffer);
-
-    assertThat(after(100, FAR, false)).isEqualTo(buffer);
+  @Test
+  void fallsToOneBatchOnLossAndRecovers() {
+    assertThat(after(20, MILLI, true)).isEqualTo(RttCongestionControl.MIN_BYTES);
+    assertThat(after(30, MILLI, false)).isEqualTo(RttCongestionControl.MAX_LAN_BYTES);
   }
 
   @Test
-  void fallsToOneBatchOnLossAndRecovers() {
-    int far = after(30, FAR, false);
+  void aFewSlowAnswersDoNotMakeAPathLong() {
+    after(4, FAR, false);
+    assertThat(after(100, MILLI, false)).isEqualTo(RttCongestionControl.MAX_LAN_BYTES);
+  }
 
-    assertThat(after(1, FAR, true)).isEqualTo(far / 2);
-    assertThat(after(20, FAR, true)).isEqualTo(RttCongestionControl.MIN_BYTES);
-    assertThat(after(30, FAR, false)).isEqualTo(far);
+  @Test
+  void overALongPathDataBehindAGapDoesNotCountAgainstTheWindow() {
+    int bytes = after(5, FAR, false);
+
+    long outcome =
+        window.onTrackRebuild(
+            0, position, position, position + (512 << 10), position, position, true);
+
+    assertThat(CongestionControl.receiverWindowLength(outcome)).isEqualTo(bytes + (512 << 10));
+  }
+
+  @Test
+  void overALongPathEachGapIsRequestedAtOnceAndRepeatedOnlyAfterARoundTrip() {
+    after(5, FAR, false);
+
+    assertThat(window.onPacket(0, 1408)).isZero();
+    assertThat(window.onPacket(2 * 1408, 1408)).isEqualTo(1408);
+    assertThat(window.onPacket(5 * 1408, 1408)).isEqualTo(2 * 1408);
+    assertThat(window.onPacket(1408, 1408)).as("a retransmission").isZero();
+    assertThat(window.onPacket(AeronFrameScanner.position(1, 64), 1408))
+        .as("in the next term")
+        .isEqualTo(64);
+    assertThat(window.shouldRequest(3 * 1408, 2 * 1408, 0)).isTrue();
+    assertThat(window.shouldRequest(4 * 1408, 1408, FAR)).isFalse();
+    assertThat(window.shouldRequest(1408, 1408, FAR)).isTrue();
+    assertThat(window.shouldRequest(4 * 1408, 1408, 2 * FAR)).isTrue();
   }
 
   @Test
