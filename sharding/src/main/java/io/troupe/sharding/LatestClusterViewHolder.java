@@ -89,6 +89,7 @@ public final class LatestClusterViewHolder {
       confirmedAt = nanoClock.getAsLong();
       view = DirectoryView.EMPTY;
     }
+    update.distances().ifPresent(published -> distances = published);
     DirectoryView next = view.with(delta);
     if (!next.version().equals(view.version())) {
       // A full view without policies comes from a DIR that has none, such as a restored one.

@@ -4,7 +4,9 @@ import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.policy.NodeLabels;
@@ -12,9 +14,11 @@ import io.troupe.actors.policy.PolicyRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -38,6 +42,12 @@ final class NodeHeartbeatActor {
 
   /** Timeout per attempt, since a silent DIR master may have been replaced. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(1);
+
+  /**
+   * Only this many nodes of each site measure round trips, so that a small site is not flooded with
+   * probes.
+   */
+  private static final int MEASURING_NODES_PER_SITE = 3;
 
   private NodeHeartbeatActor() {}
 
@@ -65,10 +75,11 @@ final class NodeHeartbeatActor {
 
   private static CompletionStage<Record> attempt(
       ActorSystem<?> system, ActorRef<Command> heartbeat, Duration left) {
-    Duration once = left.compareTo(ATTEMPT_TIMEOUT) < 0 ? left : ATTEMPT_TIMEOUT;
+    Duration timeout = ClusterViewCache.get(system).longestDistance().extend(ATTEMPT_TIMEOUT, 1);
+    Duration once = left.compareTo(timeout) < 0 ? left : timeout;
     CompletionStage<Record> answer =
         AskPattern.ask(heartbeat, Refresh::new, once, system.scheduler());
-    return left.compareTo(ATTEMPT_TIMEOUT) <= 0
+    return left.compareTo(timeout) <= 0
         ? answer
         : answer.exceptionallyCompose(e -> attempt(system, heartbeat, left.minus(once)));
   }
@@ -94,6 +105,7 @@ final class NodeHeartbeatActor {
                       dirViewCache.self(),
                       labels,
                       registry.list().stream().filter(p -> !p.isBuiltIn()).toList());
+          SiteRoundTripMeter meter = new SiteRoundTripMeter();
           ActorRef<Record> answers =
               context.messageAdapter(Record.class, reply -> new WrappedReply(asUpdate(reply)));
           return Behaviors.withTimers(
@@ -104,7 +116,13 @@ final class NodeHeartbeatActor {
                         Beat.class,
                         beat -> {
                           if (entities.knowsDirMaster()) {
-                            entities.tell(beat(service, dirViewCache, report, answers));
+                            entities.tell(
+                                beat(
+                                    service,
+                                    dirViewCache,
+                                    report,
+                                    measure(meter, dirViewCache),
+                                    answers));
                           } else {
                             timers.startSingleTimer(
                                 NO_MASTER_RETRY_DELAY, new Beat(), NO_MASTER_RETRY_DELAY);
@@ -114,7 +132,8 @@ final class NodeHeartbeatActor {
                     .onMessage(
                         Refresh.class,
                         refresh -> {
-                          entities.tell(beat(service, dirViewCache, report, refresh.replyTo()));
+                          entities.tell(
+                              beat(service, dirViewCache, report, List.of(), refresh.replyTo()));
                           return Behaviors.same();
                         })
                     .onMessage(
@@ -128,10 +147,34 @@ final class NodeHeartbeatActor {
         });
   }
 
+  /** Starts the next probes of the other sites, and returns the results so far. */
+  private static List<SiteDistances.Pair> measure(
+      SiteRoundTripMeter meter, ClusterViewCache cluster) {
+    String site = cluster.topology().ownSite();
+    if (site.isEmpty() || cluster.view().protocol() < ProtocolVersions.SITES) {
+      return List.of();
+    }
+    Map<String, List<ServiceRecord>> sites =
+        SiteRoundTripMeter.onlineBySite(cluster.view(), cluster.policies());
+    boolean measures =
+        sites.getOrDefault(site, List.of()).stream()
+            .limit(MEASURING_NODES_PER_SITE)
+            .anyMatch(s -> s.node().equals(cluster.self()));
+    sites.remove(site);
+    meter.measure(measures ? sites : Map.of(), () -> {});
+    return meter.roundTrips().entrySet().stream()
+        .map(
+            e ->
+                new SiteDistances.Pair(
+                    site, e.getKey(), Math.max(1, TimeUnit.MICROSECONDS.convert(e.getValue()))))
+        .toList();
+  }
+
   private static DirServiceCommand beat(
       Supplier<ServiceRecord> service,
       ClusterViewCache dirViewCache,
       Supplier<NodePolicies> report,
+      List<SiteDistances.Pair> roundTrips,
       ActorRef<Record> receiver) {
     ActorRef<DirectoryNews> replyTo = receiver.narrow();
     ServiceRecord own = service.get(); // may take a while
@@ -141,6 +184,7 @@ final class NodeHeartbeatActor {
         replyTo,
         Optional.of(Instant.now()),
         Optional.of(report.get()),
-        Optional.of(receiver.narrow()));
+        Optional.of(receiver.narrow()),
+        roundTrips);
   }
 }

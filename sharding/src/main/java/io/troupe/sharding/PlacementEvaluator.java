@@ -8,6 +8,7 @@ import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.policy.FreeSpacePlacement;
@@ -145,7 +146,9 @@ public final class PlacementEvaluator implements Extension {
         new Call(
             current,
             nanoClock.getAsLong(),
-            ask(placement, List.copyOf(current.byId().values())),
+            ask(
+                SiteList.policyInPlacement(placement),
+                inSites(current, SiteList.inPlacement(placement))),
             Optional.ofNullable(last).map(Call::latest));
     calls.put(placement, next);
     return next.previous().isEmpty()
@@ -154,6 +157,11 @@ public final class PlacementEvaluator implements Extension {
             .copy()
             .completeOnTimeout(next.previous().get(), REFRESH_WAIT_MILLIS, TimeUnit.MILLISECONDS)
             .join();
+  }
+
+  /** A policy sees only the OSDs of the volume's sites, so that even its fallback stays in them. */
+  private static List<OsdInfo> inSites(Osds osds, SiteList sites) {
+    return osds.byId().values().stream().filter(osd -> sites.allows(osd.site())).toList();
   }
 
   private boolean isValid(Call call, Osds current) {

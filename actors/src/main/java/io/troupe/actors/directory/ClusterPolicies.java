@@ -1,9 +1,11 @@
 package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.LabelPlacement;
 import io.troupe.actors.policy.NodeLabels;
+import io.troupe.actors.policy.PolicyKind;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -70,18 +72,57 @@ public record ClusterPolicies(
     return "";
   }
 
-  /** Returns the OSDs that lack a label that a volume's placement policy requires. */
+  /** Returns the sites of a volume's partition or of a replica set's log. */
+  public SiteList sitesOf(PartitionId group) {
+    int set = OsdSet.ofLog(group);
+    return set == 0 ? volume(group.volume()).sites() : SiteList.inPlacement(placementOfSet(set));
+  }
+
+  /** Returns the names of all sites, sorted. */
+  public List<String> siteNames() {
+    return nodes.stream()
+        .map(n -> NodeLabels.siteIn(n.labels()))
+        .filter(site -> !site.isEmpty())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * Returns the OSDs that are outside a volume's sites, or lack a label that its placement policy
+   * requires.
+   */
   public List<NodeId> excludedOsds(DirectoryView view, VolumeId volume) {
-    String placement = volume(volume).placement();
-    if (!VolumePolicyNames.nameOf(placement).equals(LabelPlacement.NAME)) {
+    VolumePolicyNames names = volume(volume);
+    if (names.placement().isEmpty()) {
       return List.of();
     }
-    List<String> required = NodeLabels.split(VolumePolicyNames.argumentOf(placement));
+    String policy = names.of(PolicyKind.PLACEMENT);
+    SiteList sites = names.sites();
+    List<String> required =
+        VolumePolicyNames.nameOf(policy).equals(LabelPlacement.NAME)
+            ? NodeLabels.split(VolumePolicyNames.argumentOf(policy))
+            : List.of();
     return view.services().stream()
         .map(ServiceStatus::record)
-        .filter(s -> s.has(Role.OSD) && !node(s.node()).labels().containsAll(required))
+        .filter(s -> s.has(Role.OSD))
         .map(ServiceRecord::node)
+        .filter(osd -> !sites.allows(siteOf(osd)) || !node(osd).labels().containsAll(required))
         .toList();
+  }
+
+  /** Returns the part that any client may see: the labels that Troupe itself gives to nodes. */
+  public ClusterPolicies reservedLabels() {
+    return NONE.withNodes(
+        nodes.stream()
+            .map(
+                n ->
+                    new NodePolicies(
+                        n.node(),
+                        n.labels().stream().filter(label -> label.startsWith("troupe.")).toList(),
+                        List.of()))
+            .filter(n -> !n.labels().isEmpty())
+            .toList());
   }
 
   /** Whether some volume has this placement policy. The default always counts as used. */

@@ -1,5 +1,6 @@
 package io.troupe.actors.directory;
 
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.schema.KryoSerializable;
 import java.util.Optional;
 
@@ -8,6 +9,15 @@ import java.util.Optional;
  * volume or a set without its policies.
  *
  * @param policies those of the resulting view; empty if they have not changed since the node's view
+ * @param distances empty before {@link ProtocolVersions#SITES}
  */
-public record ClusterUpdate(DirectoryNews news, Optional<ClusterPolicies> policies)
-    implements KryoSerializable {}
+public record ClusterUpdate(
+    DirectoryNews news,
+    Optional<ClusterPolicies> policies,
+    @AddedInLaterRelease Optional<SiteDistances> distances)
+    implements KryoSerializable {
+  /** Creates an update without round trips. */
+  public ClusterUpdate(DirectoryNews news, Optional<ClusterPolicies> policies) {
+    this(news, policies, Optional.empty());
+  }
+}

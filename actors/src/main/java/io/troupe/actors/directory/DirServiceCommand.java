@@ -24,6 +24,7 @@ public sealed interface DirServiceCommand {
    * @param report the node's labels and plug-ins
    * @param updateTo gets the reply instead of {@code replyTo} from {@link ProtocolVersions#CODES}
    *     on
+   * @param roundTrips from the node to other sites; empty before {@link ProtocolVersions#SITES}
    */
   record Heartbeat(
       ServiceRecord service,
@@ -31,7 +32,8 @@ public sealed interface DirServiceCommand {
       ActorRef<DirectoryNews> replyTo,
       @AddedInLaterRelease Optional<Instant> clock,
       @AddedInLaterRelease Optional<NodePolicies> report,
-      @AddedInLaterRelease Optional<ActorRef<ClusterUpdate>> updateTo)
+      @AddedInLaterRelease Optional<ActorRef<ClusterUpdate>> updateTo,
+      @AddedInLaterRelease List<SiteDistances.Pair> roundTrips)
       implements DirServiceCommand {
     /** Creates a heartbeat without the node's time. */
     public Heartbeat(ServiceRecord service, ViewVersion known, ActorRef<DirectoryNews> replyTo) {
@@ -44,7 +46,7 @@ public sealed interface DirServiceCommand {
         ViewVersion known,
         ActorRef<DirectoryNews> replyTo,
         Optional<Instant> clock) {
-      this(service, known, replyTo, clock, Optional.empty(), Optional.empty());
+      this(service, known, replyTo, clock, Optional.empty(), Optional.empty(), List.of());
     }
   }
 
@@ -205,6 +207,27 @@ public sealed interface DirServiceCommand {
 
   /** Requests the nodes' labels and plug-ins, and the policies of volumes and sets. */
   record GetPolicies(ActorRef<Result<ClusterPolicies>> replyTo) implements DirServiceCommand {}
+
+  /**
+   * Changes a volume's sites: creates the replica sets for its new files, and moves its metadata.
+   * Fails like {@link ChangePolicy}. Since {@link ProtocolVersions#SITES}.
+   *
+   * @param sites as in {@link SiteList}
+   * @param metadataReplicas the least number of members of each partition
+   */
+  record ChangeSites(
+      String volume,
+      List<String> sites,
+      int rootRedundancy,
+      int metadataReplicas,
+      ActorRef<Result<Done>> replyTo)
+      implements DirServiceCommand {}
+
+  /**
+   * Requests the sites of the nodes and the round trips between them. Any client may ask, from
+   * {@link ProtocolVersions#SITES} on.
+   */
+  record GetSites(ActorRef<Result<SiteTopology>> replyTo) implements DirServiceCommand {}
 
   /** Requests the DIR's members and their replication progress. */
   record GetKeepers(ActorRef<Result<KeepersStatus>> replyTo) implements DirServiceCommand {}

@@ -2,6 +2,7 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
+import java.util.Comparator;
 
 /**
  * Where a node or a client is, and how far the nodes are from it.
@@ -30,5 +31,22 @@ public record SiteTopology(String ownSite, ClusterPolicies policies, SiteDistanc
   /** Returns the round trip to a node's site; zero within the own site or if it is unknown. */
   public Duration roundTripTo(NodeId node) {
     return ownSite.isEmpty() ? Duration.ZERO : distances.roundTrip(ownSite, siteOf(node));
+  }
+
+  /** Orders nodes by distance, those of the own site first. */
+  public Comparator<NodeId> nearestFirst() {
+    return Comparator.comparing(this::isRemote).thenComparing(this::roundTripTo);
+  }
+
+  /**
+   * Whether a node is clearly nearer than another: only it is in the own site, or its round trip is
+   * a third shorter.
+   */
+  public boolean isNearer(NodeId node, NodeId other) {
+    if (!isRemote(other) || siteOf(node).isEmpty()) {
+      return false;
+    }
+    long nanos = roundTripTo(node).toNanos();
+    return !isRemote(node) || (nanos > 0 && 3 * nanos < 2 * roundTripTo(other).toNanos());
   }
 }

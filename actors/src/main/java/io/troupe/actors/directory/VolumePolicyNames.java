@@ -12,7 +12,8 @@ import java.util.Optional;
  * The policies that a volume names. Each is {@code NAME} or {@code NAME:ARGUMENT}, and empty for
  * the default.
  *
- * @param placement chooses the OSDs of its data
+ * @param placement chooses the OSDs of its data. It begins with the volume's {@link #sites} if
+ *     there are any; {@link #of} returns the policy alone
  * @param replicaSelection chooses the copy that a client reads
  * @param authorization may refuse requests; by default there is none
  * @param code the erasure code that the volume was created with. It replaces the replica count as
@@ -39,8 +40,20 @@ public record VolumePolicyNames(
     return code.map(c -> Redundancy.of(c).number()).orElse(replicas);
   }
 
+  /** Returns a copy with another placement policy and the same sites. */
   public VolumePolicyNames withPlacement(String other) {
-    return new VolumePolicyNames(other, replicaSelection, authorization, code);
+    return new VolumePolicyNames(sites().toPlacement(other), replicaSelection, authorization, code);
+  }
+
+  /** Returns the sites of the volume's data and metadata. */
+  public SiteList sites() {
+    return SiteList.inPlacement(placement);
+  }
+
+  /** Returns a copy with other sites, which need {@link ProtocolVersions#SITES}. */
+  public VolumePolicyNames withSites(SiteList other) {
+    return new VolumePolicyNames(
+        other.toPlacement(of(PolicyKind.PLACEMENT)), replicaSelection, authorization, code);
   }
 
   public VolumePolicyNames withReplicaSelection(String other) {
@@ -70,7 +83,7 @@ public record VolumePolicyNames(
   /** Returns the policy of one of the {@link #KINDS}. */
   public String of(PolicyKind kind) {
     return switch (kind) {
-      case PLACEMENT -> placement;
+      case PLACEMENT -> SiteList.policyInPlacement(placement);
       case REPLICA_SELECTION -> replicaSelection;
       case AUTHORIZATION -> authorization;
       case AUTHENTICATION, USER_MAPPING -> throw notOfVolumes(kind);

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Parses the labels of nodes, such as {@code disk=ssd}. */
@@ -22,7 +23,31 @@ public final class NodeLabels {
 
   private static final String SITE_PREFIX = SITE_KEY + "=";
 
+  /** Stands for the absence of sites on the command line, so no site can have this name. */
+  public static final String NO_SITE = "none";
+
+  private static final Pattern SITE = Pattern.compile("[\\w.-]{1,63}");
+
+  /** The reserved label whose value is an OSD's {@code troupe.osd.cache-size} in bytes. */
+  private static final String CACHE_KEY = "troupe.cache";
+
+  private static final Pattern CACHE_LABEL =
+      Pattern.compile(Pattern.quote(CACHE_KEY) + "=([0-9]{1,18})");
+
+  private static final String CACHE_SETTING = "troupe.osd.cache-size";
+
   private NodeLabels() {}
+
+  /** Returns the size of the cache among a node's labels; 0 if it has none. */
+  public static long cacheBytesIn(List<String> labels) {
+    for (String label : labels) {
+      Matcher cache = CACHE_LABEL.matcher(label);
+      if (cache.matches()) {
+        return Long.parseLong(cache.group(1));
+      }
+    }
+    return 0;
+  }
 
   /** Returns the site among a node's labels; empty if it has none. */
   public static String siteIn(List<String> labels) {
@@ -35,18 +60,42 @@ public final class NodeLabels {
   }
 
   /**
-   * Returns this node's labels as {@code key=value}, sorted by key.
+   * Returns this node's labels and site as {@code key=value}, sorted by key.
    *
    * @throws IllegalArgumentException if they are malformed
    */
   public static List<String> of(Config config) {
-    if (!config.hasPath(SETTING)) {
-      return List.of();
+    Map<String, String> labels =
+        new TreeMap<>(
+            parse(split(config.hasPath(SETTING) ? config.getString(SETTING) : ""), SETTING));
+    String site = site(config, "troupe.node.site");
+    if (!site.isEmpty()) {
+      labels.put(SITE_KEY, site);
     }
+    labels.remove(CACHE_KEY);
+    if (config.hasPath(CACHE_SETTING) && config.getBytes(CACHE_SETTING) > 0) {
+      labels.put(CACHE_KEY, config.getBytes(CACHE_SETTING).toString());
+    }
+    return labels.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList();
+  }
 
-    return parse(split(config.getString(SETTING)), SETTING).entrySet().stream()
-        .map(e -> e.getKey() + "=" + e.getValue())
-        .toList();
+  /**
+   * Returns the site that a setting names; empty if there is none.
+   *
+   * @throws IllegalArgumentException if it is malformed
+   */
+  public static String site(Config config, String setting) {
+    String site = config.hasPath(setting) ? config.getString(setting) : "";
+    if (!site.isEmpty() && !isSiteName(site)) {
+      throw new IllegalArgumentException(
+          "%s must be one name of up to 63 letters, digits or . _ - other than %s, not \"%s\""
+              .formatted(setting, NO_SITE, site));
+    }
+    return site;
+  }
+
+  public static boolean isSiteName(String name) {
+    return SITE.matcher(name).matches() && !name.equals(NO_SITE);
   }
 
   /** Splits a comma-separated list. */

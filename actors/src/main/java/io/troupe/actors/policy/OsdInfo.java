@@ -24,6 +24,11 @@ public record OsdInfo(
     labels = Map.copyOf(labels);
   }
 
+  /** Returns its {@code troupe.node.site}; empty if it has none. */
+  public String site() {
+    return label(NodeLabels.SITE_KEY);
+  }
+
   /** Returns the value of a label; empty if the OSD does not have it. */
   public String label(String key) {
     return labels.getOrDefault(key, "");

@@ -18,8 +18,8 @@ public interface PlacementPolicy extends Policy {
   /**
    * Weighs the OSDs. Nodes ask independently, so the answer should depend only on the arguments.
    *
-   * @param osds all OSDs of the cluster; not empty. Offline, draining and full ones get no data,
-   *     whatever their weight
+   * @param osds all OSDs of the cluster, or of the volume's sites if it names any; not empty.
+   *     Offline, draining and full ones get no data, whatever their weight
    * @param argument the text after the colon of {@code --placement NAME:ARGUMENT}; may be empty
    * @return finite weights, none negative and at least one positive. An OSD that is omitted or has
    *     weight 0 gets no new data

@@ -13,7 +13,8 @@ public interface ReplicaSelectionPolicy extends Policy {
   /**
    * A client's read.
    *
-   * @param localReplica the copy on the client's host, unless that is the master's
+   * @param localReplica the copy on the client's host, or else one in a site that is nearer to the
+   *     client than the master's; never the master's own
    * @param isShared whether other clients are reading from the master too
    * @param sequence increases with each read that the master asks about, for taking turns; not
    *     negative

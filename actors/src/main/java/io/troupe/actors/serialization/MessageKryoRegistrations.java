@@ -27,6 +27,8 @@ import io.troupe.actors.directory.PendingLeadershipTransfers;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.SiteDistances;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumePolicyNames;
@@ -495,6 +497,11 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         ClusterUpdate.class,
         DirServiceCommand.GetPolicies.class,
         DirServiceCommand.ChangePolicy.class,
-        ErasureCode.class);
+        ErasureCode.class,
+        SiteDistances.class,
+        SiteDistances.Pair.class,
+        SiteTopology.class,
+        DirServiceCommand.GetSites.class,
+        DirServiceCommand.ChangeSites.class);
   }
 }

@@ -8,9 +8,9 @@ import java.util.Optional;
  * member. The master may then reply with a {@link ReadRedirect}.
  *
  * @param client identifies the client
- * @param about for {@link Step#ASKS}, the {@linkplain #number number} of the OSD on the client's
- *     host, or 0. For {@link Step#FETCHES}, the read load of the redirecting master. Otherwise the
- *     OSD that the client was redirected to, or 0 if no OSD is at fault
+ * @param about for {@link Step#ASKS}, the {@linkplain #number number} of an OSD that is nearer to
+ *     the client than the master, or 0. For {@link Step#FETCHES}, the read load of the redirecting
+ *     master. Otherwise the OSD that the client was redirected to, or 0 if no OSD is at fault
  */
 public record ReadRedirectRequestFields(Step step, int client, long about) {
   /** The stage of a redirected read. The wire format uses the ordinal. */

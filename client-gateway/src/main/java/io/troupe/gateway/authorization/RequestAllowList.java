@@ -139,7 +139,9 @@ final class RequestAllowList {
 
   private static RequiredPrivilege requiredFor(DirServiceCommand command) {
     return switch (command) {
-      case DirServiceCommand.GetNews _, DirServiceCommand.GetKeepers _ ->
+      case DirServiceCommand.GetNews _,
+          DirServiceCommand.GetKeepers _,
+          DirServiceCommand.GetSites _ ->
           RequiredPrivilege.ANY_GUEST;
       case DirServiceCommand.CreateVolume _,
           DirServiceCommand.RemoveVolume _,
@@ -151,6 +153,7 @@ final class RequestAllowList {
           DirServiceCommand.GetPartitions _,
           DirServiceCommand.GetPolicies _,
           DirServiceCommand.ChangePolicy _,
+          DirServiceCommand.ChangeSites _,
           DirServiceCommand.ChangeKeepers _,
           DirServiceCommand.MakeSets _ ->
           RequiredPrivilege.UNLIMITED_GUEST;

@@ -6,9 +6,12 @@ import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.SiteList;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.volume.VolumePolicy;
+import java.util.List;
 import java.util.OptionalInt;
 
 /**
@@ -37,6 +40,39 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
       throw new FsException(Errno.EINVAL, key + " must be auto or 1 to 7, not " + value);
     }
     return OptionalInt.of(Integer.parseInt(value));
+  }
+
+  /** Returns the part of a view that is in a volume's sites. */
+  static DirectoryView inSites(DirectoryView view, SiteList sites, SiteTopology topology) {
+    return new DirectoryView(
+        view.version(),
+        view.services().stream()
+            .filter(s -> sites.allows(topology.siteOf(s.record().node())))
+            .toList(),
+        view.volumes(),
+        view.keepers(),
+        view.protocol(),
+        view.sets());
+  }
+
+  /**
+   * Returns the counts for a list of several sites: one copy for each entry. The metadata gets an
+   * odd number if there is an MRC for it. A single site only says where the usual copies go.
+   */
+  DefaultReplicaCounts forSites(SiteList sites, DirectoryView view, SiteTopology topology) {
+    int entries = sites.names().size();
+    if (entries < 2) {
+      return this;
+    }
+    List<String> mrcs =
+        view.services().stream()
+            .map(ServiceStatus::record)
+            .filter(s -> s.has(Role.MRC))
+            .map(s -> topology.siteOf(s.node()))
+            .toList();
+    boolean addsOne = entries % 2 == 0 && sites.vacancies(mrcs, entries + 1).isEmpty();
+    return new DefaultReplicaCounts(
+        OptionalInt.of(entries), OptionalInt.of(addsOne ? entries + 1 : entries));
   }
 
   int dataReplicas(VolumePolicy policy, DirectoryView view) {

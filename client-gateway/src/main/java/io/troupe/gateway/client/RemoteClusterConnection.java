@@ -9,6 +9,7 @@ import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.rpc.ClientConnectionDependencies;
 import io.troupe.gateway.rpc.ClientRequestRouter;
+import io.troupe.gateway.rpc.ClientSiteLocator;
 import io.troupe.gateway.rpc.HedgedRequest;
 import io.troupe.gateway.rpc.RemoteRpcClient;
 import io.troupe.gateway.rpc.SeedAddresses;
@@ -52,6 +53,7 @@ final class RemoteClusterConnection implements AutoCloseable {
 
   private RemoteClusterConnection(
       SeedAddresses seeds, ClientCredentials key, GatewaySettings settings, boolean hasSessions) {
+    String site = ClientSiteLocator.configuredSite(key.config());
     this.seeds = seeds;
     this.key = key;
     this.system = hasSessions ? Optional.of(localSystem(key)) : Optional.empty();
@@ -70,6 +72,9 @@ final class RemoteClusterConnection implements AutoCloseable {
             settings.metadataAttempt(),
             settings.requestTimeout(),
             settings.volumeTimeout());
+    if (hasSessions) {
+      port.trackSites(site);
+    }
   }
 
   private static ActorSystem<?> localSystem(ClientCredentials key) {

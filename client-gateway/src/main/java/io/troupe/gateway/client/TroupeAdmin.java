@@ -3,6 +3,7 @@ package io.troupe.gateway.client;
 import static io.troupe.gateway.client.TroupeClient.unwrap;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
@@ -10,6 +11,8 @@ import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.SiteList;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -102,7 +105,7 @@ public final class TroupeAdmin implements AutoCloseable {
 
   /**
    * Creates a volume that names policies. Fails with EINVAL if a node lacks one of them, or if the
-   * placement policy allows too few OSDs.
+   * placement policy or one of its {@linkplain VolumePolicyNames#sites sites} has too few OSDs.
    */
   public CompletionStage<VolumeRecord> createVolume(
       String name,
@@ -117,13 +120,24 @@ public final class TroupeAdmin implements AutoCloseable {
           if (named.isPresent() && view.protocol() < ProtocolVersions.CODES) {
             return UpgradeRequired.refusal(); // an older DIR would ignore them
           }
-          DefaultReplicaCounts defaults = DefaultReplicaCounts.of(config);
-          VolumePolicy decided = policy.withReplicas(defaults.dataReplicas(policy, view));
-          int metadata = metadataReplicas.orElseGet(() -> defaults.metadataReplicas(policy, view));
-          return cluster.askDirectory(
-              r ->
-                  new DirServiceCommand.CreateVolume(
-                      name, decided, metadata, partitions, r, id, named));
+          SiteList sites = policies.sites();
+          if (!sites.isEmpty() && view.protocol() < ProtocolVersions.SITES) {
+            return UpgradeRequired.refusal();
+          }
+          DefaultReplicaCounts configured = DefaultReplicaCounts.of(config);
+          return AsyncResultCombinators.then(
+              sites.isEmpty() ? AsyncResultCombinators.ok(SiteTopology.NONE) : askSites(view),
+              topology -> {
+                DirectoryView nodes = DefaultReplicaCounts.inSites(view, sites, topology);
+                DefaultReplicaCounts defaults = configured.forSites(sites, nodes, topology);
+                VolumePolicy decided = policy.withReplicas(defaults.dataReplicas(policy, nodes));
+                int metadata =
+                    metadataReplicas.orElseGet(() -> defaults.metadataReplicas(policy, nodes));
+                return cluster.askDirectory(
+                    r ->
+                        new DirServiceCommand.CreateVolume(
+                            name, decided, metadata, partitions, r, id, named));
+              });
         };
     return unwrap(new RetryingVolumeCreator(cluster::refresh, request, clock::nanos).run());
   }
@@ -235,13 +249,9 @@ public final class TroupeAdmin implements AutoCloseable {
                     return UpgradeRequired.<Done>refusal();
                   }
                   CompletionStage<Integer> root =
-                      view.volume(volume)
-                          .filter(
-                              v ->
-                                  kind == PolicyKind.PLACEMENT
-                                      && v.state() == VolumeRecord.State.ACTIVE)
-                          .map(v -> rootRedundancy(v).thenApply(Redundancy::number))
-                          .orElseGet(() -> CompletableFuture.completedFuture(0));
+                      kind == PolicyKind.PLACEMENT
+                          ? rootRedundancyNumber(view, volume)
+                          : CompletableFuture.completedFuture(0);
                   return root.thenCompose(
                       redundancy ->
                           cluster.<Done>askDirectory(
@@ -249,6 +259,60 @@ public final class TroupeAdmin implements AutoCloseable {
                                   new DirServiceCommand.ChangePolicy(
                                       volume, kind, policy, redundancy, r)));
                 }));
+  }
+
+  /**
+   * Changes the sites of a volume. Its metadata moves in the background, and gets at least one
+   * replica for each entry. Existing files stay where they are. Fails with EINVAL if a site has too
+   * few OSDs or MRCs.
+   */
+  public CompletionStage<Done> changeSites(String volume, SiteList sites) {
+    return unwrap(
+        freshView()
+            .thenCompose(
+                view -> {
+                  if (view.protocol() < ProtocolVersions.SITES) {
+                    return UpgradeRequired.<Done>refusal();
+                  }
+                  return rootRedundancyNumber(view, volume)
+                      .thenCompose(
+                          root ->
+                              AsyncResultCombinators.then(
+                                  askSites(view),
+                                  topology -> {
+                                    int metadata =
+                                        new DefaultReplicaCounts(
+                                                OptionalInt.empty(), OptionalInt.empty())
+                                            .forSites(sites, view, topology)
+                                            .metadata()
+                                            .orElse(1);
+                                    return cluster.<Done>askDirectory(
+                                        r ->
+                                            new DirServiceCommand.ChangeSites(
+                                                volume, sites.names(), root, metadata, r));
+                                  }));
+                }));
+  }
+
+  /** Returns 0 for an unknown volume, which the DIR then refuses. */
+  private CompletionStage<Integer> rootRedundancyNumber(DirectoryView view, String volume) {
+    return view.volume(volume)
+        .filter(v -> v.state() == VolumeRecord.State.ACTIVE)
+        .map(v -> rootRedundancy(v).thenApply(Redundancy::number))
+        .orElseGet(() -> CompletableFuture.completedFuture(0));
+  }
+
+  /**
+   * Returns the sites of the nodes and the round trips between them, without a site of this client.
+   */
+  public CompletionStage<SiteTopology> sites() {
+    return unwrap(freshView().thenCompose(this::askSites));
+  }
+
+  private CompletionStage<Result<SiteTopology>> askSites(DirectoryView view) {
+    return view.protocol() < ProtocolVersions.SITES
+        ? AsyncResultCombinators.ok(SiteTopology.NONE)
+        : cluster.askDirectory(DirServiceCommand.GetSites::new);
   }
 
   /** See {@link TroupeClient#removeVolume(String)}. */

@@ -13,6 +13,7 @@ import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,11 +22,17 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Sends requests over object streams, to the OSD endpoints in the DIR's view. */
 public final class ObjectStreamIo implements ObjectIo {
+  /** A stream that was used within this time has not been closed for being idle. */
+  private static final long RECENT_NANOS = Duration.ofSeconds(30).toNanos();
+
   private final ClusterRpcClient cluster;
   private final ObjectStreamClient streams;
 
   /** Replica set members that left a request unanswered, and have not responded since. */
   private final Set<NodeId> silent = ConcurrentHashMap.newKeySet();
+
+  /** When each replica set member last answered. */
+  private final Map<NodeId, Long> answeredNanos = new ConcurrentHashMap<>();
 
   public ObjectStreamIo(ClusterRpcClient cluster, ObjectStreamClient streams) {
     this.cluster = cluster;
@@ -55,17 +62,20 @@ public final class ObjectStreamIo implements ObjectIo {
     ObjectRequest setRequest = request.of(osd.set());
     // A restricted key is not redirected, because a segment has the blocks of many files.
     return ReadRedirectFollower.appliesTo(request) && !cluster.isLimited()
-        ? new ReadRedirectFollower(cluster::view, streams)
-            .read(osd.set(), endpoint.get(), setRequest, memory, timeout, master)
+        ? new ReadRedirectFollower(cluster::view, cluster.topology(), streams)
+            .read(osd.set(), node.get(), endpoint.get(), setRequest, memory, timeout, master)
         : master.ask(setRequest, timeout);
   }
 
   /**
    * Requests do not wait for a silent member, which is reconnected in the background: another
-   * member may become master long before that attempt fails.
+   * member may become master long before that attempt fails. A member also counts as silent if its
+   * stream has broken between two requests.
    */
   private boolean isSilent(NodeId member, StreamEndpoint endpoint) {
-    if (!silent.contains(member)) {
+    Long answered = answeredNanos.get(member);
+    boolean isInUse = answered != null && System.nanoTime() - answered < RECENT_NANOS;
+    if (!isInUse && !silent.contains(member)) {
       return false;
     }
     if (streams.isReachable(endpoint)) {
@@ -90,6 +100,8 @@ public final class ObjectStreamIo implements ObjectIo {
           cluster.asked(osd, node, errno == Errno.EREMCHG);
           if (errno == Errno.ETIMEDOUT) {
             silent.add(node);
+          } else {
+            answeredNanos.put(node, System.nanoTime());
           }
           // An OSD of an older release replies EBUSY if it is not the master.
           if (errno == Errno.EREMCHG || errno == Errno.EBUSY || errno == Errno.ETIMEDOUT) {

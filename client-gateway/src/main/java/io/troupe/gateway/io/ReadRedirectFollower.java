@@ -2,6 +2,7 @@ package io.troupe.gateway.io;
 
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -13,10 +14,14 @@ import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -25,12 +30,19 @@ import java.util.function.Supplier;
  *
  * @param view supplies the DIR's latest view
  */
-record ReadRedirectFollower(Supplier<DirectoryView> view, ObjectStreamClient streams) {
+record ReadRedirectFollower(
+    Supplier<DirectoryView> view, SiteTopology sites, ObjectStreamClient streams) {
   /**
    * Applies in the queue and again at the OSD. It suffices for a disk that is not overloaded, and
    * is short compared with the wait for an unreachable OSD.
    */
   private static final Duration REPLICA_TIMEOUT = Duration.ofMillis(300);
+
+  /**
+   * Added for a distant OSD, where a read takes several round trips until the congestion window has
+   * grown.
+   */
+  private static final int REPLICA_ROUND_TRIPS = 8;
 
   /** Sends a request to the set's master. */
   @FunctionalInterface
@@ -50,6 +62,7 @@ record ReadRedirectFollower(Supplier<DirectoryView> view, ObjectStreamClient str
    */
   CompletionStage<Result<ObjectIoResult>> read(
       int set,
+      NodeId masterNode,
       StreamEndpoint at,
       ObjectRequest request,
       MemorySegment memory,
@@ -58,7 +71,8 @@ record ReadRedirectFollower(Supplier<DirectoryView> view, ObjectStreamClient str
     long startNanos = System.nanoTime();
     return master
         .ask(
-            withReferral(request, ReadRedirectRequestFields.Step.ASKS, localMember(set, at)),
+            withReferral(
+                request, ReadRedirectRequestFields.Step.ASKS, nearerMember(set, masterNode, at)),
             timeout)
         .thenCompose(
             answer -> {
@@ -99,15 +113,30 @@ record ReadRedirectFollower(Supplier<DirectoryView> view, ObjectStreamClient str
         .flatMap(s -> s.record().stream());
   }
 
-  /** Returns the number of a member on this host; 0 if there is none, or if the master is local. */
-  private long localMember(int set, StreamEndpoint master) {
-    if (streams.isOnSameHost(master)) {
+  /**
+   * Returns the number of a replica on this host, or else in a nearer site than the master's; 0 if
+   * there is none.
+   */
+  private long nearerMember(int set, NodeId master, StreamEndpoint at) {
+    if (streams.isOnSameHost(at) && !sites.isRemote(master)) {
       return 0;
     }
-    List<NodeId> members = view.get().set(set).map(s -> s.keepers().keepers()).orElse(List.of());
+    List<NodeId> members =
+        new ArrayList<>(
+            view.get()
+                .set(set)
+                .map(s -> s.keepers().members().stream().filter(s::storesBlocks).toList())
+                .orElse(List.of()));
+    Collections.rotate(
+        members, streams.clientId()); // spreads the clients of a site over its replicas
+    Predicate<NodeId> isLocal =
+        m -> !sites.isRemote(m) && endpoint(m).filter(streams::isOnSameHost).isPresent();
     return members.stream()
-        .filter(
-            m -> endpoint(m).filter(streams::isOnSameHost).filter(streams::isReachable).isPresent())
+        .filter(m -> isLocal.test(m) || sites.isNearer(m, master))
+        .sorted(
+            Comparator.comparing((NodeId m) -> !isLocal.test(m))
+                .thenComparing(sites.nearestFirst()))
+        .filter(m -> endpoint(m).filter(streams::isReachable).isPresent())
         .mapToLong(ReadRedirectRequestFields::number)
         .findFirst()
         .orElse(0);
@@ -142,7 +171,10 @@ record ReadRedirectFollower(Supplier<DirectoryView> view, ObjectStreamClient str
                             ReadRedirectRequestFields.Step.FETCHES,
                             to.load()),
                         into,
-                        REPLICA_TIMEOUT)
+                        REPLICA_TIMEOUT.plus(
+                            streams
+                                .roundTrip(replicaEndpoint.get())
+                                .multipliedBy(REPLICA_ROUND_TRIPS)))
                     .thenApply(result -> result instanceof Result.Ok<ObjectIoResult>),
             memory)
         .thenCompose(

@@ -159,6 +159,7 @@ final class BoundedStalenessReader {
             cluster.view().partition(partition).map(PartitionRecord::members).orElse(List.of()));
     if (members.size() > 1) {
       Collections.rotate(members, -(homeIndex % members.size()));
+      members.sort(cluster.topology().nearestFirst());
       PreferredMember first = preferred.get(partition);
       if (first != null && now() < first.until() && members.remove(first.node())) {
         members.addFirst(first.node());

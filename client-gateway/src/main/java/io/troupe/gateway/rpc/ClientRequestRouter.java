@@ -160,7 +160,11 @@ public final class ClientRequestRouter {
     private final List<NodeId> members;
     private final ClientRequestEnvelope command;
     private final byte[] bytes;
-    private final Duration limit;
+    private final Duration localLimit;
+
+    /** Grows with the distance of the node that is asked. */
+    private volatile Duration limit;
+
     private final long begunNanos = clock.nanos();
     private final CompletableFuture<R> result = new CompletableFuture<>();
     private volatile Runnable cancelTimer = () -> {};
@@ -178,6 +182,7 @@ public final class ClientRequestRouter {
       this.members = members;
       this.command = command.apply(replyTo);
       this.bytes = serializer.toBinary(this.command, replyTo);
+      this.localLimit = limit;
       this.limit = limit;
     }
 
@@ -201,6 +206,7 @@ public final class ClientRequestRouter {
             ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetNews _),
             ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetKeepers _),
             ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetPolicies _),
+            ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetSites _),
             ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetPartitions _) ->
             true;
         default -> false;
@@ -318,6 +324,7 @@ public final class ClientRequestRouter {
       if (result.isDone()) {
         throw new FsException(Errno.EIO, "the request timed out while connecting to the node");
       }
+      limit = link.distance().extend(localLimit, 2);
       CompletableFuture<byte[]> answer = link.ask(bytes, limit);
       awaited = answer;
       if (result.isDone()) { // the timer may have missed it
@@ -330,7 +337,7 @@ public final class ClientRequestRouter {
     private void expire() {
       long leftNanos = limit.toNanos() - (clock.nanos() - begunNanos);
       if (leftNanos > 0 && !closed && !result.isDone()) {
-        // This process was suspended, and the answer may be waiting in the socket.
+        // The node is distant, or this process was suspended and the answer may be in the socket.
         cancelTimer = context.schedule(Duration.ofNanos(leftNanos), this::expire);
         return;
       }

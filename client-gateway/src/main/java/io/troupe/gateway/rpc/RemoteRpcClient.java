@@ -5,6 +5,7 @@ import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -17,6 +18,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 import io.troupe.sharding.LatestClusterViewHolder;
+import io.troupe.sharding.SiteRoundTripMeter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +35,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
   private static final Object DIR = "DIR";
 
   private volatile boolean closed;
+  private volatile Optional<ClientSiteLocator> sites = Optional.empty();
   private final ClientRequestRouter links;
   private final Optional<ClientKeyPermissions> grant;
   private final Duration attemptTimeout;
@@ -60,6 +63,20 @@ public final class RemoteRpcClient implements ClusterRpcClient {
     this.attemptTimeout = attemptTimeout;
     this.timeout = timeout;
     this.slowTimeout = slowTimeout;
+  }
+
+  /**
+   * Keeps the {@link #topology} current from the next {@link #refresh} on.
+   *
+   * @param site this client's site; empty for the one that answers fastest
+   */
+  public void trackSites(String site) {
+    sites = Optional.of(new ClientSiteLocator(site, new SiteRoundTripMeter(), System::nanoTime));
+  }
+
+  @Override
+  public SiteTopology topology() {
+    return sites.map(ClientSiteLocator::topology).orElse(SiteTopology.NONE);
   }
 
   /** Closes the links. Later requests fail with EBADF. */
@@ -108,7 +125,8 @@ public final class RemoteRpcClient implements ClusterRpcClient {
         : askForResult(
             partition,
             r -> new ClientRequestEnvelope.ToVolume(partition, command.apply(r)),
-            attemptTimeout,
+            // A change also waits for its commit and for recalls.
+            distanceTo(partition).extend(attemptTimeout, 2),
             Errno.EAGAIN,
             "volume " + partition,
             partitionMembers(partition));
@@ -267,6 +285,24 @@ public final class RemoteRpcClient implements ClusterRpcClient {
                     new DirServiceCommand.GetNews(view.get().version(), r)),
             timeout,
             List.of());
-    return answer.thenApply(view::update);
+    return answer.thenApply(
+        news -> {
+          DirectoryView updated = view.update(news);
+          sites.ifPresent(
+              locator ->
+                  locator.onView(
+                      updated,
+                      () ->
+                          askForResult(
+                              DIR,
+                              r ->
+                                  new ClientRequestEnvelope.ToDirectory(
+                                      new DirServiceCommand.GetSites(r)),
+                              timeout,
+                              Errno.EIO,
+                              "the DIR",
+                              List.of())));
+          return updated;
+        });
   }
 }

@@ -6,7 +6,9 @@ import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.fs.Redundancy;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.sharding.ClusterViewCache;
@@ -53,7 +55,7 @@ public record PlacementCandidates(
         ? view.online(Role.OSD).stream()
             .filter(s -> !s.drains())
             .map(ServiceStatus::record)
-            .filter(s -> weights.allows(s.node()))
+            .filter(s -> allowsSingleCopy(s.node()))
             .map(s -> new Candidate(OsdId.of(s.node()), s.freeBytes(), weights.of(s.node())))
             .toList()
         : view.sets().stream()
@@ -68,13 +70,17 @@ public record PlacementCandidates(
         ? view.set(osd.set()).filter(set -> matches(set, replicas)).isPresent()
         : replicas == 1
             && view.service(osd.node())
-                .filter(s -> s.drains() || (!placement.isEmpty() && !weights.allows(osd.node())))
+                .filter(s -> s.drains() || (!placement.isEmpty() && !allowsSingleCopy(osd.node())))
                 .isEmpty();
   }
 
   /** Whether the DIR has yet to create the policy's sets with that {@link Redundancy#number}. */
   public boolean lacksSets(int replicas) {
     return replicas != 1 && view.sets().stream().noneMatch(set -> matches(set, replicas));
+  }
+
+  private boolean allowsSingleCopy(NodeId osd) {
+    return weights.allows(osd) && SiteList.inPlacement(placement).isPrimary(policies.siteOf(osd));
   }
 
   private boolean matches(OsdSet set, int replicas) {

@@ -68,7 +68,8 @@ public enum SettingsSection {
       case METADATA -> MrcSettings.of(c.getConfig("troupe"));
       case CONTENT -> OsdSettings.of(c.getConfig(section));
       case STREAMS -> ObjectStreamSettings.of(c.getConfig(section));
-      case CLIENT -> GatewaySettings.of(c.getConfig(section));
+      case CLIENT ->
+          List.of(GatewaySettings.of(c.getConfig(section)), NodeLabels.site(c, section + ".site"));
       case MOUNT -> FuseSettings.parse(c.getConfig(section), "any");
     };
   }

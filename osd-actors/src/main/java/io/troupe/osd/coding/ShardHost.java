@@ -9,6 +9,7 @@ import io.troupe.actors.id.NodeId;
  * @param freeBytes the space that shards may take
  * @param isEligible whether the set's placement policy allows shards here
  * @param process changes when the OSD restarts, after which it may have lost files
+ * @param site where the OSD is among the sites of the set
  */
 public record ShardHost(
     NodeId osd,
@@ -17,7 +18,32 @@ public record ShardHost(
     String zone,
     long freeBytes,
     boolean isEligible,
-    long process) {
+    long process,
+    Site site) {
+  /**
+   * One of the sites of a set.
+   *
+   * @param rank its position among them. The first gets the data shards, so that reads there stay
+   *     local
+   * @param shards how many shards of a stripe belong there
+   */
+  public record Site(int rank, int shards) {
+    /** For a set without sites. */
+    public static final Site ANY = new Site(0, Integer.MAX_VALUE);
+  }
+
+  /** An OSD of a set without sites. */
+  public ShardHost(
+      NodeId osd,
+      State state,
+      String host,
+      String zone,
+      long freeBytes,
+      boolean isEligible,
+      long process) {
+    this(osd, state, host, zone, freeBytes, isEligible, process, Site.ANY);
+  }
+
   /** What the cluster knows of an OSD. */
   public enum State {
     UP,

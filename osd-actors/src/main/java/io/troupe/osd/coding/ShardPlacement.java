@@ -7,12 +7,15 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
- * Chooses the OSDs of shards: spread over hosts and zones first, and otherwise in proportion to
- * free space. Pure.
+ * Chooses the OSDs of shards: in the sites of their set, spread over hosts and zones first, and
+ * otherwise in proportion to free space. Pure.
  */
 final class ShardPlacement {
   /** A shard on the same host counts more than any number in the same zone. */
   private static final int SAME_HOST = 1000;
+
+  /** A shard too many in a site counts more than any number on the same host. */
+  private static final int SITE_EXCESS = 1_000_000;
 
   private ShardPlacement() {}
 
@@ -27,18 +30,25 @@ final class ShardPlacement {
       Collection<ShardHost> candidates, List<ShardHost> holders, long seed) {
     return candidates.stream()
         .min(
-            Comparator.comparingInt((ShardHost host) -> overlap(host, holders))
+            Comparator.comparing((ShardHost host) -> exceedsSite(host, holders))
+                .thenComparingInt(host -> exceedsSite(host, holders) ? 0 : host.site().rank())
+                .thenComparingInt(host -> overlap(host, holders))
                 .thenComparingDouble(host -> -score(host, seed)));
   }
 
   /** Measures how many failure domains an OSD shares with others; 0 if none. */
   static int overlap(ShardHost host, List<ShardHost> others) {
-    int overlap = 0;
+    int overlap = exceedsSite(host, others) ? SITE_EXCESS : 0;
     for (ShardHost other : others) {
       overlap += host.host().equals(other.host()) ? SAME_HOST : 0;
       overlap += !host.zone().isEmpty() && host.zone().equals(other.zone()) ? 1 : 0;
     }
     return overlap;
+  }
+
+  private static boolean exceedsSite(ShardHost host, List<ShardHost> others) {
+    return others.stream().filter(other -> other.site().equals(host.site())).count()
+        >= host.site().shards();
   }
 
   /** Weighted rendezvous hashing. */

@@ -138,7 +138,10 @@ public final class LocalReplicaMaintainer {
 
   Optional<Duration> paced(ReplicaHealer work) throws IOException {
     long startedAt = now();
-    ReplicaHealer.Burst burst = work.step(pace.burstBytes(startedAt), startedAt);
+    boolean isRemote = recoverySourceSelector.isFirstSourceRemote();
+    ReplicaHealer.Burst burst =
+        work.step(
+            isRemote ? pace.remoteBurstBytes(startedAt) : pace.burstBytes(startedAt), startedAt);
     if (!burst.hasMore() || burst.bytes() == 0) {
       return burst.hasMore() ? Optional.of(Duration.ZERO) : Optional.empty();
     }
@@ -146,7 +149,10 @@ public final class LocalReplicaMaintainer {
     if (recoverySourceSelector.isAnyBusy()) {
       pace.sourceIsBusy(now());
     }
-    return Optional.of(pace.pauseAfter(burst.bytes(), startedAt, now()));
+    return Optional.of(
+        isRemote
+            ? pace.pauseAfterRemote(burst.bytes(), startedAt, now())
+            : pace.pauseAfter(burst.bytes(), startedAt, now()));
   }
 
   /**

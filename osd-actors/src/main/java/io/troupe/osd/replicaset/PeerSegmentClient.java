@@ -21,12 +21,24 @@ public interface PeerSegmentClient {
    * @param isReachable whether it is believed to be reachable
    * @param isStaying whether it stays in the set
    * @param isLost whether it is declared lost and being replaced, so that nothing waits for it
+   * @param isRemote whether it is in another site
    */
   record Member(
-      NodeId node, boolean isVoter, boolean isReachable, boolean isStaying, boolean isLost) {}
+      NodeId node,
+      boolean isVoter,
+      boolean isReachable,
+      boolean isStaying,
+      boolean isLost,
+      boolean isRemote) {
+    /** A member in this node's site. */
+    public Member(
+        NodeId node, boolean isVoter, boolean isReachable, boolean isStaying, boolean isLost) {
+      this(node, isVoter, isReachable, isStaying, isLost, false);
+    }
+  }
 
   /**
-   * Returns the current members in a stable order. A member without a vote may be missing briefly.
+   * Returns the current members, the nearest first. A member without a vote may be missing briefly.
    */
   List<Member> members();
 

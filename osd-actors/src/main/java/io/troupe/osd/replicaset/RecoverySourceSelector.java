@@ -27,6 +27,8 @@ final class RecoverySourceSelector {
 
   private final Set<NodeId> queriesInFlight = ConcurrentHashMap.newKeySet();
 
+  private volatile boolean isFirstSourceRemote;
+
   private record RemotePeer(
       PeerSegmentClient replicaSetClient, NodeId node, boolean isLost, boolean isOnline)
       implements RecoverySourcePeer {
@@ -107,7 +109,7 @@ final class RecoverySourceSelector {
     return Stream.concat(listed.stream(), unlisted).toList();
   }
 
-  /** Reachable, healthy and more complete members come first. */
+  /** Reachable, healthy and more complete members come first, and among equals the nearest. */
   private List<RecoverySourcePeer> listed() {
     Map<NodeId, Long> rank = new HashMap<>();
     reports.forEach(
@@ -115,14 +117,23 @@ final class RecoverySourceSelector {
             rank.put(
                 node,
                 r.health() == ReplicaDiskHealthMonitor.State.OK ? r.progress().examinedTo() : 0));
-    return replicaSetClient.peers().stream()
-        .sorted(
-            Comparator.comparing(PeerSegmentClient.Member::isReachable)
-                .thenComparing(m -> rank.getOrDefault(m.node(), -1L))
-                .reversed())
+    List<PeerSegmentClient.Member> ranked =
+        replicaSetClient.peers().stream()
+            .sorted(
+                Comparator.comparing(PeerSegmentClient.Member::isReachable)
+                    .thenComparing(m -> rank.getOrDefault(m.node(), -1L))
+                    .reversed())
+            .toList();
+    isFirstSourceRemote = !ranked.isEmpty() && ranked.getFirst().isRemote();
+    return ranked.stream()
         .<RecoverySourcePeer>map(
             m -> new RemotePeer(replicaSetClient, m.node(), m.isLost(), m.isReachable()))
         .toList();
+  }
+
+  /** Whether blocks were last fetched from another site. */
+  boolean isFirstSourceRemote() {
+    return isFirstSourceRemote;
   }
 
   /** Asks for new reports, without waiting for them. */

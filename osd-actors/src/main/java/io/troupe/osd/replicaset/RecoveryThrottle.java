@@ -14,6 +14,15 @@ public final class RecoveryThrottle {
   /** A few milliseconds of disk time. */
   static final long BUSY_BURST_BYTES = 2L << 20;
 
+  /** From another site, a burst must last several round trips to fill the link. */
+  private static final int REMOTE_BURST_FACTOR = 4;
+
+  /**
+   * The time of a burst from another site is spent on the link. Its disk time is estimated with
+   * this speed.
+   */
+  private static final long DISK_BYTES_PER_SECOND = 200L << 20;
+
   /** Large enough to make the cost of the sync negligible. */
   static final long IDLE_BURST_BYTES = 64L << 20;
 
@@ -100,17 +109,43 @@ public final class RecoveryThrottle {
    * @param startedAt when the burst started
    */
   Duration pauseAfter(long bytes, long startedAt, long now) {
-    return pause(bytes, startedAt, now, yieldsToClients(now));
+    return pause(bytes, startedAt, now, yieldsToClients(now), MAX_CHARGED_NANOS);
+  }
+
+  /** As {@link #burstBytes}, for blocks from another site. */
+  long remoteBurstBytes(long now) {
+    return Math.max(
+        burstBytes(now),
+        Math.min(REMOTE_BURST_FACTOR * BUSY_BURST_BYTES, bytesPerSecond / MIN_BURSTS_PER_SECOND));
+  }
+
+  /**
+   * As {@link #pauseAfter}, for blocks from another site. Otherwise a busy set would heal at a
+   * fraction of the link's speed, and never catch up.
+   */
+  Duration pauseAfterRemote(long bytes, long startedAt, long now) {
+    return pause(
+        bytes,
+        startedAt,
+        now,
+        yieldsToClients(now),
+        Math.min(MAX_CHARGED_NANOS, (long) (1e9 * bytes / DISK_BYTES_PER_SECOND)));
   }
 
   /** Returns the pause after a step of coding or of rebuilding shards. */
   Duration pauseAfterCoding(long bytes, long startedAt, long now) {
-    return pause(bytes, startedAt, now, servedMonitor.isBusy(TimeUnit.NANOSECONDS.toMillis(now)));
+    return pause(
+        bytes,
+        startedAt,
+        now,
+        servedMonitor.isBusy(TimeUnit.NANOSECONDS.toMillis(now)),
+        MAX_CHARGED_NANOS);
   }
 
-  private synchronized Duration pause(long bytes, long startedAt, long now, boolean yields) {
+  private synchronized Duration pause(
+      long bytes, long startedAt, long now, boolean yields, long maxChargedNanos) {
     freeAt = (freeAt - startedAt > 0 ? freeAt : startedAt) + (long) (1e9 * bytes / bytesPerSecond);
-    long worked = Math.min(now - startedAt, MAX_CHARGED_NANOS);
+    long worked = Math.min(now - startedAt, maxChargedNanos);
     long forClients = yields ? worked * (100 - sharePercent) / sharePercent : 0;
     return Duration.ofNanos(Math.max(forClients, freeAt - now));
   }

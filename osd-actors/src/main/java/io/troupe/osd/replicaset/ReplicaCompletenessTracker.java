@@ -155,6 +155,8 @@ final class ReplicaCompletenessTracker {
 
   /**
    * Whether a member has all synced blocks, except those that only members declared lost may have.
+   * A member in another site of a busy set always has syncs in flight. They count against it only
+   * while the membership changes, when another copy may be dropped because of the answer.
    *
    * @param others all members but the master
    */
@@ -162,7 +164,8 @@ final class ReplicaCompletenessTracker {
     MemberProgress member = members.get(node);
     if (member == null
         || member.report.health() == ReplicaDiskHealthMonitor.State.INDEX_DAMAGED
-        || member.open.stream().anyMatch(sync -> sync.hasQuorum)
+        || (member.open.stream().anyMatch(sync -> sync.hasQuorum)
+            && !mayHaveSyncsInFlight(node, others))
         || (member.isSilent
             && others.stream().anyMatch(m -> m.isReachable() && m.node().equals(node)))) {
       return false;
@@ -171,5 +174,10 @@ final class ReplicaCompletenessTracker {
     return progress.examinedTo() >= member.missedBelow
         && !progress.awaited().contains(self)
         && others.stream().allMatch(m -> m.isLost() || !progress.awaited().contains(m.node()));
+  }
+
+  private static boolean mayHaveSyncsInFlight(NodeId node, List<PeerSegmentClient.Member> others) {
+    return others.stream().allMatch(m -> m.isVoter() && m.isStaying())
+        && others.stream().anyMatch(m -> m.node().equals(node) && m.isRemote() && m.isReachable());
   }
 }

@@ -112,10 +112,15 @@ public final class ReplicatedDisk implements SegmentDisk {
     }
   }
 
-  /** Waits for all members that stay in the set. After a timeout it skips the wait for a while. */
+  /**
+   * Waits for all members that stay in the set. After a timeout it skips the wait for a while.
+   * Members in other sites are awaited only once no member is behind, so that a long backfill does
+   * not slow the writers.
+   */
   void awaitAll(SyncQuorumTracker syncQuorumTracker) {
+    boolean isBackfilled = syncQuorumTracker.staying().stream().noneMatch(completeness::isBehind);
     if (System.nanoTime() - backoffUntilNanos >= 0
-        && !syncQuorumTracker.awaitAll(pause.multipliedBy(MAX_PAUSES))) {
+        && !syncQuorumTracker.awaitAll(pause.multipliedBy(MAX_PAUSES), isBackfilled)) {
       backoffUntilNanos = System.nanoTime() + BACKOFF_NANOS;
     }
   }

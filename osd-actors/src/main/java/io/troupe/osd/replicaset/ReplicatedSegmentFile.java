@@ -41,6 +41,11 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
    */
   private static final int PAUSES_BEFORE_RESEND = 10;
 
+  /**
+   * The same delay for a member in another site, because a resend takes long and is rarely needed.
+   */
+  private static final int PAUSES_BEFORE_REMOTE_RESEND = 40;
+
   /** A sync without a quorum fails after this many pauses: five seconds. */
   private static final int PAUSES_BEFORE_BUSY = 100;
 
@@ -107,10 +112,11 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
    */
   private record OutgoingWrite(
       long offset,
+      long length,
       IntFunction<ReplicationBufferPool.SharedBuffer> copy,
       Runnable drop,
       UnsyncedSegmentWriteTracker unsyncedWriteTracker,
-      List<NodeId> members) {}
+      List<PeerSegmentClient.Member> members) {}
 
   /** Registers a write, and adds the messages to send before the local write. */
   private synchronized UnsyncedSegmentWriteTracker beginWrite(
@@ -119,7 +125,9 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
       seal(messages);
       coalescedWrite = ReplicationWriteCoalescer.begin(disk.buffers(), offset, bytes).orElse(null);
       if (coalescedWrite == null) {
-        messages.add(message(offset, users -> disk.buffers().copy(bytes, users), () -> {}));
+        messages.add(
+            message(
+                offset, bytes.byteSize(), users -> disk.buffers().copy(bytes, users), () -> {}));
       }
     } else if (coalescedWrite.isFull()) {
       seal(messages);
@@ -129,17 +137,20 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
   }
 
   private OutgoingWrite message(
-      long offset, IntFunction<ReplicationBufferPool.SharedBuffer> copy, Runnable drop) {
-    List<NodeId> members = nodes(disk.replicaSetClient().members());
-    unsynced.messageSent(members);
-    return new OutgoingWrite(offset, copy, drop, unsynced, members);
+      long offset,
+      long length,
+      IntFunction<ReplicationBufferPool.SharedBuffer> copy,
+      Runnable drop) {
+    List<PeerSegmentClient.Member> members = disk.replicaSetClient().members();
+    unsynced.messageSent(nodes(members));
+    return new OutgoingWrite(offset, length, copy, drop, unsynced, members);
   }
 
   /** Ends the current coalesced write and adds its message. */
   private synchronized void seal(List<OutgoingWrite> messages) {
     ReplicationWriteCoalescer all = coalescedWrite;
     if (all != null) {
-      messages.add(message(all.offset(), all::copy, all::drop));
+      messages.add(message(all.offset(), all.length(), all::copy, all::drop));
       coalescedWrite = null;
     }
   }
@@ -155,11 +166,9 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
    */
   private void send(OutgoingWrite outgoingWrite, Consumer<NodeId> then) {
     UnsyncedSegmentWriteTracker unsyncedWriteTracker = outgoingWrite.unsyncedWriteTracker();
-    List<NodeId> ready = new ArrayList<>(outgoingWrite.members().size());
-    for (NodeId m : outgoingWrite.members()) {
-      if (disk.flowControl().tryAcquire(m)) {
-        ready.add(m);
-      } else {
+    List<NodeId> ready = disk.flowControl().admit(outgoingWrite.members(), outgoingWrite.length());
+    for (NodeId m : nodes(outgoingWrite.members())) {
+      if (!ready.contains(m)) {
         unsyncedWriteTracker.onReply(m, null); // the member catches up later
         then.accept(m);
       }
@@ -174,7 +183,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
     } catch (RuntimeException | OutOfMemoryError e) {
       LOG.warn("segment={} event=not-sent cause=\"{}\"", name(), e.toString());
       for (NodeId m : ready) {
-        disk.flowControl().release(m);
+        disk.flowControl().release(m, outgoingWrite.length());
         unsyncedWriteTracker.onReply(m, null);
         then.accept(m);
       }
@@ -189,7 +198,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
               .whenComplete(
                   (incarnation, why) -> {
                     sharedBuffer.release();
-                    disk.flowControl().release(m);
+                    disk.flowControl().release(m, outgoingWrite.length());
                     unsyncedWriteTracker.onReply(m, why == null ? incarnation : null);
                     then.accept(m);
                   });
@@ -340,8 +349,13 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
       if (syncQuorumTracker.mayBeMajority() && disk.member().now() - copies < 0) {
         continue; // a member with all writes may be about to reply
       }
+      boolean resendsToRemote =
+          !syncQuorumTracker.mayBeMajority()
+              || disk.member().now() - startedAt
+                  >= PAUSES_BEFORE_REMOTE_RESEND * disk.pause().toNanos();
       for (NodeId m : syncQuorumTracker.lacking(disk.flowControl()::writesInFlight)) {
-        if (!syncQuorumTracker.isMajority()) {
+        if (!syncQuorumTracker.isMajority()
+            && (resendsToRemote || !syncQuorumTracker.isRemote(m))) {
           resend(m, taken, syncQuorumTracker);
         }
       }

@@ -2,22 +2,38 @@ package io.troupe.osd.replicaset;
 
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Limits the writes in flight to each member. A slow member delays writers briefly; it is then
- * skipped, and catches up later. Thread-safe.
+ * skipped, and catches up later. A member in another site delays them only if the quorum needs it,
+ * or all writes would run at the speed of the link. Thread-safe.
  */
 final class ReplicationFlowControl {
   static final int MAX_WRITES_IN_FLIGHT = 16;
+
+  /**
+   * For a remote member that no sync waits for. Fills 600 Mbit/s at 50 ms; more would only queue in
+   * front of other traffic.
+   */
+  static final long MAX_UNAWAITED_BYTES = 4 << 20;
+
   private static final Duration MAX_WAIT = Duration.ofMillis(300);
+
+  /** Other sets share the link to another site. */
+  private static final Duration MAX_REMOTE_WAIT = Duration.ofSeconds(1);
+
   private static final long BACKOFF_NANOS = Duration.ofSeconds(2).toNanos();
 
   private static final class MemberWindow {
     final Semaphore free = new Semaphore(MAX_WRITES_IN_FLIGHT);
+    final AtomicLong bytes = new AtomicLong();
     volatile long backoffUntil = System.nanoTime();
   }
 
@@ -27,23 +43,48 @@ final class ReplicationFlowControl {
     return windows.computeIfAbsent(member, m -> new MemberWindow());
   }
 
-  /** Returns whether a write may be sent to the member. If so, {@link #release} must follow. */
-  boolean tryAcquire(NodeId member) {
-    MemberWindow memberWindow = of(member);
-    if (memberWindow.free.tryAcquire()) {
+  /**
+   * Returns the members to which a write may be sent. {@link #release} must follow for each.
+   *
+   * @param members all other members, the nearest first
+   */
+  List<NodeId> admit(List<PeerSegmentClient.Member> members, long bytes) {
+    int voters = 1;
+    for (PeerSegmentClient.Member m : members) {
+      voters += m.isVoter() ? 1 : 0;
+    }
+    List<NodeId> admitted = new ArrayList<>(members.size());
+    int votes = 1;
+    for (PeerSegmentClient.Member m : members) {
+      MemberWindow window = of(m.node());
+      boolean counts = m.isVoter() && m.isReachable();
+      boolean isAwaited = !m.isRemote() || (counts && 2 * votes <= voters);
+      if (isAwaited
+          ? acquire(window, m.isRemote() ? MAX_REMOTE_WAIT : MAX_WAIT)
+          : window.bytes.get() < MAX_UNAWAITED_BYTES && window.free.tryAcquire()) {
+        window.bytes.addAndGet(bytes);
+        admitted.add(m.node());
+        votes += counts ? 1 : 0;
+      }
+    }
+    return admitted;
+  }
+
+  private static boolean acquire(MemberWindow window, Duration maxWait) {
+    if (window.free.tryAcquire()) {
       return true;
     }
-    if (System.nanoTime() - memberWindow.backoffUntil < 0) {
+    if (System.nanoTime() - window.backoffUntil < 0) {
       return false;
     }
     try {
-      if (memberWindow.free.tryAcquire(MAX_WAIT.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (window.free.tryAcquire(maxWait.toNanos(), TimeUnit.NANOSECONDS)) {
         return true;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    memberWindow.backoffUntil = System.nanoTime() + BACKOFF_NANOS;
+    window.backoffUntil = System.nanoTime() + BACKOFF_NANOS;
     return false;
   }
 
@@ -51,7 +92,9 @@ final class ReplicationFlowControl {
     return MAX_WRITES_IN_FLIGHT - of(member).free.availablePermits();
   }
 
-  void release(NodeId member) {
-    of(member).free.release();
+  void release(NodeId member, long bytes) {
+    MemberWindow window = of(member);
+    window.bytes.addAndGet(-bytes);
+    window.free.release();
   }
 }

@@ -69,6 +69,10 @@ final class ReplicationWriteCoalescer {
     return offset;
   }
 
+  long length() {
+    return length;
+  }
+
   boolean overlaps(long from, long bytes) {
     return from < offset + length && offset < from + bytes;
   }

@@ -5,6 +5,7 @@ import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -28,6 +29,7 @@ import io.troupe.sharding.group.ReplicationGroupStatus;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +43,9 @@ import java.util.concurrent.TimeUnit;
 final class StreamPeerSegmentClient implements PeerSegmentClient {
   /** Short, because writers wait for buffers meanwhile. */
   private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
+
+  /** For a member in another site, because the writes of all sets queue for one slow link. */
+  private static final Duration REMOTE_TRANSFER_TIMEOUT = Duration.ofSeconds(5);
 
   /** A member gets no requests for this long after a timeout. */
   private static final long BACKOFF_NANOS = Duration.ofMillis(500).toNanos();
@@ -88,8 +93,10 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
           .toList();
     }
     List<NodeId> wanted = view.set(set).map(s -> s.keepers().wanted()).orElse(List.of());
+    SiteTopology sites = dirViewCache.topology();
     return known.stream()
         .filter(m -> !m.node().equals(dirViewCache.self()) && !witnesses.contains(m.node()))
+        .sorted(Comparator.comparing(MemberStatus::node, sites.nearestFirst()))
         .map(
             m -> {
               boolean isWanted = wanted.isEmpty() || wanted.contains(m.node());
@@ -100,7 +107,8 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
                   m.votes() && !group.isLeaving(m.node()) && !isSkipped,
                   isReachable(view, m.node()),
                   isWanted,
-                  !isWanted && view.isLost(set, m.node()));
+                  !isWanted && view.isLost(set, m.node()),
+                  sites.isRemote(m.node()));
             })
         .toList();
   }
@@ -119,6 +127,14 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
         && view.service(node)
             .filter(s -> s.online() && s.record().stream().isPresent())
             .isPresent();
+  }
+
+  private Duration transferTimeout(NodeId member) {
+    return dirViewCache
+        .distanceTo(List.of(member))
+        .extend(
+            dirViewCache.topology().isRemote(member) ? REMOTE_TRANSFER_TIMEOUT : TRANSFER_TIMEOUT,
+            4);
   }
 
   @Override
@@ -231,7 +247,8 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
     boolean isMark =
         segment == SegmentReplicaEntity.CONTROL_SEGMENT && kind == ObjectRequest.Kind.WRITE;
     CompletionStage<Result<ObjectIoResult>> answer =
-        streams.transfer(endpoint.get(), request, memory, isMark ? SYNC_TIMEOUT : TRANSFER_TIMEOUT);
+        streams.transfer(
+            endpoint.get(), request, memory, isMark ? SYNC_TIMEOUT : transferTimeout(member));
     return answer.thenApply(result -> recordReply(member, result).incarnation());
   }
 
@@ -264,7 +281,8 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
             report ->
                 report.isPresent()
                     ? CompletableFuture.completedFuture(report.get())
-                    : requestSync(member, SegmentReplicaEntity.CONTROL_SEGMENT, TRANSFER_TIMEOUT)
+                    : requestSync(
+                            member, SegmentReplicaEntity.CONTROL_SEGMENT, transferTimeout(member))
                         .thenApply(
                             s ->
                                 ReplicaStatusReport.ofOldRelease(
@@ -308,13 +326,16 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
                     new StoreException(
                         StoreException.Kind.OVERLOADED,
                         "the DIR does not list replica set " + set));
+    SiteTopology sites = dirViewCache.topology();
     return listed.keepers().keepers().stream()
+        .sorted(sites.nearestFirst())
         .filter(n -> !n.equals(dirViewCache.self()) && !listed.witnesses().contains(n))
         .map(
             n -> {
               boolean isWanted = listed.keepers().wanted().contains(n);
               boolean isGone = view.hasLeftForGood(listed, n);
-              return new Member(n, false, isReachable(view, n), isWanted, isGone);
+              return new Member(
+                  n, false, isReachable(view, n), isWanted, isGone, sites.isRemote(n));
             })
         .toList();
   }

@@ -1,11 +1,15 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
@@ -43,14 +47,25 @@ record StreamShardClient(
   @Override
   public List<ShardHost> hosts() {
     DirectoryView view = dirViewCache.view();
-    PlacementWeights weights = placement.weightsOfSet(view, dirViewCache.policies(), set);
+    ClusterPolicies policies = dirViewCache.policies();
+    PlacementWeights weights = placement.weightsOfSet(view, policies, set);
+    SiteList sites = policies.sitesOf(OsdSet.log(set));
     return view.services().stream()
         .filter(s -> s.record().has(Role.OSD) || s.record().isGivenUp())
-        .map(s -> host(s, weights))
+        .map(s -> host(s, weights, site(sites, policies.siteOf(s.record().node()))))
         .toList();
   }
 
-  private static ShardHost host(ServiceStatus status, PlacementWeights weights) {
+  private ShardHost.Site site(SiteList sites, String name) {
+    return sites.isEmpty()
+        ? ShardHost.Site.ANY
+        : new ShardHost.Site(
+            sites.names().indexOf(name),
+            sites.share(name, OsdSet.codeOf(set).map(ErasureCode::shards).orElse(0)));
+  }
+
+  private static ShardHost host(
+      ServiceStatus status, PlacementWeights weights, ShardHost.Site site) {
     ServiceRecord osd = status.record();
     return new ShardHost(
         osd.node(),
@@ -59,7 +74,8 @@ record StreamShardClient(
         osd.zone(),
         osd.freeBytes() - osd.capacityBytes() / MIN_FREE_DIVISOR,
         weights.allows(osd.node()),
-        osd.stream().hashCode());
+        osd.stream().hashCode(),
+        site);
   }
 
   private static ShardHost.State state(ServiceStatus status, PlacementWeights weights) {

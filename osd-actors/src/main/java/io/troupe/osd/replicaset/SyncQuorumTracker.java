@@ -71,14 +71,16 @@ final class SyncQuorumTracker {
   }
 
   /**
-   * Returns the voters that need a resend, the reachable ones first. Among those, a voter with many
-   * unanswered writes comes last, because its disk may hang and would delay the other resends.
+   * Returns the voters that need a resend, the reachable ones first, and then those in this site.
+   * Among those, a voter with many unanswered writes comes last, because its disk may hang and
+   * would delay the other resends.
    */
   synchronized List<NodeId> lacking(ToIntFunction<NodeId> writesInFlight) {
     return members.stream()
         .filter(PeerSegmentClient.Member::isVoter)
         .sorted(
             Comparator.comparing((PeerSegmentClient.Member m) -> !m.isReachable())
+                .thenComparing(PeerSegmentClient.Member::isRemote)
                 .thenComparingInt(m -> writesInFlight.applyAsInt(m.node())))
         .map(PeerSegmentClient.Member::node)
         .filter(m -> replies.get(m) == SyncReply.LACKS || replies.get(m) == SyncReply.FULL)
@@ -109,9 +111,20 @@ final class SyncQuorumTracker {
     return members.stream().anyMatch(m -> !m.isVoter() || !m.isStaying());
   }
 
-  private boolean haveAllReplied() {
+  synchronized boolean isRemote(NodeId member) {
+    return members.stream().anyMatch(m -> m.isRemote() && m.node().equals(member));
+  }
+
+  synchronized List<NodeId> staying() {
     return members.stream()
-        .filter(m -> m.isReachable() && m.isStaying())
+        .filter(PeerSegmentClient.Member::isStaying)
+        .map(PeerSegmentClient.Member::node)
+        .toList();
+  }
+
+  private boolean haveAllReplied(boolean includesRemote) {
+    return members.stream()
+        .filter(m -> m.isReachable() && m.isStaying() && (includesRemote || !m.isRemote()))
         .noneMatch(m -> replies.get(m.node()) == SyncReply.NOTHING);
   }
 
@@ -127,10 +140,11 @@ final class SyncQuorumTracker {
   /**
    * Waits for the reachable members that stay in the set.
    *
+   * @param includesRemote whether to wait for those in other sites too
    * @return whether all of them have replied
    */
-  boolean awaitAll(Duration limit) {
-    return await(this::haveAllReplied, limit);
+  boolean awaitAll(Duration limit, boolean includesRemote) {
+    return await(() -> haveAllReplied(includesRemote), limit);
   }
 
   /** Returns the reply to a resend, which fails early once other members form a majority. */

@@ -7,6 +7,8 @@ import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.LoadedPolicy;
+import io.troupe.actors.policy.LocalFirstReplicaSelection;
+import io.troupe.actors.policy.NodeLabels;
 import io.troupe.actors.policy.OsdInfo;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.policy.PolicyRegistry;
@@ -218,6 +220,37 @@ final class ReadLoadBalancerTest {
     assertThat(follower.acceptsRedirect(BYTES, BYTES, now + 10 * ReadLoadBalancer.WINDOW_NANOS))
         .isTrue();
     assertThat(follower.redirectedReads()).isEqualTo(3);
+  }
+
+  @Test
+  void readersTakeTurnsOnlyWithinTheMastersSite() {
+    List<OsdInfo> replicas =
+        Stream.of(SELF, ONE, TWO)
+            .map(
+                n ->
+                    new OsdInfo(
+                        n,
+                        "h",
+                        "",
+                        Map.of(NodeLabels.SITE_KEY, n.equals(ONE) ? "b" : "a"),
+                        1,
+                        1,
+                        0,
+                        true))
+            .toList();
+
+    Stream<NodeId> chosen =
+        Stream.of(0, 1, 2, 3)
+            .map(
+                turn ->
+                    new LocalFirstReplicaSelection()
+                        .select(
+                            new ReplicaSelectionPolicy.Read(BYTES, Optional.empty(), true, turn),
+                            replicas,
+                            "")
+                        .id());
+
+    assertThat(chosen).containsExactly(SELF, TWO, SELF, TWO);
   }
 
   /** One thread receives all requests of the OSD. */

@@ -143,6 +143,49 @@ class ReplicatedDiskTest {
   }
 
   @Test
+  void aRemoteMemberOutsideTheQuorumGetsABoundedShareAndHealsTheRest() throws IOException {
+    fakeMembers.isCRemote = true;
+    fakeMembers.writeReplyOfC = Optional.of(new CompletableFuture<>());
+
+    for (int i = 0; i < 8; i++) {
+      file.write((long) i << 20, ByteBuffer.allocate(1 << 20));
+    }
+    file.force();
+    fakeMembers.writeReplyOfC.get().complete(1L);
+
+    assertThat(fakeMembers.writes.get(B)).hasSize(8);
+    assertThat(fakeMembers.writes.get(C))
+        .hasSize((int) (ReplicationFlowControl.MAX_UNAWAITED_BYTES >> 20));
+    assertThat(disk.completeness().isBehind(C)).isTrue();
+  }
+
+  @Test
+  void aRemoteMemberThatTheQuorumNeedsGetsEveryWrite() {
+    ReplicationFlowControl flowControl = new ReplicationFlowControl();
+    List<PeerSegmentClient.Member> members =
+        List.of(
+            new PeerSegmentClient.Member(B, true, false, true, false),
+            new PeerSegmentClient.Member(C, true, true, true, false, true));
+
+    for (int i = 0; i < ReplicationFlowControl.MAX_WRITES_IN_FLIGHT; i++) {
+      assertThat(flowControl.admit(members, 1 << 20)).contains(C);
+    }
+  }
+
+  @Test
+  void syncsInFlightToARemoteMemberCountOnlyWhileTheMembershipChanges() throws IOException {
+    fakeMembers.isCRemote = true;
+    fakeMembers.syncReplyOfC = new CompletableFuture<>();
+
+    file.write(0, ByteBuffer.allocate(BLOCK));
+    file.force();
+
+    assertThat(isComplete(C)).isTrue();
+    fakeMembers.left = true;
+    assertThat(isComplete(C)).isFalse();
+  }
+
+  @Test
   void syncsThoughSendingFails() throws IOException {
     fakeMembers.breaks = Optional.of(B);
     for (int i = 0; i < 2 * ReplicationFlowControl.MAX_WRITES_IN_FLIGHT; i++) {
@@ -352,13 +395,16 @@ class ReplicatedDiskTest {
     int unknownViews;
 
     Optional<NodeId> slow = Optional.empty();
+    boolean isCRemote;
+    Optional<CompletableFuture<Long>> writeReplyOfC = Optional.empty();
     private volatile boolean left;
 
     @Override
     public List<Member> members() {
       boolean stays = !left || unknownViews > 0;
       return List.of(
-          new Member(B, stays, true, stays, false), new Member(C, true, true, true, false));
+          new Member(B, stays, true, stays, false),
+          new Member(C, true, true, true, false, isCRemote));
     }
 
     @Override
@@ -380,7 +426,7 @@ class ReplicatedDiskTest {
       onWrite.run();
       return fails.filter(m::equals).isPresent()
           ? CompletableFuture.failedFuture(new IOException("no answer"))
-          : writeReply;
+          : writeReplyOfC.filter(reply -> m.equals(C)).orElse(writeReply);
     }
 
     @Override

@@ -37,7 +37,10 @@ class SyncQuorumTrackerTest {
             new PeerSegmentClient.Member(ONLINE, true, true, true, false)));
     quorum.others().forEach(member -> quorum.recordReply(member, false));
     ReplicationFlowControl flowControl = new ReplicationFlowControl();
-    assertThat(flowControl.tryAcquire(hung)).isTrue();
+    assertThat(
+            flowControl.admit(
+                List.of(new PeerSegmentClient.Member(hung, true, true, true, false)), 1))
+        .containsExactly(hung);
 
     assertThat(quorum.lacking(flowControl::writesInFlight)).containsExactly(ONLINE, hung);
   }

@@ -1,6 +1,7 @@
 package io.troupe.sharding.directory;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.MemberStatus;
@@ -9,6 +10,7 @@ import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -82,6 +84,7 @@ final class ClusterCatalogBehavior
   private final VolumeLifecycleWaiters<Done> removers = new VolumeLifecycleWaiters<>();
   private final TimerScheduler<DirServiceCommand> timers;
   private final MasterBalancer masterBalancer;
+  private final SiteDistanceTable distances;
   private final PartitionLifecycleRequester work;
   private boolean opened;
 
@@ -105,6 +108,7 @@ final class ClusterCatalogBehavior
     core.usePlacement(
         new PlacementEvaluator(PolicyRegistry.get(context.getSystem()), System::nanoTime));
     this.masterBalancer = new MasterBalancer(limits.balanceInterval(), clock.instant());
+    this.distances = new SiteDistanceTable(ClusterViewCache.get(context.getSystem()).distances());
     this.leadership = leadership;
     this.clock = clock;
     this.time = new JumpFilteringClock(clock, limits.offlineAfter());
@@ -171,6 +175,20 @@ final class ClusterCatalogBehavior
             (state, c) ->
                 persistAndReply(state.changed(c.volume(), c.feature(), c.isOn()), c.replyTo()))
         .onCommand(DirServiceCommand.MakeSets.class, this::makeSets)
+        .onCommand(
+            DirServiceCommand.GetSites.class,
+            (state, c) ->
+                Effect()
+                    .reply(
+                        c.replyTo(),
+                        Result.ok(
+                            new SiteTopology(
+                                "",
+                                state.policies().reservedLabels(),
+                                distances.published(state.policies())))))
+        .onCommand(
+            DirServiceCommand.ChangeSites.class,
+            (state, c) -> persistAndReply(core.changeSites(state, c, time.instant()), c.replyTo()))
         .onCommand(
             DirServiceCommand.ChangePolicy.class,
             (state, c) -> persistAndReply(core.changePolicy(state, c, time.instant()), c.replyTo()))
@@ -281,6 +299,7 @@ final class ClusterCatalogBehavior
     }
     Result<Optional<ClusterCatalogState>> heartbeatResult =
         core.heartbeat(state, beat.service(), beat.report(), time.instant());
+    distances.report(beat.service().node(), beat.roundTrips(), time.instant());
     beat.clock().ifPresent(c -> core.recordClock(beat.service().node(), c, clock.instant()));
     beat.service()
         .build()
@@ -302,7 +321,16 @@ final class ClusterCatalogBehavior
 
   private void answer(ClusterCatalogState state, DirServiceCommand.Heartbeat beat) {
     if (state.protocol() >= ProtocolVersions.CODES && beat.updateTo().isPresent()) {
-      beat.updateTo().get().tell(core.updateSince(state, beat.known(), time.instant()));
+      ClusterUpdate update = core.updateSince(state, beat.known(), time.instant());
+      beat.updateTo()
+          .get()
+          .tell(
+              state.protocol() < ProtocolVersions.SITES
+                  ? update
+                  : new ClusterUpdate(
+                      update.news(),
+                      update.policies(),
+                      Optional.of(distances.published(state.policies()))));
     } else {
       beat.replyTo().tell(core.changesSince(state, beat.known(), time.instant()));
     }
@@ -337,6 +365,7 @@ final class ClusterCatalogBehavior
     }
     Result<VolumeRecord> plan =
         core.planVolume(
+            names.sites(),
             withSets,
             command.name(),
             withDefaultDurability(command.policy()),
@@ -518,7 +547,11 @@ final class ClusterCatalogBehavior
     PendingLeadershipTransfers answer =
         new PendingLeadershipTransfers(
             masterBalancer.handoversFor(
-                report.master(), state.unreplicatedPartitionCounts(), online::contains, now));
+                state.policies(),
+                report.master(),
+                state.unreplicatedPartitionCounts(),
+                online::contains,
+                now));
     Optional<ClusterCatalogState> changed =
         CatalogMembershipUpdates.reported(state, report.partitions());
     return changed.isEmpty()

@@ -91,6 +91,8 @@ public final class DirServiceEntity {
       case DirServiceCommand.GetPolicies c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ChangePolicy c ->
           c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.GetSites c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.ChangeSites c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ReportPartitions c -> {}
       case DirServiceCommand.Heartbeat c -> {}
       case DirServiceCommand.GetNews c -> {}

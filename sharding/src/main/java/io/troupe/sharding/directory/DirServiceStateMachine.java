@@ -11,6 +11,7 @@ import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
@@ -28,6 +29,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -345,10 +347,14 @@ final class DirServiceStateMachine {
               .findFirst()
               .filter(rules::mayRebalance);
       if (sample.isPresent()) {
+        SiteRule sites = rules.sites(sample.get());
         List<OsdSet> more =
             ReplicaSetPlacement.additionalSets(
-                next.sets(), rules.hasPlacement(policy), rules.allowed(sample.get(), steady));
-        next = next.withNewSets(WitnessPlacement.forNew(next, more, steady), policy);
+                sites,
+                next.sets(),
+                rules.hasPlacement(policy),
+                rules.allowed(sample.get(), steady));
+        next = next.withNewSets(WitnessPlacement.forNew(sites, next, more, steady), policy);
       }
     }
     return Optional.of(next)
@@ -510,10 +516,34 @@ final class DirServiceStateMachine {
               .isEmpty()) {
         continue;
       }
-      int needed =
+      SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);
+      List<Redundancy> used =
           state.sets().stream()
               .filter(s -> state.policies().placementOfSet(s.number()).equals(policy))
-              .mapToInt(s -> s.redundancy().minOsds())
+              .map(OsdSet::redundancy)
+              .toList();
+      if (!sites.sites().isEmpty()) {
+        String site = state.policies().siteOf(draining);
+        int share =
+            Stream.concat(used.stream(), Stream.of(new Redundancy(volume.policy().replicas())))
+                .mapToInt(
+                    r ->
+                        Collections.frequency(
+                            sites.osdSlots(r, volume.policy().striping().width()), site))
+                .max()
+                .orElse(0);
+        int others =
+            sites.inSite(allowed(state, policy, eligibleOsds(state, now), now), site).size();
+        if (others < share) {
+          return Optional.of(
+              "volume %s needs %d of the OSDs of site %s, which has only %d others: start another OSD there first, or change the sites with troupe chvol"
+                  .formatted(volume.name(), share, site, others));
+        }
+        continue;
+      }
+      int needed =
+          used.stream()
+              .mapToInt(Redundancy::minOsds)
               .reduce(
                   volume.policy().replicas() == 1 ? volume.policy().striping().width() : 1,
                   Math::max);
@@ -666,6 +696,7 @@ final class DirServiceStateMachine {
    * it.
    */
   Result<VolumeRecord> planVolume(
+      SiteList sites,
       ClusterCatalogState state,
       String name,
       VolumePolicy policy,
@@ -697,7 +728,11 @@ final class DirServiceStateMachine {
     }
     Result<VolumeRecord> planned =
         PartitionPlacement.partitions(
-                state, metadataReplicas, partitions, confirmedOnline(state, Role.MRC, now))
+                new SiteRule(sites, state.policies()),
+                state,
+                metadataReplicas,
+                partitions,
+                confirmedOnline(state, Role.MRC, now))
             .map(parts -> new VolumeRecord(id, name, policy, parts, VolumeRecord.State.CREATING));
     return planned instanceof Result.Ok<VolumeRecord>(VolumeRecord volume)
             && isFull(state.with(volume))
@@ -734,8 +769,7 @@ final class DirServiceStateMachine {
       return Result.failed(Errno.ENOENT, "no volume " + change.volume());
     }
     VolumeRecord volume = found.get();
-    int byDefault =
-        state.policies().volume(volume.id()).defaultRedundancy(volume.policy().replicas());
+
     Result<String> checked = VolumePolicyValidator.check(state, change.kind(), change.policy());
     if (!(checked instanceof Result.Ok<String>(String policy))) {
       return ((Result.Failed<String>) checked).as();
@@ -746,32 +780,103 @@ final class DirServiceStateMachine {
                 .policies()
                 .with(
                     volume.id(), state.policies().volume(volume.id()).with(change.kind(), policy)));
-    if (change.kind() == PolicyKind.PLACEMENT) {
-      for (int replicas :
-          List.of(change.rootRedundancy() > 0 ? change.rootRedundancy() : byDefault, byDefault)) {
-        Result<ClusterCatalogState> withSets =
-            withSets(next, policy, replicas, volume.policy().striping().width(), now);
-        if (withSets instanceof Result.Failed<ClusterCatalogState> f) {
-          return f.as();
-        }
-        next = withSets.orThrow();
-      }
+    return ifChanged(
+        state,
+        change.kind() == PolicyKind.PLACEMENT
+            ? withSetsOf(next, volume, change.rootRedundancy(), now)
+            : Result.ok(next));
+  }
+
+  /**
+   * Changes a volume's sites, adds the sets that it then needs, and moves its metadata; empty if
+   * nothing changes.
+   */
+  Result<Optional<ClusterCatalogState>> changeSites(
+      ClusterCatalogState state, DirServiceCommand.ChangeSites change, Instant now) {
+    Optional<VolumeRecord> volume =
+        state.volume(change.volume()).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
+    if (volume.isEmpty()) {
+      return Result.failed(Errno.ENOENT, "no volume " + change.volume());
     }
+    SiteList sites = new SiteList(change.sites());
+    if (VolumePolicyValidator.check(state, sites) instanceof Result.Failed<SiteList> f) {
+      return f.as();
+    }
+    Result<VolumeRecord> moved =
+        PartitionPlacement.moveTo(
+            new SiteRule(sites, state.policies()),
+            state,
+            volume.get(),
+            change.metadataReplicas(),
+            confirmedOnline(state, Role.MRC, now));
+    if (moved instanceof Result.Failed<VolumeRecord> f) {
+      return f.as();
+    }
+    VolumeId id = volume.get().id();
+    ClusterCatalogState next =
+        state
+            .with(moved.orThrow())
+            .with(state.policies().with(id, state.policies().volume(id).withSites(sites)));
+    return ifChanged(state, withSetsOf(next, volume.get(), change.rootRedundancy(), now));
+  }
+
+  /**
+   * Adds the sets for a volume's default redundancy and for that of its root directory, if that is
+   * not 0.
+   */
+  private Result<ClusterCatalogState> withSetsOf(
+      ClusterCatalogState state, VolumeRecord volume, int rootRedundancy, Instant now) {
+    VolumePolicyNames names = state.policies().volume(volume.id());
+    int byDefault = names.defaultRedundancy(volume.policy().replicas());
+    int width = volume.policy().striping().width();
+    Result<ClusterCatalogState> forRoot =
+        withSets(
+            state, names.placement(), rootRedundancy > 0 ? rootRedundancy : byDefault, width, now);
+    return forRoot instanceof Result.Ok<ClusterCatalogState>(ClusterCatalogState next)
+        ? withSets(next, names.placement(), byDefault, width, now)
+        : forRoot;
+  }
+
+  private Result<Optional<ClusterCatalogState>> ifChanged(
+      ClusterCatalogState state, Result<ClusterCatalogState> planned) {
+    if (planned instanceof Result.Failed<ClusterCatalogState> f) {
+      return f.as();
+    }
+    ClusterCatalogState next = planned.orThrow();
     return next.sizeBytes() > state.sizeBytes() && isFull(next)
         ? Result.failed(Errno.ENOSPC, "the cluster registry (DIR) is full; remove unused volumes")
         : Result.ok(Optional.of(next).filter(n -> !n.equals(state)));
   }
 
-  /** Returns the error if a placement policy allows fewer OSDs than needed. */
+  /**
+   * Returns the error if a placement policy allows fewer OSDs than a file needs, in all or in one
+   * site.
+   */
   private <T> Optional<Result<T>> shortage(
-      ClusterCatalogState state, String policy, int needed, String requirement, Instant now) {
-    int online = allowed(state, policy, eligibleOsds(state, now), now).size();
+      ClusterCatalogState state,
+      String policy,
+      Redundancy redundancy,
+      int width,
+      String requirement,
+      Instant now) {
+    List<ServiceRecord> eligible = allowed(state, policy, eligibleOsds(state, now), now);
+    List<ServiceRecord> osds = state.services().stream().filter(s -> s.has(Role.OSD)).toList();
+    SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);
+    if (!sites.sites().isEmpty()) {
+      String name = SiteList.policyInPlacement(policy);
+      return sites.shortage(
+          sites.osdSlots(redundancy, width),
+          "data with " + redundancy + (name.isEmpty() ? "" : " and placement policy " + name),
+          Role.OSD,
+          allowed(state, policy, osds, now),
+          eligible);
+    }
+    int needed = redundancy.number() == 1 ? width : redundancy.minOsds();
+    int online = eligible.size();
     if (online >= needed) {
       return Optional.empty();
     }
-    int registered =
-        allowed(state, policy, state.services().stream().filter(s -> s.has(Role.OSD)).toList(), now)
-            .size();
+    int registered = allowed(state, policy, osds, now).size();
     String message =
         policy.isEmpty()
             ? "%s, but only %d of %d are online".formatted(requirement, online, registered)
@@ -792,6 +897,7 @@ final class DirServiceStateMachine {
           : this.<List<OsdSet>>shortage(
                   state,
                   policy,
+                  new Redundancy(1),
                   width,
                   width == 1
                       ? "a file needs 1 OSD"
@@ -814,14 +920,17 @@ final class DirServiceStateMachine {
           "replicas need a newer version of Troupe than some of the registered nodes run");
     }
     List<ServiceRecord> online = eligibleOsds(state, now);
+    SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);
     return this.<List<OsdSet>>shortage(
-            state, policy, redundancy.minOsds(), requirement(redundancy), now)
+            state, policy, redundancy, width, requirement(redundancy), now)
         .orElseGet(
             () ->
                 Result.ok(
                     WitnessPlacement.forNew(
+                        sites,
                         state,
                         ReplicaSetPlacement.missing(
+                            sites,
                             state.sets(),
                             rules(state, now).hasPlacement(policy),
                             redundancy,

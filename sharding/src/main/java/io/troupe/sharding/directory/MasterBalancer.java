@@ -1,9 +1,11 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.LeadershipTransferRequest;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import java.time.Duration;
@@ -19,7 +21,8 @@ import java.util.stream.Collectors;
 
 /**
  * Tracks each partition's master from the masters' reports, sent every second, and chooses
- * hand-overs: manual ones first, then those that balance the load. Pure, and in memory only.
+ * hand-overs: manual ones first, then those into the first site of a volume, then those that
+ * balance the load. Pure, and in memory only.
  *
  * <p>Balancing is deliberately slow, because a hand-over pauses the partition. One partition moves
  * at a time, and only to a node with at least two masterships fewer, so balancing never moves it
@@ -47,6 +50,9 @@ final class MasterBalancer {
    */
   private static final Duration RESIGNATION_BACKOFF = Duration.ofMinutes(15);
 
+  /** The time between two attempts to return a master to its site. */
+  private static final Duration RETURN_INTERVAL = Duration.ofSeconds(10);
+
   private record Report(PartitionStatus status, Instant at) {
     boolean isOlderThan(Duration age, Instant now) {
       return now.isAfter(at.plus(age));
@@ -68,6 +74,9 @@ final class MasterBalancer {
   private final BackfillTimeEstimator backfillTimes = new BackfillTimeEstimator();
   private final Map<PartitionId, ManualMove> manualMoves = new HashMap<>();
   private final Map<PartitionId, Instant> cooldowns = new HashMap<>();
+
+  /** When each master may next be asked to return to its site. */
+  private final Map<PartitionId, Instant> nextReturns = new HashMap<>();
 
   /** Unlike the other cooldowns, these are not cancelled by a restart. */
   private final Map<PartitionId, Instant> manualCooldowns = new HashMap<>();
@@ -152,6 +161,7 @@ final class MasterBalancer {
   List<PartitionStatus> currentReports(Instant now) {
     reports.values().removeIf(r -> r.isOlderThan(REPORT_RETENTION, now));
     manualMoves.values().removeIf(a -> now.isAfter(a.until()));
+    nextReturns.values().removeIf(now::isAfter);
     cooldowns.values().removeIf(now::isAfter);
     manualCooldowns.values().removeIf(now::isAfter);
     resignations.values().removeIf(now::isAfter);
@@ -184,7 +194,11 @@ final class MasterBalancer {
    * @param online whether a node has sent a recent heartbeat
    */
   List<LeadershipTransferRequest> handoversFor(
-      NodeId master, Map<NodeId, Long> unreplicatedCounts, Predicate<NodeId> online, Instant now) {
+      ClusterPolicies policies,
+      NodeId master,
+      Map<NodeId, Long> unreplicatedCounts,
+      Predicate<NodeId> online,
+      Instant now) {
     List<PartitionStatus> own =
         currentReports(now).stream().filter(p -> p.master().equals(master)).toList();
     List<LeadershipTransferRequest> handovers = new ArrayList<>();
@@ -194,16 +208,26 @@ final class MasterBalancer {
         handovers.add(new LeadershipTransferRequest(p.partition(), a.to()));
       }
     }
+    // An outage of a site explains why its nodes lost their partitions.
+    resignations
+        .keySet()
+        .removeIf(r -> !online.test(r.master()) && !policies.sitesOf(r.partition()).isEmpty());
     Instant until = now.plus(HANDOVER_TIMEOUT);
+    for (PartitionStatus p : own) {
+      if (!policies.sitesOf(p.partition()).isPrimary(policies.siteOf(master))
+          && !manualCooldowns.containsKey(p.partition())
+          && !nextReturns.containsKey(p.partition())) {
+        successor(policies, p, masterCounts(unreplicatedCounts), online)
+            .ifPresent(
+                to -> {
+                  nextReturns.put(p.partition(), now.plus(RETURN_INTERVAL));
+                  pendingHandovers.put(p.partition(), new PendingHandover(to, until));
+                  handovers.add(new LeadershipTransferRequest(p.partition(), to));
+                });
+      }
+    }
     if (handovers.isEmpty() && !interval.isZero() && !now.isBefore(nextAt)) {
-      Map<NodeId, Long> counts = new HashMap<>(unreplicatedCounts);
-      // A partition being handed over counts for its destination.
-      reports.forEach(
-          (partition, report) -> {
-            PendingHandover t = pendingHandovers.get(partition);
-            counts.merge(t == null ? report.status().master() : t.to(), 1L, Long::sum);
-          });
-      balance(own, counts, online)
+      balance(policies, own, masterCounts(unreplicatedCounts), online)
           .ifPresent(
               h -> {
                 nextAt = now.plus(interval);
@@ -215,17 +239,42 @@ final class MasterBalancer {
     return handovers;
   }
 
+  /**
+   * Counts the masterships of each node. A partition being handed over counts for its destination.
+   */
+  private Map<NodeId, Long> masterCounts(Map<NodeId, Long> unreplicatedCounts) {
+    Map<NodeId, Long> counts = new HashMap<>(unreplicatedCounts);
+    reports.forEach(
+        (partition, report) -> {
+          PendingHandover t = pendingHandovers.get(partition);
+          counts.merge(t == null ? report.status().master() : t.to(), 1L, Long::sum);
+        });
+    return counts;
+  }
+
+  /** The member with the fewest masterships among those that may become master. */
+  private Optional<NodeId> successor(
+      ClusterPolicies policies,
+      PartitionStatus p,
+      Map<NodeId, Long> counts,
+      Predicate<NodeId> online) {
+    SiteList sites = policies.sitesOf(p.partition());
+    return p.members().stream()
+        .filter(MemberStatus::isCompleteReplica)
+        .map(MemberStatus::node)
+        .filter(online)
+        .filter(n -> !hasResigned(p.partition(), n) && sites.isPrimary(policies.siteOf(n)))
+        .min(Comparator.comparingLong(n -> counts.getOrDefault(n, 0L)));
+  }
+
   private Optional<LeadershipTransferRequest> balance(
-      List<PartitionStatus> own, Map<NodeId, Long> counts, Predicate<NodeId> online) {
+      ClusterPolicies policies,
+      List<PartitionStatus> own,
+      Map<NodeId, Long> counts,
+      Predicate<NodeId> online) {
     for (PartitionStatus p : own) {
       long masterLoad = counts.getOrDefault(p.master(), 0L);
-      Optional<NodeId> fewest =
-          p.members().stream()
-              .filter(MemberStatus::isCompleteReplica)
-              .map(MemberStatus::node)
-              .filter(online)
-              .filter(n -> !hasResigned(p.partition(), n))
-              .min(Comparator.comparingLong(n -> counts.getOrDefault(n, 0L)));
+      Optional<NodeId> fewest = successor(policies, p, counts, online);
       if (!cooldowns.containsKey(p.partition())
           && !manualCooldowns.containsKey(p.partition())
           && !isBackfillingSet(p)

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -20,8 +21,9 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the OSDs of replica sets. There are as many sets as OSDs, regardless of the number of
- * files, so that load is even and several OSDs share the recovery of a lost one. A set is spread
- * over hosts and zones as far as free space allows, and larger disks are in more sets. Pure.
+ * files, so that load is even and several OSDs share the recovery of a lost one. A set is in the
+ * sites of its volumes, and spread over hosts and zones as far as free space allows, and larger
+ * disks are in more sets. Pure.
  */
 final class ReplicaSetPlacement {
   /** Limited because each set has a log and a lease. */
@@ -41,6 +43,7 @@ final class ReplicaSetPlacement {
    * @param minCount the number of sets that one file needs
    */
   static List<OsdSet> missing(
+      SiteRule sites,
       List<OsdSet> known,
       Predicate<OsdSet> sharesPolicy,
       Redundancy redundancy,
@@ -58,7 +61,7 @@ final class ReplicaSetPlacement {
       if (number.isEmpty()) {
         break;
       }
-      List<NodeId> chosen = choose(online, redundancy.copies(), load);
+      List<NodeId> chosen = choose(sites, online, redundancy.copies(), load);
       chosen.forEach(n -> load.merge(n, 1, Integer::sum));
       all.add(new OsdSet(number.getAsInt(), PartitionRecord.first(chosen)));
     }
@@ -73,14 +76,20 @@ final class ReplicaSetPlacement {
    * @param staying the eligible OSDs that the policy allows
    */
   static List<OsdSet> additionalSets(
-      List<OsdSet> known, Predicate<OsdSet> sharesPolicy, List<ServiceRecord> staying) {
+      SiteRule sites,
+      List<OsdSet> known,
+      Predicate<OsdSet> sharesPolicy,
+      List<ServiceRecord> staying) {
     List<OsdSet> all = new ArrayList<>(known);
     known.stream()
         .filter(sharesPolicy)
         .map(OsdSet::redundancy)
         .distinct()
-        .filter(redundancy -> redundancy.minOsds() <= staying.size())
-        .forEach(redundancy -> all.addAll(missing(all, sharesPolicy, redundancy, staying, 0)));
+        .filter(
+            redundancy ->
+                redundancy.minOsds() <= staying.size() && sites.fits(staying, redundancy.minOsds()))
+        .forEach(
+            redundancy -> all.addAll(missing(sites, all, sharesPolicy, redundancy, staying, 0)));
     return all.stream().skip(known.size()).map(s -> s.beginning(true)).toList();
   }
 
@@ -107,6 +116,12 @@ final class ReplicaSetPlacement {
     Set<NodeId> targetNodes = nodes(targets);
     Predicate<NodeId> cannotBackfill =
         n -> full.contains(n) || (present.contains(n) && !targetNodes.contains(n));
+    Function<OsdSet, Optional<NodeId>> toReplace =
+        set ->
+            memberToReplace(
+                set,
+                n -> needsReplacement.test(n) && !rules.sites(set).isCutOff(n, online),
+                cannotBackfill);
     List<OsdSet> changed = new ArrayList<>();
     long left =
         OsdSet.healedAtOnce(online.size())
@@ -114,9 +129,7 @@ final class ReplicaSetPlacement {
     List<OsdSet> mostDegradedFirst =
         known.stream()
             .filter(
-                s ->
-                    memberToReplace(s, needsReplacement, cannotBackfill).isPresent()
-                        && s.keepers().spare(present::contains) >= 0)
+                s -> toReplace.apply(s).isPresent() && s.keepers().spare(present::contains) >= 0)
             .sorted(
                 Comparator.comparingLong((OsdSet s) -> s.keepers().spare(present::contains))
                     .thenComparing(s -> s.keepers().members().size()))
@@ -136,8 +149,9 @@ final class ReplicaSetPlacement {
                 .toList();
         Optional<OsdSet> healed =
             withReplacement(
+                rules.sites(set),
                 set,
-                memberToReplace(set, needsReplacement, cannotBackfill).orElseThrow(),
+                toReplace.apply(set).orElseThrow(),
                 online,
                 withSpace,
                 needsReplacement,
@@ -234,6 +248,7 @@ final class ReplicaSetPlacement {
 
   /** Replaces a lost member; empty if there is no candidate. */
   private static Optional<OsdSet> withReplacement(
+      SiteRule sites,
       OsdSet set,
       NodeId lost,
       List<ServiceRecord> online,
@@ -250,7 +265,12 @@ final class ReplicaSetPlacement {
       return Optional.empty();
     }
     NodeId next =
-        best(left, records(online, wanted), records(online, set.witnesses()), load).node();
+        best(
+                sites.preferred(left, wanted, set.replicas().size()),
+                records(online, wanted),
+                records(online, set.witnesses()),
+                load)
+            .node();
     load.merge(next, 1, Integer::sum);
     wanted.add(next);
     return Optional.of(set.wanting(wanted, set.witness()));
@@ -289,11 +309,12 @@ final class ReplicaSetPlacement {
   }
 
   private static List<NodeId> choose(
-      List<ServiceRecord> online, int members, Map<NodeId, Integer> load) {
+      SiteRule sites, List<ServiceRecord> online, int members, Map<NodeId, Integer> load) {
     List<ServiceRecord> left = new ArrayList<>(online);
     List<ServiceRecord> chosen = new ArrayList<>();
     while (chosen.size() < members) {
-      ServiceRecord next = best(left, chosen, List.of(), load);
+      ServiceRecord next =
+          best(sites.preferred(left, List.copyOf(nodes(chosen)), members), chosen, List.of(), load);
       left.remove(next);
       chosen.add(next);
     }
@@ -352,11 +373,17 @@ final class ReplicaSetPlacement {
   /**
    * A candidate move of one replica to a better OSD.
    *
+   * @param siteGain the reduction in replicas that are in the wrong site
    * @param overlapReduction the reduction in shared failure domains
    * @param gain the improvement in balance between the two OSDs
    */
   private record Move(
-      OsdSet set, NodeId from, NodeId to, FailureDomainOverlap overlapReduction, double gain) {}
+      OsdSet set,
+      NodeId from,
+      NodeId to,
+      int siteGain,
+      FailureDomainOverlap overlapReduction,
+      double gain) {}
 
   /**
    * Whether no set is actively changing its members.
@@ -370,10 +397,10 @@ final class ReplicaSetPlacement {
   }
 
   /**
-   * Plans the next move of a healthy replica: first off a draining OSD, then out of a shared host
-   * or zone, then from an overloaded OSD to an underloaded one. A replica also leaves an OSD that
-   * has lost a required label. One replica moves at a time, and only while no other change is
-   * active. Each move improves the placement, so the process terminates.
+   * Plans the next move of a healthy replica: first off a draining OSD, then into the right site,
+   * then out of a shared host or zone, then from an overloaded OSD to an underloaded one. A replica
+   * also leaves an OSD that has lost a required label. One replica moves at a time, and only while
+   * no other change is active. Each move improves the placement, so the process terminates.
    *
    * @param online the online OSDs
    * @param drains whether an OSD is being drained
@@ -407,7 +434,11 @@ final class ReplicaSetPlacement {
       for (ServiceRecord from : records(present, set.replicas())) {
         boolean leaves = drains.test(from.node()) || rules.evicts(set, from.node());
         if (leaves || (balances && rules.mayRebalance(set))) {
-          best = better(best, bestMove(set, present, from, withSpace, load, leaves), drains);
+          best =
+              better(
+                  best,
+                  bestMove(rules.sites(set), set, present, from, withSpace, load, leaves),
+                  drains);
         }
       }
     }
@@ -423,11 +454,13 @@ final class ReplicaSetPlacement {
     return Stream.concat(one.stream(), other.stream())
         .max(
             Comparator.comparing((Move m) -> drains.test(m.from()))
+                .thenComparing(Move::siteGain)
                 .thenComparing(Move::overlapReduction)
                 .thenComparing(Move::gain));
   }
 
   private static Optional<Move> bestMove(
+      SiteRule sites,
       OsdSet set,
       List<ServiceRecord> voters,
       ServiceRecord from,
@@ -440,19 +473,27 @@ final class ReplicaSetPlacement {
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
-    ServiceRecord to = best(candidates, others, records(voters, set.witnesses()), load);
+    List<NodeId> staying = List.copyOf(nodes(others));
+    ServiceRecord to =
+        best(
+            sites.preferred(candidates, staying, members.size()),
+            others,
+            records(voters, set.witnesses()),
+            load);
+    int siteGain = sites.misplaced(staying, from.node()) - sites.misplaced(staying, to.node());
     FailureDomainOverlap now = FailureDomainOverlap.of(members);
     FailureDomainOverlap then = FailureDomainOverlap.of(others, to);
     double gain =
         cost(from, load.getOrDefault(from.node(), 0))
             - cost(to, load.getOrDefault(to.node(), 0) + 1);
-    int compared = then.compareTo(now);
+    int compared = siteGain != 0 ? -siteGain : then.compareTo(now);
     return leaves || compared < 0 || (compared == 0 && gain > 0)
         ? Optional.of(
             new Move(
                 set,
                 from.node(),
                 to.node(),
+                siteGain,
                 new FailureDomainOverlap(now.hosts() - then.hosts(), now.zones() - then.zones()),
                 gain))
         : Optional.empty();

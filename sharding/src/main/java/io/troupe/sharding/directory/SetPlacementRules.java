@@ -39,6 +39,10 @@ record SetPlacementRules(
     return weights.apply(set).filter(w -> w.origin() == PlacementWeights.Origin.FALLBACK).isEmpty();
   }
 
+  SiteRule sites(OsdSet set) {
+    return SiteRule.ofSet(policies, set);
+  }
+
   /** Selects the sets of one policy. */
   Predicate<OsdSet> hasPlacement(String placement) {
     return set -> policies.placementOfSet(set.number()).equals(placement);

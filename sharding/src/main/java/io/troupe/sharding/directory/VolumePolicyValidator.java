@@ -3,6 +3,7 @@ package io.troupe.sharding.directory;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -26,6 +27,9 @@ final class VolumePolicyValidator {
    * does.
    */
   static Result<VolumePolicyNames> check(ClusterCatalogState state, VolumePolicyNames names) {
+    if (check(state, names.sites()) instanceof Result.Failed<SiteList> f) {
+      return f.as();
+    }
     VolumePolicyNames checked = names;
     for (PolicyKind kind : VolumePolicyNames.KINDS) {
       Result<String> policy = check(state, kind, names.of(kind));
@@ -86,6 +90,34 @@ final class VolumePolicyValidator {
                     lacking.size() > MAX_NAMED_NODES
                         ? " and " + (lacking.size() - MAX_NAMED_NODES) + " more"
                         : ""));
+  }
+
+  /** Checks that the sites exist. */
+  static Result<SiteList> check(ClusterCatalogState state, SiteList sites) {
+    if (!sites.isEmpty() && state.protocol() < ProtocolVersions.SITES) {
+      return Result.failed(
+          Errno.EAGAIN,
+          "sites need a newer version of Troupe than some of the registered nodes run");
+    }
+    List<String> known = state.policies().siteNames();
+    return sites
+        .problem()
+        .or(
+            () ->
+                sites.names().stream()
+                    .filter(site -> !known.contains(site))
+                    .findFirst()
+                    .map(
+                        site ->
+                            "no node is in site %s (%s); start its nodes with troupe.node.site = %s"
+                                .formatted(
+                                    site,
+                                    known.isEmpty()
+                                        ? "no node has a site"
+                                        : "the sites are " + String.join(", ", known),
+                                    site)))
+        .map(problem -> Result.<SiteList>failed(Errno.EINVAL, problem))
+        .orElse(Result.ok(sites));
   }
 
   private static Result<String> labelPolicy(String argument) {

@@ -33,7 +33,10 @@ final class WitnessPlacement {
 
   /** Gives witnesses to sets that are about to be created. */
   static List<OsdSet> forNew(
-      ClusterCatalogState state, List<OsdSet> created, List<ServiceRecord> eligible) {
+      SiteRule sites,
+      ClusterCatalogState state,
+      List<OsdSet> created,
+      List<ServiceRecord> eligible) {
     if (state.protocol() < ProtocolVersions.RESILIENCE) {
       return created;
     }
@@ -42,7 +45,7 @@ final class WitnessPlacement {
     for (OsdSet set : created) {
       Optional<NodeId> witness =
           set.needsWitness()
-              ? best(set, state.services(), eligible, load).map(ServiceRecord::node)
+              ? best(sites, set, state.services(), eligible, load).map(ServiceRecord::node)
               : Optional.empty();
       witness.ifPresent(n -> load.merge(n, 1, Integer::sum));
       OsdSet planned = set.wanting(set.replicas(), witness);
@@ -52,8 +55,8 @@ final class WitnessPlacement {
   }
 
   /**
-   * The sets whose witness changes now, because it is missing, gone, draining, faulty or full, or
-   * shares a host or zone with a replica. Called every second.
+   * The sets whose witness changes now, because it is missing, gone, draining, faulty or full, is
+   * in the wrong site, or shares a host or zone with a replica. Called every second.
    *
    * @param eligible the OSDs that are online and not draining
    * @param needsReplacement whether an OSD is to be replaced
@@ -71,7 +74,8 @@ final class WitnessPlacement {
     Map<NodeId, Integer> load = load(sets);
     List<OsdSet> changed = new ArrayList<>();
     for (OsdSet set : sets) {
-      Optional<ServiceRecord> best = best(set, state.services(), eligible, load);
+      SiteRule sites = SiteRule.ofSet(state.policies(), set);
+      Optional<ServiceRecord> best = best(sites, set, state.services(), eligible, load);
       Optional<NodeId> next = best.map(ServiceRecord::node);
       boolean isVacant =
           set.witness()
@@ -80,7 +84,7 @@ final class WitnessPlacement {
       boolean isFaulty =
           ReplicaSetPlacement.records(state.services(), set.witness().stream().toList()).stream()
               .anyMatch(witness -> witness.storageFault().isPresent());
-      if ((isVacant || best.filter(b -> isFaulty || isBetter(b, set, eligible)).isPresent())
+      if ((isVacant || best.filter(b -> isFaulty || isBetter(sites, b, set, eligible)).isPresent())
           && !next.equals(set.witness())
           && next.filter(n -> leaving.containsKey(new Member(set.number(), n))).isEmpty()) {
         next.ifPresent(n -> load.merge(n, 1, Integer::sum));
@@ -105,29 +109,33 @@ final class WitnessPlacement {
    * its set is healthy.
    */
   private static boolean isBetter(
-      ServiceRecord candidate, OsdSet set, List<ServiceRecord> eligible) {
+      SiteRule sites, ServiceRecord candidate, OsdSet set, List<ServiceRecord> eligible) {
     return set.keepers().isSettled()
         && ReplicaSetPlacement.nodes(eligible).containsAll(set.keepers().members())
         && ReplicaSetPlacement.records(eligible, set.witnesses()).stream()
-            .allMatch(witness -> preference(set, eligible).compare(candidate, witness) < 0);
+            .allMatch(witness -> preference(sites, set, eligible).compare(candidate, witness) < 0);
   }
 
+  /** A witness stores small files in its index, so it stays in the volume's sites too. */
   private static Optional<ServiceRecord> best(
+      SiteRule sites,
       OsdSet set,
       List<ServiceRecord> registered,
       List<ServiceRecord> eligible,
       Map<NodeId, Integer> load) {
-    return eligible.stream()
+    return sites.allowed(eligible).stream()
         .filter(s -> !set.storesBlocks(s.node()))
         .min(
-            preference(set, registered)
+            preference(sites, set, registered)
                 .thenComparing(s -> load.getOrDefault(s.node(), 0))
                 .thenComparing(s -> s.node().toString()));
   }
 
-  private static Comparator<ServiceRecord> preference(OsdSet set, List<ServiceRecord> osds) {
+  private static Comparator<ServiceRecord> preference(
+      SiteRule sites, OsdSet set, List<ServiceRecord> osds) {
     List<ServiceRecord> replicas = ReplicaSetPlacement.records(osds, set.replicas());
     return Comparator.comparing(ReplicaSetPlacement::isFull)
+        .thenComparingInt(s -> sites.misplaced(set.replicas(), s.node()))
         .thenComparing(s -> ReplicaSetPlacement.FailureDomainOverlap.of(replicas, s));
   }
 

@@ -7,7 +7,9 @@ import io.troupe.lsm.group.ReplicationGroupMember;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.lsm.replicated.VoterConfiguration;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,11 +37,21 @@ final class MembershipChangeExecutor {
   /** How long a master waits for its successor. */
   private static final long HAND_OVER_NANOS = Duration.ofSeconds(2).toNanos();
 
+  /**
+   * A member counts as up to date if it has what the log had this many ticks ago, about a second. A
+   * distant member of a busy group always lacks the entries in flight.
+   */
+  private static final int IN_FLIGHT_TICKS = 5;
+
   private record Announcement(MembershipChangePlan.Learner learner, int percent, long at) {}
 
   private final GroupMemberId self;
   private final Predicate<GroupMemberId> isWitness;
   private final Map<NodeId, Announcement> announcements = new HashMap<>();
+
+  /** The log's last index at each recent tick, oldest first. */
+  private final Deque<Long> recentLastIndices = new ArrayDeque<>();
+
   private List<NodeId> wanted = List.of();
   private Set<GroupMemberId> learners = Set.of();
   private boolean waiting;
@@ -95,6 +107,7 @@ final class MembershipChangeExecutor {
   /** Resets the state for a new epoch, whose log has no learners yet. */
   void onNewEpoch() {
     round++;
+    recentLastIndices.clear();
     onDeclined = () -> {};
     learners = Set.of();
     waiting = false;
@@ -258,13 +271,17 @@ final class MembershipChangeExecutor {
   }
 
   /**
-   * Returns the progress of all members.
+   * Returns the progress of all members. Called once per tick.
    *
    * @param backfillPercent the percentage that a member has of the group's data outside the log
    */
   ReplicationGroupStatus status(
       ReplicationGroupMember member, ToIntFunction<GroupMemberId> backfillPercent) {
     VoterConfiguration now = member.committedMembership();
+    recentLastIndices.add(member.lastIndex());
+    if (recentLastIndices.size() > IN_FLIGHT_TICKS) {
+      recentLastIndices.remove();
+    }
     Predicate<GroupMemberId> votes = now.voters()::contains;
     List<GroupMemberId> all = new ArrayList<>(now.voters());
     learners.stream().filter(votes.negate()).forEach(all::add);
@@ -284,7 +301,7 @@ final class MembershipChangeExecutor {
     long last = member.lastIndex();
     long match = of.equals(self) ? last : member.matchIndex(of).orElse(0L);
     if (match > 0) {
-      return match + ReplicationGroupMember.MAX_CAUGHT_UP_LAG >= last
+      return match + ReplicationGroupMember.MAX_CAUGHT_UP_LAG >= recentLastIndices.getFirst()
           ? 100
           : (int) (100 * match / last);
     }

@@ -8,6 +8,7 @@ import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -61,13 +62,20 @@ final class DirServiceStateMachineTest {
 
   private Result<VolumeRecord> plan(String name, int width) {
     return core.planVolume(
-        state, name, new VolumePolicy(new StripingPolicy(4096, width), 0755, 0, 0), 1, 1, ID, NOW);
+        SiteList.NONE,
+        state,
+        name,
+        new VolumePolicy(new StripingPolicy(4096, width), 0755, 0, 0),
+        1,
+        1,
+        ID,
+        NOW);
   }
 
   private Result<VolumeRecord> replicated(int metadataReplicas) {
     VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
     return core.planVolume(
-        state, "r", policy, metadataReplicas, 1, new VolumeId(new UUID(9, 11)), NOW);
+        SiteList.NONE, state, "r", policy, metadataReplicas, 1, new VolumeId(new UUID(9, 11)), NOW);
   }
 
   private static Errno errno(Result<?> r) {
@@ -234,9 +242,12 @@ final class DirServiceStateMachineTest {
     ClusterCatalogState more = state.with(service(3, 10, Role.OSD));
     assertThat(next.view(more, later).online(Role.OSD)).hasSize(2);
     // No volume is placed on a node that may be the failed master.
-    assertThat(errno(next.planVolume(state, "a", POLICY, 1, 1, ID, later))).isEqualTo(Errno.EAGAIN);
+    assertThat(errno(next.planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, ID, later)))
+        .isEqualTo(Errno.EAGAIN);
     next.heartbeat(state, service(1, 10, Role.OSD, Role.MRC), later).orThrow();
-    assertThat(next.planVolume(state, "a", POLICY, 1, 1, ID, later).orThrow().members()).hasSize(1);
+    assertThat(
+            next.planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, ID, later).orThrow().members())
+        .hasSize(1);
   }
 
   @Test
@@ -247,7 +258,8 @@ final class DirServiceStateMachineTest {
     state = state.with(first);
 
     VolumeRecord second =
-        core.planVolume(state, "b", first.policy(), 1, 1, new VolumeId(new UUID(9, 10)), NOW)
+        core.planVolume(
+                SiteList.NONE, state, "b", first.policy(), 1, 1, new VolumeId(new UUID(9, 10)), NOW)
             .orThrow();
 
     assertThat(second.members()).hasSize(1).doesNotContainAnyElementsOf(first.members());
@@ -270,7 +282,14 @@ final class DirServiceStateMachineTest {
 
   private Result<VolumeRecord> spread(int metadataReplicas, int partitions) {
     return core.planVolume(
-        state, "s", POLICY, metadataReplicas, partitions, new VolumeId(new UUID(9, 12)), NOW);
+        SiteList.NONE,
+        state,
+        "s",
+        POLICY,
+        metadataReplicas,
+        partitions,
+        new VolumeId(new UUID(9, 12)),
+        NOW);
   }
 
   @Test
@@ -453,7 +472,8 @@ final class DirServiceStateMachineTest {
     state = state.with(old.in(VolumeRecord.State.REMOVING));
 
     VolumeRecord next =
-        core.planVolume(state, "a", POLICY, 1, 1, new VolumeId(new UUID(9, 10)), NOW).orThrow();
+        core.planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, new VolumeId(new UUID(9, 10)), NOW)
+            .orThrow();
     state = state.with(next);
 
     assertThat(state.volume("a")).contains(next);

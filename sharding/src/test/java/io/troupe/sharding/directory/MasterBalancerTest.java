@@ -2,11 +2,15 @@ package io.troupe.sharding.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.LeadershipTransferRequest;
 import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.SiteList;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -19,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -59,7 +64,7 @@ final class MasterBalancerTest {
     }
     for (NodeId n : NODES) {
       List<LeadershipTransferRequest> handovers =
-          masterBalancer.handoversFor(n, alone, online -> true, now);
+          masterBalancer.handoversFor(ClusterPolicies.NONE, n, alone, online -> true, now);
       handovers.forEach(h -> masters.put(h.partition(), h.to()));
       if (!handovers.isEmpty()) {
         return handovers;
@@ -106,7 +111,10 @@ final class MasterBalancerTest {
     for (int s = 0; s < 120; s++) {
       now = now.plusSeconds(1);
       masterBalancer.reported(unchanged, now);
-      handovers += masterBalancer.handoversFor(node(0), Map.of(), online -> true, now).size();
+      handovers +=
+          masterBalancer
+              .handoversFor(ClusterPolicies.NONE, node(0), Map.of(), online -> true, now)
+              .size();
     }
 
     assertThat(handovers).isBetween(2, 3);
@@ -223,13 +231,13 @@ final class MasterBalancerTest {
     now = now.plusSeconds(1);
     fast.reported(served, now);
     LeadershipTransferRequest first =
-        fast.handoversFor(node(0), Map.of(), n -> true, now).getFirst();
+        fast.handoversFor(ClusterPolicies.NONE, node(0), Map.of(), n -> true, now).getFirst();
 
     served.removeIf(p -> p.partition().equals(first.partition()));
     now = now.plusSeconds(seconds);
     fast.reported(served, now);
 
-    assertThat(fast.handoversFor(node(0), Map.of(), n -> true, now))
+    assertThat(fast.handoversFor(ClusterPolicies.NONE, node(0), Map.of(), n -> true, now))
         .extracting(LeadershipTransferRequest::to)
         .hasSize(1)
         .doesNotContain(first.to());
@@ -276,6 +284,44 @@ final class MasterBalancerTest {
     assertThat(masterAfter(3000, alone)).isEqualTo(node(0));
   }
 
+  @Test
+  void mastersReturnToTheFirstSiteAfterItsOutageAndStayThere() {
+    ClusterPolicies policies = ClusterPolicies.NONE;
+    for (int i = 0; i < 3; i++) {
+      policies =
+          policies
+              .with(new NodePolicies(node(i), List.of("troupe.site=" + "abc".charAt(i)), List.of()))
+              .with(
+                  partition(i).volume(),
+                  VolumePolicyNames.DEFAULT.withSites(SiteList.parse("a,b,c")));
+    }
+    reportThreePartitions(node(0));
+    reportThreePartitions(node(1));
+    assertThat(
+            masterBalancer.handoversFor(policies, node(1), Map.of(), n -> !n.equals(node(0)), now))
+        .isEmpty();
+
+    assertThat(masterBalancer.handoversFor(policies, node(1), Map.of(), n -> true, now))
+        .hasSize(3)
+        .allMatch(h -> h.to().equals(node(0)));
+
+    now = now.plusSeconds(3_600);
+    reportThreePartitions(node(0));
+    now = now.plusSeconds(3_600);
+    reportThreePartitions(node(0));
+    assertThat(masterBalancer.handoversFor(policies, node(0), Map.of(), n -> true, now)).isEmpty();
+  }
+
+  private void reportThreePartitions(NodeId master) {
+    epoch++;
+    List<MemberStatus> members = NODES.stream().map(n -> new MemberStatus(n, true, 100)).toList();
+    masterBalancer.reported(
+        Stream.of(0, 1, 2)
+            .map(i -> new PartitionStatus(partition(i), master, epoch, 1, members))
+            .toList(),
+        now);
+  }
+
   private void restartFirstNode(Map<NodeId, Long> alone) {
     masters.put(partition(0), node(1));
     advanceOneSecond(alone);
@@ -317,6 +363,9 @@ final class MasterBalancerTest {
           List.of(new PartitionStatus(partition(i), node(0), 1, 1, members)), now.plusSeconds(100));
     }
 
-    assertThat(off.handoversFor(node(0), Map.of(), online -> true, now.plusSeconds(100))).isEmpty();
+    assertThat(
+            off.handoversFor(
+                ClusterPolicies.NONE, node(0), Map.of(), online -> true, now.plusSeconds(100)))
+        .isEmpty();
   }
 }

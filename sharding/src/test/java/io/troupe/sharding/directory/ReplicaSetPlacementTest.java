@@ -45,15 +45,20 @@ class ReplicaSetPlacementTest {
   @Test
   void eachOsdIsInAsManySetsAsTheOthers() {
     List<OsdSet> all =
-        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(7), 1);
+        ReplicaSetPlacement.missing(
+            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(7), 1);
 
     assertThat(all).hasSize(7);
     for (int n = 1; n <= 7; n++) {
       assertThat(sets(all, n)).isEqualTo(3);
     }
-    assertThat(ReplicaSetPlacement.missing(all, any -> true, new Redundancy(3), osds(7), 1))
+    assertThat(
+            ReplicaSetPlacement.missing(
+                SiteRule.NONE, all, any -> true, new Redundancy(3), osds(7), 1))
         .isEmpty();
-    assertThat(ReplicaSetPlacement.missing(all, any -> true, new Redundancy(2), osds(7), 1))
+    assertThat(
+            ReplicaSetPlacement.missing(
+                SiteRule.NONE, all, any -> true, new Redundancy(2), osds(7), 1))
         .hasSize(7);
   }
 
@@ -63,7 +68,8 @@ class ReplicaSetPlacementTest {
         List.of(osd(1, "a"), osd(2, "a"), osd(3, "b"), osd(4, "b"), osd(5, "c"));
 
     for (OsdSet set :
-        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds, 1)) {
+        ReplicaSetPlacement.missing(
+            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds, 1)) {
       Set<Object> hosts = new HashSet<>();
       set.keepers().members().forEach(m -> hosts.add((m.uuid().getLeastSignificantBits() + 1) / 2));
       assertThat(hosts).hasSize(3);
@@ -71,7 +77,7 @@ class ReplicaSetPlacementTest {
     // Two members on one host are better than no set.
     assertThat(
             ReplicaSetPlacement.missing(
-                List.of(), any -> true, new Redundancy(3), osds.subList(0, 3), 1))
+                SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds.subList(0, 3), 1))
         .hasSize(3);
   }
 
@@ -84,7 +90,8 @@ class ReplicaSetPlacementTest {
   @Test
   void lostOsdIsReplaced() {
     List<OsdSet> all =
-        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(3), 1);
+        ReplicaSetPlacement.missing(
+            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
     List<ServiceRecord> online = List.of(osd(2, "h2"), osd(3, "h3"), osd(4, "h4"));
 
     List<OsdSet> healed = repair(all, online, node(1)::equals);
@@ -270,7 +277,8 @@ class ReplicaSetPlacementTest {
   @Test
   void newOsdsGetTheirShareAndDrainingOsdIsEmptied() {
     List<OsdSet> all =
-        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(6), 1);
+        ReplicaSetPlacement.missing(
+            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(6), 1);
 
     List<OsdSet> more = settle(all, osds(8), n -> false, 10);
     for (int n = 1; n <= 8; n++) {
@@ -281,7 +289,8 @@ class ReplicaSetPlacementTest {
     assertThat(sets(drained, 2)).isZero();
     // Without a replacement, the draining OSD keeps its replicas.
     List<OsdSet> three =
-        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(3), 1);
+        ReplicaSetPlacement.missing(
+            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
     assertThat(
             ReplicaSetPlacement.move(
                 SetPlacementRules.DEFAULT, three, osds(3), node(1)::equals, true, set -> 0))
@@ -291,7 +300,8 @@ class ReplicaSetPlacementTest {
   @Test
   void setWithOfflineMemberIsNotMoved() {
     List<OsdSet> all =
-        ReplicaSetPlacement.missing(List.of(), any -> true, new Redundancy(3), osds(3), 1);
+        ReplicaSetPlacement.missing(
+            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
 
     assertThat(
             ReplicaSetPlacement.move(
@@ -330,7 +340,12 @@ class ReplicaSetPlacementTest {
     // The sets were created when there were fewer OSDs.
     List<OsdSet> known =
         ReplicaSetPlacement.missing(
-            List.of(), any -> true, new Redundancy(members), all.subList(0, members), osds);
+            SiteRule.NONE,
+            List.of(),
+            any -> true,
+            new Redundancy(members),
+            all.subList(0, members),
+            osds);
 
     for (OsdSet s : settle(known, all, n -> false, 200)) {
       long used =

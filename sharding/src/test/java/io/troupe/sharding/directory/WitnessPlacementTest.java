@@ -108,7 +108,8 @@ final class WitnessPlacementTest {
     createOn(10, 11, 12, 20, 30);
 
     state.sets().forEach(s -> assertThreeHosts(s.keepers()));
-    PartitionPlacement.partitions(state, 3, 4, core.confirmedOnline(state, Role.MRC, now))
+    PartitionPlacement.partitions(
+            SiteRule.NONE, state, 3, 4, core.confirmedOnline(state, Role.MRC, now))
         .orThrow()
         .forEach(WitnessPlacementTest::assertThreeHosts);
     assertThat(core.planSets(state, "", 2, 1, now).orThrow()).isEmpty();

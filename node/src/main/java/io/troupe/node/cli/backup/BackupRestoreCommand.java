@@ -213,6 +213,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
             .filter(kind -> refusesAll || refusal.contains(kind.label() + " policy "))
             .map(kind -> " --" + kind.label() + " " + VolumePolicyNames.defaultName(kind))
             .collect(Collectors.joining());
+    if (!names.sites().isEmpty() && (refusesAll || refusal.contains("site"))) {
+      options += " --sites none";
+    }
     return options.isEmpty()
         ? ""
         : "; to restore without %s, use%s"

@@ -2,6 +2,7 @@ package io.troupe.node.cli.cluster;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Role;
@@ -12,6 +13,7 @@ import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.node.cli.output.TrailingColumn;
 import io.troupe.node.cli.plugins.PluginWarnings;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,7 +47,10 @@ public final class StatusCommand implements Callable<Integer> {
       List<PartitionStatus> partitions = troupe.await(troupe.admin().partitions());
       CodedSetsReport coding = CodedSetsReport.fetch(troupe, view);
       List<String> concerns = new ArrayList<>(ClusterHealthWarnings.of(view, partitions, coding));
-      concerns.addAll(PluginWarnings.of(view, troupe.await(troupe.admin().policies())));
+      ClusterPolicies policies = troupe.await(troupe.admin().policies());
+      SiteReport sites = SiteReport.fetch(troupe, view, policies, partitions);
+      concerns.addAll(sites.warnings());
+      concerns.addAll(PluginWarnings.of(view, policies));
       if (json) {
         System.out.println(
             JsonOutput.of(
@@ -53,10 +58,12 @@ public final class StatusCommand implements Callable<Integer> {
                     "services",
                     view.services().stream()
                         .filter(s -> !s.record().isGivenUp())
-                        .map(JsonOutput::service)
+                        .map(sites::json)
                         .toList(),
                     "volumes",
-                    view.volumes().stream().map(JsonOutput::volume).toList(),
+                    view.volumes().stream().map(sites::json).toList(),
+                    "sites",
+                    sites.sitesJson(),
                     "copies",
                     ReplicaSetHealth.of(view, partitions, coding).json(),
                     "coding",
@@ -64,7 +71,8 @@ public final class StatusCommand implements Callable<Integer> {
                     "concerns",
                     concerns)));
       } else {
-        print(view);
+        print(view, policies);
+        sites.lines().forEach(System.out::println);
         if (!coding.isEmpty()) {
           System.out.println("erasure codes: " + coding.text());
         }
@@ -77,25 +85,29 @@ public final class StatusCommand implements Callable<Integer> {
     return 0;
   }
 
-  private static void print(DirectoryView view) {
-    System.out.printf(
-        "%-36s  %-7s  %6s  %-21s  %-20s %10s %10s  %s%n",
-        "NODE", "STATUS", "SINCE", "ADDRESS", "ROLES", "CAPACITY", "FREE", "VERSION");
-    for (ServiceStatus s : view.services()) {
-      if (s.record().isGivenUp()) {
-        continue;
-      }
-      System.out.printf(
-          "%-36s  %-7s  %6s  %-21s  %-20s %10s %10s  %s%n",
-          s.record().node(),
-          s.online() ? "online" : "offline",
-          since(s),
-          s.record().address(),
-          String.join(",", s.record().roles().stream().map(Role::label).toList()),
-          ByteSize.format(s.record().capacityBytes()),
-          ByteSize.format(s.record().freeBytes()),
-          s.record().build().map(Build::version).orElse(""));
+  private static void print(DirectoryView view, ClusterPolicies policies) {
+    String format = "%-36s  %-7s  %6s  %-21s  %-20s %10s %10s  %s";
+    List<ServiceStatus> nodes =
+        view.services().stream().filter(s -> !s.record().isGivenUp()).toList();
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        format.formatted(
+            "NODE", "STATUS", "SINCE", "ADDRESS", "ROLES", "CAPACITY", "FREE", "VERSION"));
+    for (ServiceStatus s : nodes) {
+      lines.add(
+          format.formatted(
+              s.record().node(),
+              s.online() ? "online" : "offline",
+              since(s),
+              s.record().address(),
+              String.join(",", s.record().roles().stream().map(Role::label).toList()),
+              ByteSize.format(s.record().capacityBytes()),
+              ByteSize.format(s.record().freeBytes()),
+              s.record().build().map(Build::version).orElse("")));
     }
+    System.out.print(
+        TrailingColumn.append(
+            lines, "SITE", nodes.stream().map(s -> policies.siteOf(s.record().node())).toList()));
     System.out.println();
     System.out.println(
         view.volumes().isEmpty()

@@ -2,8 +2,10 @@ package io.troupe.node.cli.process;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.policy.NodeLabels;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.mount.BackupFileSystem;
 import io.troupe.backup.repository.Repository;
@@ -87,6 +89,13 @@ public final class MountCommand implements Callable<Integer> {
           "mount the backups in the destination VOLUME read-only, one directory for each; this needs no cluster")
   private boolean backup;
 
+  @Option(
+      names = "--site",
+      paramLabel = "NAME",
+      description =
+          "the site of this machine, whose copies it reads (default: troupe.gateway.site if set, or else the site that answers fastest)")
+  private @Nullable String site;
+
   @Mixin private final DestinationOptions destinationOptions = new DestinationOptions();
 
   private Optional<MountRestartAttempt> attempt = MountRestartAttempt.ofThisProcess();
@@ -127,8 +136,24 @@ public final class MountCommand implements Callable<Integer> {
       return mountBackups(config, daemon);
     }
     try (CliConnection troupe = CliConnection.connect(cluster, config)) {
+      checkSite(troupe);
       VolumeFileSystem fs = open(troupe, config);
       return serve(mount(fs, config, directory.toRealPath(), daemon), true, daemon);
+    }
+  }
+
+  private void checkSite(CliConnection troupe) throws InterruptedException {
+    if (site != null) {
+      List<String> known = troupe.awaitWithRetry(troupe.admin()::sites).policies().siteNames();
+      if (!known.contains(site)) {
+        throw new CommandFailedException(
+            "no node is in site %s: %s"
+                .formatted(
+                    site,
+                    known.isEmpty()
+                        ? "set troupe.node.site on the nodes, or omit --site"
+                        : "choose one of " + String.join(", ", known)));
+      }
     }
   }
 
@@ -297,7 +322,11 @@ public final class MountCommand implements Callable<Integer> {
   }
 
   private Config loadSettings() {
-    return MountTakeoverSettings.load(CommonOptions.of(parent), attempt);
+    Config config = MountTakeoverSettings.load(CommonOptions.of(parent), attempt);
+    // A malformed name is reported like an unknown one, with the valid names.
+    return site == null || !NodeLabels.isSiteName(site)
+        ? config
+        : config.withValue("troupe.gateway.site", ConfigValueFactory.fromAnyRef(site, "--site"));
   }
 
   private FuseSettings settings(Config config) {

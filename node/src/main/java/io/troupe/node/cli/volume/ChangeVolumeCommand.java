@@ -1,6 +1,7 @@
 package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.node.cli.connection.CliConnection;
@@ -8,6 +9,7 @@ import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -57,13 +59,27 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    if (durability == null && audit == null && policies.given().isEmpty()) {
+    if (durability == null
+        && audit == null
+        && policies.given().isEmpty()
+        && policies.sites().isEmpty()) {
       throw new ParameterException(
           spec.commandLine(),
-          "nothing to change: specify --durability, --audit, --placement, --replica-selection or --authorization");
+          "nothing to change: specify --durability, --audit, --sites, --placement, --replica-selection or --authorization");
     }
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
+      Optional<SiteList> sites = policies.sites();
+      if (sites.isPresent()) {
+        troupe.awaitWithRetry(() -> troupe.admin().changeSites(name, sites.get()));
+        System.out.printf(
+            "volume %s has sites %s%s%n",
+            name,
+            sites.get(),
+            sites.get().isEmpty()
+                ? ""
+                : "; its metadata is moving there. New files keep their number of copies, and existing files stay where they are, until you run troupe replicas set -r");
+      }
       for (Map.Entry<PolicyKind, String> policy : policies.given().entrySet()) {
         PolicyKind kind = policy.getKey();
         troupe.awaitWithRetry(() -> troupe.admin().changePolicy(name, kind, policy.getValue()));

@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -111,9 +112,13 @@ public final class ListVolumesCommand implements Callable<Integer> {
   }
 
   private static String policiesColumn(VolumePolicyNames names) {
-    return VolumePolicyNames.KINDS.stream()
-        .filter(kind -> !names.of(kind).isEmpty())
-        .map(kind -> kind.label() + "=" + names.of(kind))
+    return Stream.concat(
+            Stream.of(names.sites())
+                .filter(sites -> !sites.isEmpty())
+                .map(sites -> "sites=" + sites),
+            VolumePolicyNames.KINDS.stream()
+                .filter(kind -> !names.of(kind).isEmpty())
+                .map(kind -> kind.label() + "=" + names.of(kind)))
         .collect(Collectors.joining(" "));
   }
 
@@ -125,7 +130,10 @@ public final class ListVolumesCommand implements Callable<Integer> {
       return all;
     }
     VolumePolicyNames names = policies.get();
-    all.put("placement", VolumePolicyOptions.displayName(PolicyKind.PLACEMENT, names.placement()));
+    all.put(
+        "placement",
+        VolumePolicyOptions.displayName(PolicyKind.PLACEMENT, names.of(PolicyKind.PLACEMENT)));
+    all.put("sites", names.sites().names());
     all.put(
         "replicaSelection",
         VolumePolicyOptions.displayName(PolicyKind.REPLICA_SELECTION, names.replicaSelection()));

@@ -2,6 +2,8 @@ package io.troupe.node.cli.volume;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.ErasureCode;
@@ -10,6 +12,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.node.cli.cluster.FaultToleranceSummary;
+import io.troupe.node.cli.cluster.SiteLossTolerance;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -190,8 +193,14 @@ public final class MakeVolumeCommand implements Callable<Integer> {
       CliConnection troupe, VolumeRecord volume, Redundancy redundancy)
       throws InterruptedException {
     try {
-      return FaultToleranceSummary.of(
-          volume, redundancy, troupe.awaitWithRetry(troupe.admin()::status));
+      DirectoryView view = troupe.awaitWithRetry(troupe.admin()::status);
+      ClusterPolicies policies = troupe.awaitWithRetry(troupe.admin()::policies);
+      return FaultToleranceSummary.of(volume, redundancy, view)
+          + (policies.siteNames().size() < 2
+              ? ""
+              : System.lineSeparator()
+                  + "This volume "
+                  + SiteLossTolerance.of(view, policies, volume, redundancy).text());
     } catch (FsException | CommandFailedException | IllegalStateException e) {
       return "The DIR did not report where the replicas are: see troupe status";
     }

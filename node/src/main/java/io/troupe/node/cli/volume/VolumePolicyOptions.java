@@ -1,12 +1,15 @@
 package io.troupe.node.cli.volume;
 
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.policy.PolicyKind;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * The options by which {@code mkvol}, {@code chvol} and {@code backup restore} name a volume's
@@ -33,6 +36,29 @@ public final class VolumePolicyOptions {
       description = "plug-in that may refuse the requests of clients, or none (the default)")
   private @Nullable String authorization;
 
+  @Option(
+      names = "--sites",
+      paramLabel = "LIST",
+      converter = SiteListConverter.class,
+      description =
+          "the site of each copy of data and metadata, as in a,a,b, or none (the default); masters stay in the first site")
+  private @Nullable SiteList sites;
+
+  static final class SiteListConverter implements ITypeConverter<SiteList> {
+    @Override
+    public SiteList convert(String text) {
+      try {
+        return SiteList.parse(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(e.getMessage());
+      }
+    }
+  }
+
+  Optional<SiteList> sites() {
+    return Optional.ofNullable(sites);
+  }
+
   /** Returns the policies that were given. */
   Map<PolicyKind, String> given() {
     Map<PolicyKind, String> given = new EnumMap<>(PolicyKind.class);
@@ -56,7 +82,7 @@ public final class VolumePolicyOptions {
       boolean isDefault = option.getValue().equals(VolumePolicyNames.defaultName(option.getKey()));
       names = names.with(option.getKey(), isDefault ? "" : option.getValue());
     }
-    return names;
+    return sites().map(names::withSites).orElse(names);
   }
 
   /** Returns a policy's name for output, in which the default has a name too. */

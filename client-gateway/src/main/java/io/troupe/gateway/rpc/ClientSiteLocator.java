@@ -1,0 +1,135 @@
+package io.troupe.gateway.rpc;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.SiteTopology;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.policy.NodeLabels;
+import io.troupe.sharding.SiteRoundTripMeter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a remote client's {@link SiteTopology}. The client is in the site that it was told, or else
+ * in the one that answers fastest. Non-blocking and thread-safe.
+ */
+public final class ClientSiteLocator {
+  private static final Logger LOG = LoggerFactory.getLogger(ClientSiteLocator.class);
+
+  /** Sites rarely change, and a laptop that moves is slow for at most a minute. */
+  private static final long INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private final String toldSite;
+  private final SiteRoundTripMeter meter;
+  private final LongSupplier nanoClock;
+  private volatile SiteTopology topology = SiteTopology.NONE;
+  private long dueAt;
+  private boolean isFetching;
+
+  /**
+   * The first rounds of probes follow each other quickly, because a starting JVM measures badly.
+   */
+  private int rounds;
+
+  private boolean hasWarned;
+
+  ClientSiteLocator(String toldSite, SiteRoundTripMeter meter, LongSupplier nanoClock) {
+    this.toldSite = toldSite;
+    this.meter = meter;
+    this.nanoClock = nanoClock;
+    this.dueAt = nanoClock.getAsLong();
+  }
+
+  /**
+   * Returns the site that a client's settings name; empty if it has to find its site.
+   *
+   * @throws IllegalArgumentException if the name is malformed
+   */
+  public static String configuredSite(Config config) {
+    String site = NodeLabels.site(config, "troupe.gateway.site");
+    return site.isEmpty() ? NodeLabels.site(config, "troupe.node.site") : site;
+  }
+
+  SiteTopology topology() {
+    return topology;
+  }
+
+  /** Called with each refreshed view, about every second. */
+  void onView(DirectoryView view, Supplier<CompletionStage<Result<SiteTopology>>> fetch) {
+    if (view.protocol() >= ProtocolVersions.SITES && beginFetch()) {
+      var unused =
+          fetch
+              .get()
+              .whenComplete(
+                  (answer, failure) ->
+                      fetched(
+                          view,
+                          answer instanceof Result.Ok<SiteTopology>(SiteTopology sites)
+                              ? Optional.of(sites)
+                              : Optional.empty()));
+    }
+  }
+
+  private synchronized boolean beginFetch() {
+    boolean isDue = !isFetching && nanoClock.getAsLong() - dueAt >= 0;
+    isFetching |= isDue;
+    return isDue;
+  }
+
+  private synchronized void fetched(DirectoryView view, Optional<SiteTopology> answer) {
+    isFetching = false;
+    if (answer.isEmpty()) {
+      return;
+    }
+    ClusterPolicies policies = answer.get().policies();
+    List<String> sites = policies.siteNames();
+    boolean isTold = sites.contains(toldSite);
+    if (!isTold && !toldSite.isEmpty() && !hasWarned) {
+      hasWarned = true;
+      LOG.warn(
+          "site={} event=site-unknown detail=\"no node is in this site, so the nearest one is used\"",
+          toldSite);
+    }
+    String site =
+        isTold
+            ? toldSite
+            : sites.size() == 1
+                ? sites.getFirst()
+                : sites.contains(topology.ownSite()) ? topology.ownSite() : "";
+    topology = new SiteTopology(site, policies, answer.get().distances());
+    boolean measures = !isTold && sites.size() > 1;
+    meter.measure(
+        measures ? SiteRoundTripMeter.onlineBySite(view, policies) : Map.of(), this::chooseFastest);
+    boolean isStarting = measures && ++rounds < SiteRoundTripMeter.SAMPLES;
+    dueAt = nanoClock.getAsLong() + (isStarting ? 0 : INTERVAL_NANOS);
+  }
+
+  /**
+   * Changes the site only for one that is a third faster, so that the client does not switch
+   * between equals.
+   */
+  private synchronized void chooseFastest() {
+    if (topology.ownSite().equals(toldSite) && !toldSite.isEmpty()) {
+      return;
+    }
+    Map<String, Duration> roundTrips = meter.roundTrips();
+    Duration current = roundTrips.get(topology.ownSite());
+    roundTrips.entrySet().stream()
+        .min(Map.Entry.comparingByValue())
+        .filter(best -> current == null || 3 * best.getValue().toNanos() < 2 * current.toNanos())
+        .ifPresent(
+            best -> {
+              LOG.debug("site={} event=site-chosen round-trip={}", best.getKey(), best.getValue());
+              topology = new SiteTopology(best.getKey(), topology.policies(), topology.distances());
+            });
+  }
+}

@@ -1,0 +1,108 @@
+package io.troupe.gateway.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.SiteDistances;
+import io.troupe.actors.directory.SiteTopology;
+import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.SiteRoundTripMeter;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class ClientSiteLocatorTest {
+  private static final List<String> SITES = List.of("a", "b");
+
+  /** The round trip to each address, which is named after its site. */
+  private final Map<String, Integer> millis = new HashMap<>(Map.of("a", 50, "b", 40));
+
+  private long nanos;
+
+  private static NodeId node(String site) {
+    return new NodeId(new UUID(0, site.charAt(0)));
+  }
+
+  private ClientSiteLocator locator(String told) {
+    return new ClientSiteLocator(
+        told,
+        new SiteRoundTripMeter(
+            address ->
+                CompletableFuture.completedFuture(
+                    Optional.ofNullable(millis.get(address)).map(Duration::ofMillis))),
+        () -> nanos);
+  }
+
+  private String siteAfterAWhile(ClientSiteLocator locator) {
+    DirectoryView view =
+        new DirectoryView(
+            ViewVersion.NONE,
+            SITES.stream()
+                .map(
+                    site ->
+                        new ServiceStatus(
+                            new ServiceRecord(
+                                node(site),
+                                List.of(Role.OSD),
+                                site,
+                                Optional.empty(),
+                                1,
+                                1,
+                                Optional.empty()),
+                            true,
+                            0))
+                .toList(),
+            List.of(),
+            Optional.empty(),
+            ProtocolVersions.SITES);
+    ClusterPolicies policies =
+        ClusterPolicies.NONE.withNodes(
+            SITES.stream()
+                .map(
+                    site -> new NodePolicies(node(site), List.of("troupe.site=" + site), List.of()))
+                .toList());
+    for (int second = 0; second < 100; second++) {
+      nanos += 1_000_000_000L;
+      locator.onView(
+          view,
+          () ->
+              CompletableFuture.completedFuture(
+                  Result.ok(new SiteTopology("", policies, SiteDistances.NONE))));
+    }
+    return locator.topology().ownSite();
+  }
+
+  @Test
+  void changesOnlyToASiteThatIsClearlyFaster() {
+    ClientSiteLocator locator = locator("");
+    millis.put("b", 1);
+    assertThat(siteAfterAWhile(locator)).isEqualTo("b");
+
+    millis.put("b", 60);
+    assertThat(siteAfterAWhile(locator)).isEqualTo("b");
+
+    millis.put("a", 1);
+    assertThat(siteAfterAWhile(locator)).isEqualTo("a");
+  }
+
+  @Test
+  void takesTheSiteThatItIsToldIfThatExists() {
+    millis.put("b", 1);
+
+    assertThat(siteAfterAWhile(locator("a"))).isEqualTo("a");
+    assertThat(siteAfterAWhile(locator("typo"))).isEqualTo("b");
+  }
+}

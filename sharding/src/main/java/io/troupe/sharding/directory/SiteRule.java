@@ -1,0 +1,131 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.SiteList;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Redundancy;
+import io.troupe.actors.id.NodeId;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Applies a volume's sites to the members of its replica sets and partitions. Without sites, every
+ * choice is equal. Pure.
+ */
+record SiteRule(SiteList sites, ClusterPolicies policies) {
+  static final SiteRule NONE = new SiteRule(SiteList.NONE, ClusterPolicies.NONE);
+
+  static SiteRule ofPlacement(ClusterPolicies policies, String placement) {
+    return new SiteRule(SiteList.inPlacement(placement), policies);
+  }
+
+  static SiteRule ofSet(ClusterPolicies policies, OsdSet set) {
+    return ofPlacement(policies, policies.placementOfSet(set.number()));
+  }
+
+  /** Returns the nodes that are in any of the sites. */
+  List<ServiceRecord> allowed(List<ServiceRecord> nodes) {
+    return sites.isEmpty()
+        ? nodes
+        : nodes.stream().filter(s -> sites.allows(policies.siteOf(s.node()))).toList();
+  }
+
+  /**
+   * Narrows the candidates for one more member to the first site that lacks one and has a
+   * candidate. If there is no such site, all remain: a copy in the wrong site is better than none.
+   *
+   * @param size the final number of members
+   */
+  List<ServiceRecord> preferred(List<ServiceRecord> candidates, List<NodeId> others, int size) {
+    return vacancies(others, size).stream()
+        .map(site -> inSite(candidates, site))
+        .filter(found -> !found.isEmpty())
+        .findFirst()
+        .orElse(candidates);
+  }
+
+  /** Counts the members that are in another site than they should be. */
+  int misplaced(List<NodeId> members) {
+    return vacancies(members, members.size()).size();
+  }
+
+  /** As {@link #misplaced(List)}, with one more member. */
+  int misplaced(List<NodeId> others, NodeId added) {
+    return misplaced(Stream.concat(others.stream(), Stream.of(added)).toList());
+  }
+
+  /**
+   * Whether a member's whole site is offline. It is then not replaced elsewhere: the link has
+   * probably failed, and its data would have to cross that link again in full. A decommissioned
+   * node has no site.
+   */
+  boolean isCutOff(NodeId member, List<ServiceRecord> online) {
+    return !sites.isEmpty()
+        && sites.allows(policies.siteOf(member))
+        && inSite(online, policies.siteOf(member)).isEmpty();
+  }
+
+  /**
+   * Returns the error if a site has too few nodes for its share of a group.
+   *
+   * @param slots the site of each member
+   * @param what names the group, such as "metadata"
+   */
+  <T> Optional<Result<T>> shortage(
+      List<String> slots,
+      String what,
+      Role role,
+      List<ServiceRecord> registered,
+      List<ServiceRecord> online) {
+    return slots.stream()
+        .filter(site -> inSite(online, site).size() < Collections.frequency(slots, site))
+        .findFirst()
+        .map(
+            site -> {
+              int needed = Collections.frequency(slots, site);
+              int present = inSite(registered, site).size();
+              return Result.failed(
+                  present < needed ? Errno.EINVAL : Errno.EAGAIN,
+                  "with sites %s, %s needs %d %s%s in site %s, which has %d (%d available); start a node with role %s and troupe.node.site = %s, or choose other sites"
+                      .formatted(
+                          sites,
+                          what,
+                          needed,
+                          role,
+                          needed == 1 ? "" : "s",
+                          site,
+                          present,
+                          inSite(online, site).size(),
+                          role.label(),
+                          site));
+            });
+  }
+
+  /** Returns the site of each OSD that a file needs. Unreplicated files stay in the first site. */
+  List<String> osdSlots(Redundancy redundancy, int width) {
+    return redundancy.number() == 1 && !sites.isEmpty()
+        ? Collections.nCopies(width, sites.names().getFirst())
+        : sites.slots(redundancy.minOsds());
+  }
+
+  /** Whether each site has its share of that many members among the nodes. */
+  boolean fits(List<ServiceRecord> nodes, int size) {
+    return vacancies(nodes.stream().map(ServiceRecord::node).toList(), size).isEmpty();
+  }
+
+  List<ServiceRecord> inSite(List<ServiceRecord> nodes, String site) {
+    return nodes.stream().filter(s -> policies.siteOf(s.node()).equals(site)).toList();
+  }
+
+  private List<String> vacancies(List<NodeId> members, int size) {
+    return sites.isEmpty()
+        ? List.of()
+        : sites.vacancies(members.stream().map(policies::siteOf).toList(), size);
+  }
+}
