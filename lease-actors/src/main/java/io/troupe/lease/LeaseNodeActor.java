@@ -136,6 +136,7 @@ public final class LeaseNodeActor {
     this.leases =
         new LeaseStateMachine(
             self, incarnation, settings.timing(), settings.limits(), this::onEvent, micros(began));
+    leases.setDistances(peers::distanceTo);
   }
 
   /**

@@ -3,10 +3,12 @@ package io.troupe.sharding;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.id.NodeId;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -57,6 +59,16 @@ public final class ClusterViewCache implements Extension {
     NodeId node = self;
     ClusterPolicies policies = policies();
     return new SiteTopology(node == null ? "" : policies.siteOf(node), policies, distances());
+  }
+
+  /** How far the farthest of these nodes is from this one. */
+  public NetworkDistance distanceTo(Collection<NodeId> nodes) {
+    return NetworkDistance.toFarthest(topology(), nodes);
+  }
+
+  /** The distance between the two sites that are farthest apart. */
+  public NetworkDistance longestDistance() {
+    return new NetworkDistance(distances().longest());
   }
 
   /** The node that this process is. Throws {@link IllegalStateException} before it has joined. */

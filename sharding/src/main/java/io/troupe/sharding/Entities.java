@@ -435,7 +435,7 @@ public final class Entities {
       OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
     return askWhenKnown(
         () -> nodeOf(osd),
-        Math.min(MASTER_WAIT.toNanos(), limit.toNanos() / 2),
+        Math.min(masterWait().toNanos(), limit.toNanos() / 2),
         limit,
         (master, left) ->
             master
@@ -481,7 +481,7 @@ public final class Entities {
    * wait, a caller that asks once, or retries rarely, would never reach it.
    */
   private void whenKnown(Supplier<Optional<NodeId>> lookUp, Consumer<Optional<NodeId>> then) {
-    whenKnown(lookUp, then, Deadline.after(MASTER_WAIT), LOOKUP_BACKOFF);
+    whenKnown(lookUp, then, Deadline.after(masterWait()), LOOKUP_BACKOFF);
   }
 
   private void whenKnown(
@@ -497,6 +497,10 @@ public final class Entities {
       CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS, system.executionContext())
           .execute(() -> whenKnown(lookUp, then, deadline, backoff.next()));
     }
+  }
+
+  private Duration masterWait() {
+    return dirViewCache.longestDistance().extend(MASTER_WAIT, 1);
   }
 
   /** A member that does not serve its set refuses at once, which is better than a timeout. */

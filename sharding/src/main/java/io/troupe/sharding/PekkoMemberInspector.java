@@ -1,6 +1,8 @@
 package io.troupe.sharding;
 
+import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.cluster.Cluster;
@@ -26,5 +28,26 @@ public final class PekkoMemberInspector {
     }
     FailureDetectorRegistry<Address> own = cluster.failureDetector();
     return own.isMonitoring(member.address()) && own.isAvailable(member.address());
+  }
+
+  /**
+   * Whether a node is a current DIR member. A node with role dir may also be a future or former
+   * one.
+   */
+  public static boolean isDirMember(Member m, List<NodeId> dirMembers) {
+    return m.hasRole(Role.DIR.label())
+        && (dirMembers.isEmpty() || nodeOf(m).filter(dirMembers::contains).isPresent());
+  }
+
+  /** The number of DIR members, taken from the cluster roles if the membership is unknown. */
+  public static int dirMemberCount(Cluster cluster, List<NodeId> dirMembers) {
+    if (!dirMembers.isEmpty()) {
+      return dirMembers.size();
+    }
+    int most = 1;
+    for (Member m : cluster.state().getMembers()) {
+      most = Math.max(most, DirServiceReplicaCount.ofRoles(m.getRoles()));
+    }
+    return most;
   }
 }

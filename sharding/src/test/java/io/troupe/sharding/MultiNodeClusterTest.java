@@ -12,6 +12,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
+import io.troupe.sharding.joining.ArteryNodeInfoClient;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -25,9 +26,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.remote.RemoteActorRefProvider;
+import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -228,5 +232,38 @@ final class MultiNodeClusterTest {
     eventually("who was refused is gone", () -> !other.sees(3));
     // An explicitly requested first DIR is accepted.
     node(4, Set.of(Role.DIR), 0, "troupe.directory.create = true", other.address());
+  }
+
+  /**
+   * Artery never recovers here, as after an outage in which both sides have quarantined each other.
+   */
+  @Test
+  @SuppressWarnings("deprecation") // Artery's test mode takes the commands of classic remoting
+  void nodeThatIsCutOffLearnsOfItsEvictionOverANewConnection() throws Exception {
+    ClusterNodeFixture head = node(1, Set.of(Role.DIR));
+    ClusterNodeFixture cutOff =
+        node(2, Set.of(Role.OSD), 0, "pekko.remote.artery.advanced.test-mode = on", head.address());
+    eventually(
+        "it knows its cluster",
+        () ->
+            ArteryNodeInfoClient.ask(head.system, cutOff.address())
+                .toCompletableFuture()
+                .join()
+                .cluster()
+                .isPresent());
+
+    var provider =
+        (RemoteActorRefProvider) ((ExtendedActorSystem) cutOff.system.classicSystem()).provider();
+    provider
+        .transport()
+        .managementCommand(
+            new ThrottlerTransportAdapter.SetThrottle(
+                NodeAddresses.address(head.address()),
+                ThrottlerTransportAdapter.bothDirection(),
+                ThrottlerTransportAdapter.blackholeThrottleMode()));
+
+    eventually("it is evicted", () -> !head.sees(2));
+    eventually("it stops", cutOff::isTerminated);
+    assertThat(head.isTerminated()).isFalse();
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.bench.faults;
 
+import io.troupe.actors.time.Deadline;
 import io.troupe.bench.cluster.BenchCluster;
 import io.troupe.bench.cluster.BenchNodeProcess;
 import io.troupe.bench.cluster.StoredFiles;
@@ -8,6 +9,7 @@ import io.troupe.bench.report.BenchTempDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -239,8 +241,8 @@ enum ClusterFaultKind {
 
   private static final Pattern EVICTED = Pattern.compile("event=taken-out");
 
-  /** The time within which an evicted node must notice and exit. */
-  private static final long EVICTION_EXIT_SECONDS = 60;
+  /** The time within which an evicted node must notice and join again. */
+  private static final Duration REJOIN_LIMIT = Duration.ofMinutes(2);
 
   private interface NetworkFault {
     void inject(VirtualNetwork.Host host) throws IOException, InterruptedException;
@@ -295,10 +297,11 @@ enum ClusterFaultKind {
       BenchNodeProcess victim, BenchCluster cluster, FaultRandomizer faultRandomizer)
       throws Exception {
     long[] logged = logPositions(cluster);
+    long victimLogged = victim.logLength();
     victim.pause(true);
     sleepSeconds(faultRandomizer.outageSeconds());
     victim.pause(false);
-    restartIfEvicted(cluster, victim, logged);
+    awaitRejoinIfEvicted(cluster, victim, logged, victimLogged);
   }
 
   private static void disruptNetwork(
@@ -308,10 +311,11 @@ enum ClusterFaultKind {
       NetworkFault fault)
       throws Exception {
     long[] logged = logPositions(cluster);
+    long victimLogged = victim.logLength();
     fault.inject(victim.host());
     sleepSeconds(faultRandomizer.outageSeconds());
     victim.host().heal();
-    restartIfEvicted(cluster, victim, logged);
+    awaitRejoinIfEvicted(cluster, victim, logged, victimLogged);
   }
 
   /** Picks a metadata node with a bias towards the master, which has more state at risk. */
@@ -339,18 +343,20 @@ enum ClusterFaultKind {
     return found;
   }
 
-  /** Acts as the service manager: an evicted node exits when it learns of it, and is restarted. */
-  private static void restartIfEvicted(BenchCluster cluster, BenchNodeProcess victim, long[] logged)
+  /** Waits until the node, if it was evicted, has joined again by itself. */
+  private static void awaitRejoinIfEvicted(
+      BenchCluster cluster, BenchNodeProcess victim, long[] logged, long victimLogged)
       throws Exception {
     Pattern evicted =
         Pattern.compile("member=\\S*@" + victim.host().address() + ":\\d+ event=taken-out");
     sleepSeconds(2);
-    if (hasLogged(cluster, logged, evicted) && !victim.awaitExit(EVICTION_EXIT_SECONDS)) {
-      throw new IllegalStateException(victim.name() + " was evicted but has not exited");
-    }
-    if (!victim.isAlive()) {
-      victim.launch();
-      victim.awaitRunning();
+    Deadline deadline = Deadline.after(REJOIN_LIMIT);
+    while (hasLogged(cluster, logged, evicted)
+        && !victim.logFrom(victimLogged).contains("is running")) {
+      if (deadline.hasExpired()) {
+        throw new IllegalStateException(victim.name() + " was evicted and has not joined again");
+      }
+      sleepSeconds(1);
     }
   }
 

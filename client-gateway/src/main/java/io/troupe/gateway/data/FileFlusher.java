@@ -5,6 +5,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -309,11 +310,12 @@ public final class FileFlusher {
    * Resends sooner to a replica set: a request dies with the master, and a new master is elected
    * quickly.
    */
-  private static Duration resendInterval(OsdId osd, Duration waited) {
+  private Duration resendInterval(OsdId osd, Duration waited) {
     if (!osd.isSet()) {
       return RESEND_INTERVAL;
     }
-    Duration least = waited.compareTo(SET_FIRST_RESEND) < 0 ? SET_FIRST_RESEND : SET_MIN_RESEND;
+    Duration usual = cluster.distanceTo(OsdSet.log(osd.set())).extend(SET_FIRST_RESEND, 2);
+    Duration least = waited.compareTo(usual) < 0 ? usual : SET_MIN_RESEND;
     return Duration.ofNanos(
         Math.clamp(waited.toNanos() / RESEND_DIVISOR, least.toNanos(), RESEND_INTERVAL.toNanos()));
   }

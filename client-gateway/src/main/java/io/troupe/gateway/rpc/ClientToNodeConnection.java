@@ -1,5 +1,6 @@
 package io.troupe.gateway.rpc;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.sharding.link.ClientRequestConnection;
 import io.troupe.sharding.link.NodeHandshakeInfo;
 import java.time.Duration;
@@ -20,6 +21,10 @@ interface ClientToNodeConnection {
 
   boolean isClosed();
 
+  default NetworkDistance distance() {
+    return NetworkDistance.LOCAL;
+  }
+
   /** Whether the node has been silent for a second since it was asked. */
   boolean isOverdue(long nowNanos);
 
@@ -39,6 +44,11 @@ interface ClientToNodeConnection {
     @Override
     public boolean isClosed() {
       return link.isClosed();
+    }
+
+    @Override
+    public NetworkDistance distance() {
+      return link.distance();
     }
 
     @Override

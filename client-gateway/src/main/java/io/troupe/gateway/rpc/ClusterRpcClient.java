@@ -3,6 +3,7 @@ package io.troupe.gateway.rpc;
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.VolumeRecord;
@@ -116,6 +117,15 @@ public interface ClusterRpcClient {
   /** This client's site, the sites of the nodes, and the round trips between them. */
   default SiteTopology topology() {
     return SiteTopology.NONE;
+  }
+
+  /** The distance to the farthest member of a partition, or of the log of a replica set. */
+  default NetworkDistance distanceTo(PartitionId partition) {
+    SiteTopology topology = topology();
+    return topology.distances().pairs().isEmpty()
+        ? NetworkDistance.LOCAL
+        : NetworkDistance.toFarthest(
+            topology, view().partition(partition).map(PartitionRecord::keepers).orElse(List.of()));
   }
 
   CompletionStage<DirectoryView> refresh();

@@ -43,10 +43,10 @@ public record InNodeRpcClient(
     if (refusal.isPresent()) {
       return refusal.get();
     }
+    // The look-up of the master, the request, its commit and its recalls may each cross the link.
+    Duration limit = distanceTo(partition).extend(attemptTimeout, 4);
     return mapFailures(
-        () -> entities.ask(partition, command, attemptTimeout),
-        Errno.EAGAIN,
-        "volume " + partition);
+        () -> entities.ask(partition, command, limit), Errno.EAGAIN, "volume " + partition);
   }
 
   @Override
@@ -58,10 +58,9 @@ public record InNodeRpcClient(
     if (reason.isPresent()) {
       return ClusterRpcClient.unreachable(Errno.EAGAIN, reason.get());
     }
+    Duration limit = distanceTo(partition).extend(attemptTimeout, 2);
     return mapFailures(
-        () -> entities.ask(node, partition, command::apply, attemptTimeout),
-        Errno.EAGAIN,
-        "MRC " + node);
+        () -> entities.ask(node, partition, command::apply, limit), Errno.EAGAIN, "MRC " + node);
   }
 
   @Override

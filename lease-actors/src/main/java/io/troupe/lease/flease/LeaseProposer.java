@@ -247,11 +247,22 @@ final class LeaseProposer {
 
   // ---- rounds
 
+  /** Distant participants get time for a second exchange, in which TCP resends a lost packet. */
+  private long phaseTimeout() {
+    return timing.timeout() + 2 * effects.allowance(members);
+  }
+
+  /**
+   * Makes up for the time that a full round takes. The mute period covers no more than the maximum.
+   */
+  private long leaseLength() {
+    return Math.min(duration + 2 * effects.allowance(members), timing.maxLease());
+  }
+
   private void renew(Lease lease, long now) {
-    Lease longer = new Lease(self, lease.epoch(), Math.max(lease.until(), now + duration));
+    Lease longer = new Lease(self, lease.epoch(), Math.max(lease.until(), now + leaseLength()));
     LeasePaxosRound r =
-        LeasePaxosRound.renewal(
-            heldIn, now, members.size(), quorum, now + timing.timeout(), longer);
+        LeasePaxosRound.renewal(heldIn, now, members.size(), quorum, now + phaseTimeout(), longer);
     round = r;
     LeaseMessage.Renew message = new LeaseMessage.Renew(cell, view.version(), r.ballot, longer);
     broadcast(message);
@@ -266,7 +277,7 @@ final class LeaseProposer {
         rules.isEnabled(Rule.OWN_BALLOTS)
             ? new PaxosBallot(number, self, incarnation)
             : new PaxosBallot(number, PaxosBallot.NONE.node(), 0);
-    round = LeasePaxosRound.full(ballot, now, members.size(), quorum, now + timing.timeout());
+    round = LeasePaxosRound.full(ballot, now, members.size(), quorum, now + phaseTimeout());
     LeaseMessage.Prepare message = new LeaseMessage.Prepare(cell, view.version(), ballot, now);
     broadcast(message);
     handleOwn(acceptor.prepare(self, message, isAlone(), now), now);
@@ -291,7 +302,7 @@ final class LeaseProposer {
     }
     Optional<Lease> ownLease = held(now);
     MasterEpoch epoch = ownLease.isPresent() ? ownLease.get().epoch() : nextEpoch(r, now);
-    propose(r, new Lease(self, epoch, r.began + duration), now);
+    propose(r, new Lease(self, epoch, r.began + leaseLength()), now);
   }
 
   /**
@@ -307,7 +318,7 @@ final class LeaseProposer {
   }
 
   private void propose(LeasePaxosRound r, Lease lease, long now) {
-    r.propose(lease, now + timing.timeout());
+    r.propose(lease, now + phaseTimeout());
     LeaseMessage.Accept message =
         new LeaseMessage.Accept(cell, view.version(), r.ballot, r.began, lease);
     broadcast(message);
@@ -343,11 +354,13 @@ final class LeaseProposer {
 
   /**
    * Picks a time between 1/2 and 5/8 of the usable duration, so that cells acquired together drift
-   * apart.
+   * apart. A distant holder starts early enough for a rejected renewal and a full round, with one
+   * exchange to spare.
    */
   private long renewAt(Lease lease, long now) {
     long usable = lease.until() - timing.drift() - now;
-    return now + usable / 2 + effects.random(usable / 8 + 1);
+    long latest = Math.max(usable / 8, usable - 4 * effects.allowance(members));
+    return now + Math.min(usable / 2 + effects.random(usable / 8 + 1), latest);
   }
 
   private void heldBy(Lease lease, long now) {
@@ -493,7 +506,8 @@ final class LeaseProposer {
       boolean named = successor.filter(self::equals).isPresent();
       long wait = named ? 0 : effects.random(timing.timeout() / 4 + 1);
       // Give the named successor a head start of one round.
-      nextTry = now + wait + (named || successor.isEmpty() ? 0 : 2 * timing.timeout());
+      long headStart = 2 * timing.timeout() + effects.allowance(members);
+      nextTry = now + wait + (named || successor.isEmpty() ? 0 : headStart);
     }
   }
 

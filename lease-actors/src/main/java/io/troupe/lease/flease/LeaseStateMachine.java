@@ -1,5 +1,6 @@
 package io.troupe.lease.flease;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * All lease cells of one incarnation of a node. Single-threaded and deterministic: the caller
@@ -38,6 +40,7 @@ public final class LeaseStateMachine {
   private final LeaseStateMachineOutputs effects;
   private final SplittableRandom random;
   private TimerWheel wheel;
+  private Function<List<NodeId>, NetworkDistance> distances = nodes -> NetworkDistance.LOCAL;
   private final Map<LeasedResourceId, LeaseParticipantState> cells = new HashMap<>();
   private final LinkedHashMap<LeasedResourceId, BufferedMessage> unopened = new LinkedHashMap<>();
 
@@ -105,10 +108,23 @@ public final class LeaseStateMachine {
           public long random(long bound) {
             return random.nextLong(Math.max(1, bound));
           }
+
+          @Override
+          public long allowance(List<NodeId> nodes) {
+            return distances.apply(nodes).allowance().toNanos() / 1000;
+          }
         };
   }
 
   // ---- local requests
+
+  /**
+   * Sets the source of the distance to a cell's participants, which lengthens its rounds and
+   * leases.
+   */
+  public void setDistances(Function<List<NodeId>, NetworkDistance> toFarthest) {
+    distances = toFarthest;
+  }
 
   /**
    * Makes this node a participant in a cell, starting from the cell's durable state.

@@ -2,6 +2,7 @@ package io.troupe.lease.flease;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseMessage;
+import java.util.List;
 
 /** The outputs of the lease state machine, which calls them synchronously. */
 interface LeaseStateMachineOutputs {
@@ -14,4 +15,9 @@ interface LeaseStateMachineOutputs {
    * colliding.
    */
   long random(long bound);
+
+  /**
+   * Returns the microseconds to allow for an exchange with these nodes, beyond the message timeout.
+   */
+  long allowance(List<NodeId> nodes);
 }

@@ -1,5 +1,6 @@
 package io.troupe.mrc.snapshot;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -30,6 +31,11 @@ public interface CoordinatorServices {
 
   /** Whether a store is expected to answer. */
   boolean isOnline(OsdId store);
+
+  /** How far away clients, partitions and stores may be. */
+  default NetworkDistance longestDistance() {
+    return NetworkDistance.LOCAL;
+  }
 
   <T> void askPartition(
       int partition,

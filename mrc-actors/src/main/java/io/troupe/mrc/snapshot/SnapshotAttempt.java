@@ -45,6 +45,12 @@ final class SnapshotAttempt {
    */
   private static final int FIRST_LENIENT = 2;
 
+  /**
+   * Clients hold and flush; then partitions freeze, stores and partitions install, and clients
+   * resume.
+   */
+  private static final int EXCHANGES_PER_HOLD = 6;
+
   private static final long FLUSH_MILLIS = 10_000;
 
   /** A store that takes longer counts as uninformed, and delays only the writes to it. */
@@ -112,7 +118,11 @@ final class SnapshotAttempt {
     this.catalog = catalog;
     this.clients = clients;
     this.tries = tries;
-    this.holdMillis = HOLD_MILLIS.get(tries);
+    Duration hold =
+        services
+            .longestDistance()
+            .extend(Duration.ofMillis(HOLD_MILLIS.get(tries)), EXCHANGES_PER_HOLD);
+    this.holdMillis = Math.min(hold.toMillis(), HOLD_MILLIS.getLast());
     this.done = done;
     this.moment = services.now();
     this.informed = catalog.get().installed().informed();
@@ -274,7 +284,9 @@ final class SnapshotAttempt {
       fail("the MRCs do not know the same OSDs yet");
       return;
     }
-    enter(Phase.INSTALLING_STORES, STORE_MILLIS);
+    enter(
+        Phase.INSTALLING_STORES,
+        services.longestDistance().extend(Duration.ofMillis(STORE_MILLIS), 2).toMillis());
     stores.stream().filter(services::isOnline).forEach(awaitedStores::add);
     SnapshotSet set = catalog.get().set();
     for (OsdId store : stores.stream().filter(awaitedStores::contains).toList()) {

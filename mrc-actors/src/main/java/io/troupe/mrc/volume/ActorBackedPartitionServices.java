@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -79,6 +80,11 @@ record ActorBackedPartitionServices(
   @Override
   public boolean isOnline(OsdId store) {
     return ClusterViewCache.get(context.getSystem()).view().canServe(store);
+  }
+
+  @Override
+  public NetworkDistance longestDistance() {
+    return ClusterViewCache.get(context.getSystem()).longestDistance();
   }
 
   private <T> void whenAnswered(

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -73,6 +74,11 @@ interface PartitionRuntimeServices extends DirectoryEntryResolver.RemotePartitio
   /** Whether one of the {@link #stores} is expected to answer. */
   default boolean isOnline(OsdId store) {
     return true;
+  }
+
+  /** The distance between the two sites that are farthest apart. */
+  default NetworkDistance longestDistance() {
+    return NetworkDistance.LOCAL;
   }
 
   long random();

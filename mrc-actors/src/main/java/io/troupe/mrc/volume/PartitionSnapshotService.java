@@ -1,6 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.ask.RequestWithErrorReply;
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -221,6 +222,11 @@ final class PartitionSnapshotService {
     @Override
     public boolean isOnline(OsdId store) {
       return context.isOnline(store);
+    }
+
+    @Override
+    public NetworkDistance longestDistance() {
+      return context.longestDistance();
     }
 
     @Override

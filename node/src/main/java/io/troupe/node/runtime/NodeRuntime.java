@@ -40,6 +40,7 @@ import io.troupe.node.login.NodePlugins;
 import io.troupe.node.metrics.MetricsServer;
 import io.troupe.node.metrics.QuotaMetricsFetcher;
 import io.troupe.osd.OsdRole;
+import io.troupe.osd.cache.CacheCounters;
 import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.sharding.ClusterViewCache;
@@ -51,6 +52,7 @@ import io.troupe.sharding.directory.LocalClusterCatalogReader;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.joining.ClusterJoinSettings;
 import io.troupe.sharding.joining.ClusterMemberLifecycle;
+import io.troupe.sharding.joining.NodeEvictedException;
 import io.troupe.sharding.link.LegacyRequestServer;
 import io.troupe.sharding.link.NodeConnectionListener;
 import io.troupe.sharding.security.CapabilitySigner;
@@ -329,8 +331,10 @@ public final class NodeRuntime implements AutoCloseable {
                     config.getString("troupe.node.host"),
                     signer::secret)));
     ServerSideCopier copier = new ServerSideCopier(system, all);
+    system.getWhenTerminated().thenRun(copier::close); // also if this start fails
+
     osd.ifPresent(o -> o.setCopyRangeHandler(copier::copy));
-    Optional<TroupeClient> client = Optional.empty();
+
     // Every node runs this cheap actor, so that the command line can connect to any node.
     ActorRef<ClientRequestEnvelope> gateway =
         system.systemActorOf(
@@ -356,13 +360,15 @@ public final class NodeRuntime implements AutoCloseable {
                           new PortDiscoveryReply(data.node(), r.port()).encode()));
           system.getWhenTerminated().thenRun(r::close); // also if this start fails
         });
-    if (options.roles().contains(Role.GATEWAY)) {
-      client = Optional.of(TroupeClient.inProcess(system, all));
-    }
+
     // After a full outage, the node also waits for the operator to start a majority.
     boolean wasMember = !clusterPeerStore.read().isEmpty();
     StartupWaiter.awaitRegistered(
         system, data.node(), hostsReplicatedDir || wasMember ? FOREVER : READY_TIMEOUT);
+    Optional<TroupeClient> client =
+        options.roles().contains(Role.GATEWAY)
+            ? Optional.of(TroupeClient.inProcess(system, all))
+            : Optional.empty();
     osd.ifPresent(o -> FreeSpaceReporter.start(system, o));
     DataFormatUpgrader.start(system, data.root());
     clusterPeerStore.track(Cluster.get(system.classicSystem()));
@@ -490,7 +496,8 @@ public final class NodeRuntime implements AutoCloseable {
                       () -> osd.map(OsdRole::redirectedReadsServed).orElse(0L),
                       ClientOperationMetrics.of(system).orElseThrow(),
                       new QuotaMetricsFetcher(dirViewCache, entities, SCRAPE_TIMEOUT)::read,
-                      () -> osd.map(OsdRole::codingStatus).orElse(Map.of()))));
+                      () -> osd.map(OsdRole::codingStatus).orElse(Map.of()),
+                      osd.map(OsdRole::cacheCounters).orElseGet(CacheCounters::new))));
     }
     return this;
   }
@@ -556,6 +563,11 @@ public final class NodeRuntime implements AutoCloseable {
    */
   public CompletionStage<Optional<String>> whenTerminated() {
     return ended;
+  }
+
+  /** Whether the node has terminated because the cluster evicted it, so that it can join again. */
+  public boolean wasEvicted() {
+    return ended.getNow(Optional.empty()).equals(Optional.of(NodeEvictedException.MESSAGE));
   }
 
   /**

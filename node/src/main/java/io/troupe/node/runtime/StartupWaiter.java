@@ -6,6 +6,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.joining.FencedNodes;
+import io.troupe.sharding.joining.NodeEvictedException;
 import io.troupe.sharding.joining.StartupWaitReason;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -17,22 +18,24 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Waits for startup conditions, which may take days. The node is already a member and can be
- * evicted meanwhile; the wait then fails, so that the node exits and can be restarted.
+ * evicted meanwhile; the wait then fails, so that the node can start again.
  */
 final class StartupWaiter {
-  static final String EVICTED =
-      "this node was evicted from the cluster and has stopped; restart it";
 
   private StartupWaiter() {}
 
   /** Returns why the node's ActorSystem has terminated by itself, and what to do. */
   static String evictionReason(ActorSystem<?> system, NodeId node) {
-    return FencedNodes.get(system).contains(node) ? FencedNodes.refusal(node) : EVICTED;
+    return FencedNodes.get(system).contains(node)
+        ? FencedNodes.refusal(node)
+        : NodeEvictedException.MESSAGE;
   }
 
   private static void requireMember(ActorSystem<?> system, NodeId node) {
     if (system.getWhenTerminated().toCompletableFuture().isDone()) {
-      throw new IllegalStateException(evictionReason(system, node));
+      throw FencedNodes.get(system).contains(node)
+          ? new IllegalStateException(FencedNodes.refusal(node))
+          : new NodeEvictedException();
     }
   }
 

@@ -10,6 +10,7 @@ import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.joining.NodeEvictedException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -49,8 +50,8 @@ final class StartupWaiterTest {
     system.terminate();
 
     assertThatThrownBy(() -> StartupWaiter.awaitRegistered(system, NODE, Duration.ofDays(1)))
-        .hasMessage(StartupWaiter.EVICTED);
+        .isInstanceOf(NodeEvictedException.class);
     assertThatThrownBy(() -> StartupWaiter.await(system, NODE, new CompletableFuture<>()))
-        .hasMessage(StartupWaiter.EVICTED);
+        .isInstanceOf(NodeEvictedException.class);
   }
 }

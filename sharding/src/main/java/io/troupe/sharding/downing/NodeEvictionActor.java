@@ -1,9 +1,7 @@
 package io.troupe.sharding.downing;
 
-import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.ClusterViewCache;
-import io.troupe.sharding.DirServiceReplicaCount;
 import io.troupe.sharding.PekkoMemberInspector;
 import io.troupe.sharding.joining.FencedNodes;
 import io.troupe.sharding.joining.InboundPeerContactEvent;
@@ -112,7 +110,8 @@ final class NodeEvictionActor {
     List<NodeId> dirMembers = dirViewCache.dirMembers();
     List<NodeEvictionPolicy.Peer> peers = peers(cluster, dirViewCache, probes);
     for (Address evicted :
-        rule.toEvict(peers, dirMemberCount(cluster, dirMembers), System.nanoTime())) {
+        rule.toEvict(
+            peers, PekkoMemberInspector.dirMemberCount(cluster, dirMembers), System.nanoTime())) {
       context.getLog().warn("member={} event=taken-out reason=unreachable", evicted.hostPort());
       cluster.down(evicted);
     }
@@ -138,7 +137,7 @@ final class NodeEvictionActor {
             new NodeEvictionPolicy.Peer(
                 m.address(),
                 PekkoMemberInspector.nodeOf(m).map(Object::toString),
-                isDirMember(m, dirMembers),
+                PekkoMemberInspector.isDirMember(m, dirMembers),
                 reachable,
                 reachable
                     ? TcpLivenessProbe.Outcome.OPENED
@@ -165,28 +164,6 @@ final class NodeEvictionActor {
         .outcomeSince(System.nanoTime() - PROBE_MAX_AGE.toNanos());
   }
 
-  /**
-   * Whether a node is a current DIR member. A node with role dir may also be a future or former
-   * one.
-   */
-  private static boolean isDirMember(Member m, List<NodeId> dirMembers) {
-    return m.hasRole(Role.DIR.label())
-        && (dirMembers.isEmpty()
-            || PekkoMemberInspector.nodeOf(m).filter(dirMembers::contains).isPresent());
-  }
-
-  /** The number of DIR members, taken from the cluster roles if the membership is unknown. */
-  private static int dirMemberCount(Cluster cluster, List<NodeId> dirMembers) {
-    if (!dirMembers.isEmpty()) {
-      return dirMembers.size();
-    }
-    int most = 1;
-    for (Member m : cluster.state().getMembers()) {
-      most = Math.max(most, DirServiceReplicaCount.ofRoles(m.getRoles()));
-    }
-    return most;
-  }
-
   private static void onQuarantined(
       ActorContext<Object> context, Cluster cluster, NodeEvictionPolicy rule, Address evictor) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(context.getSystem());
@@ -194,7 +171,7 @@ final class NodeEvictionActor {
     if (rule.isEvictedBy(
         evictor,
         peers(cluster, dirViewCache, new HashMap<>()),
-        dirMemberCount(cluster, dirMembers))) {
+        PekkoMemberInspector.dirMemberCount(cluster, dirMembers))) {
       context
           .getLog()
           .error(

@@ -1,5 +1,6 @@
 package io.troupe.sharding.group;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseCommand;
@@ -19,6 +20,7 @@ import io.troupe.lsm.group.SnapshotTransferProgress;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.lsm.replicated.LogReplicationMessage;
 import io.troupe.lsm.replicated.VoterConfiguration;
+import io.troupe.sharding.ClusterViewCache;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -26,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -82,6 +85,7 @@ final class GroupMemberActor {
   private final CompletableFuture<ReplicationGroupHandle> joined;
   private final ReplicationGroupHandle group;
   private final MasterElection lease;
+  private final ClusterViewCache dirViewCache;
   private final GroupFailoverLogger failoverLog;
   private final ActorRef<LeaseReply> viewClosedAdapter;
   private @Nullable ActorRef<LeaseReply> leaseWatcher;
@@ -114,6 +118,7 @@ final class GroupMemberActor {
     this.nodeContext = nodeContext;
     this.joined = joined;
     this.members = spec.known();
+    this.dirViewCache = ClusterViewCache.get(context.getSystem());
     this.group = new ReplicationGroupHandle(spec.id(), node, context.getSelf(), this.store);
     this.lease = new MasterElection(node, ThreadLocalRandom.current()::nextLong);
     this.failoverLog = new GroupFailoverLogger(spec.id(), context.getLog());
@@ -310,6 +315,10 @@ final class GroupMemberActor {
   }
 
   private void tick(RunningMember a) {
+    NetworkDistance distance =
+        dirViewCache.distanceTo(Stream.concat(members.stream(), wanted.stream()).toList());
+    lease.setDistance(distance);
+    a.member().setDelayAllowance(distance.allowance().toNanos());
     a.member().tick();
     if (group.isWitness(a.self()) && lease.mastership().isValid(Instant.now())) {
       stepDown(a); // it won the lease before it knew its role

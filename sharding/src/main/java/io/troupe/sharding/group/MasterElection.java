@@ -1,5 +1,6 @@
 package io.troupe.sharding.group;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseGroupMembership;
@@ -117,6 +118,7 @@ final class MasterElection {
   private Instant latest = Instant.EPOCH;
   private MemberState member = new MemberState(false, false, false, Optional.empty());
   private boolean searching;
+  private NetworkDistance distance = NetworkDistance.LOCAL;
   private MasterEpoch leaseEpoch = MasterEpoch.NONE;
   private Instant leasedUntil = Instant.MIN;
 
@@ -132,6 +134,11 @@ final class MasterElection {
   MasterElection(NodeId self, LongUnaryOperator random) {
     this.self = self;
     this.random = random;
+  }
+
+  /** Sets the distance to the other members, by which the waits for them grow. */
+  void setDistance(NetworkDistance toFarthest) {
+    distance = toFarthest;
   }
 
   /** Whether this member may act, and until when. */
@@ -207,7 +214,7 @@ final class MasterElection {
       } else if (first) {
         close(effects, now);
       } else {
-        closeAt = now.plus(FOLLOWER_DELAY);
+        closeAt = now.plus(distance.extend(FOLLOWER_DELAY, 2));
       }
     }
     return effects;
@@ -260,7 +267,7 @@ final class MasterElection {
         searchAt = Instant.MAX;
       } else {
         searching = true;
-        searchAt = now.plus(SEARCH_TIMEOUT);
+        searchAt = now.plus(distance.extend(SEARCH_TIMEOUT, 4));
         effects.add(new Effect.SearchForMaster());
       }
     }
@@ -343,7 +350,10 @@ final class MasterElection {
         boolean won = !granted.epoch().equals(leaseEpoch);
         leaseEpoch = granted.epoch();
         leasedUntil = granted.until();
-        confirmAt = now.plus(Duration.between(now, granted.until()).multipliedBy(3).dividedBy(8));
+        Duration untilConfirmation =
+            Duration.between(now, granted.until()).multipliedBy(3).dividedBy(8);
+        // A distant holder renews earlier.
+        confirmAt = now.plus(untilConfirmation).minus(distance.extend(Duration.ZERO, 2));
         searchAt = Instant.MAX;
         searching = false;
         if (won) {
@@ -389,7 +399,7 @@ final class MasterElection {
     List<Effect> effects = new ArrayList<>();
     if (isHeld()) {
       release(successor, effects);
-      holdAt = now.plus(REACQUIRE_DELAY);
+      holdAt = now.plus(distance.extend(REACQUIRE_DELAY, 2));
       confirmAt = Instant.MAX;
     } else if (searching) {
       endSearch(effects, now);

@@ -144,6 +144,7 @@ final class ClusterJoinPolicy {
       return new Action.Bootstrap();
     }
     List<String> members = new ArrayList<>();
+    List<String> cutOffMembers = new ArrayList<>();
     for (Map.Entry<String, PeerProbeResult> e : results.entrySet()) {
       if (e.getValue() instanceof PeerProbeResult.Node n) {
         if (n.node().equals(localNode.node())) {
@@ -164,15 +165,20 @@ final class ClusterJoinPolicy {
                   .formatted(e.getKey(), n.protocol(), ProtocolVersions.NEWEST));
         }
         if (n.isMember() && !isOtherCluster(n)) {
-          members.add(e.getKey());
+          (n.isCutOff() ? cutOffMembers : members).add(e.getKey());
         }
       }
     }
-    if (!members.isEmpty()) {
+    if (!members.isEmpty() || !cutOffMembers.isEmpty()) {
       announced = false;
       aloneSince = nowNanos;
+      // The nodes of a site that was cut off answer first, but may all have been evicted.
+      if (members.isEmpty()
+          && known.stream().anyMatch(a -> !results.containsKey(a) || mayStillReply(a))) {
+        return new Action.KeepProbing(describePeers());
+      }
       return isPreviousIncarnationGone()
-          ? new Action.Join(members)
+          ? new Action.Join(members.isEmpty() ? cutOffMembers : members)
           : new Action.KeepProbing("the node's previous process to stop");
     }
     return localNode.mayBootstrap()

@@ -85,13 +85,16 @@ public final class ClusterJoiner {
     AtomicReference<ClusterJoinPhase> stage = new AtomicReference<>(ClusterJoinPhase.LOOKS);
     ClusterJoiner clusterJoiner = new ClusterJoiner(system, s, stage);
     system.systemActorOf(
-        PeerIdentityEndpoint.create(s.node(), stage::get, s.memory()),
+        PeerIdentityEndpoint.create(s, stage::get),
         PeerIdentityEndpoint.NAME,
         DispatcherSelector.blocking());
     CompletableFuture<Boolean> up = new CompletableFuture<>();
     clusterJoiner.cluster.registerOnMemberUp(() -> up.complete(true));
     do {
       clusterJoiner.requireUnfenced();
+      if (system.getWhenTerminated().toCompletableFuture().isDone()) {
+        throw new NodeEvictedException();
+      }
       if (clusterJoiner.isAdmitted()) {
         clusterJoiner.contactMembers();
       } else {

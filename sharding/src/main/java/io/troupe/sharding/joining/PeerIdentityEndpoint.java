@@ -18,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -79,31 +80,35 @@ final class PeerIdentityEndpoint {
 
   private PeerIdentityEndpoint(
       ActorContext<Command> context,
-      NodeId self,
-      Supplier<ClusterJoinPhase> stage,
-      ClusterIdentityStore memory) {
+      ClusterJoinSettings settings,
+      Supplier<ClusterJoinPhase> stage) {
     this.context = context;
-    this.self = self;
+    this.self = settings.node();
     this.cluster = Cluster.get(Adapter.toClassic(context.getSystem()));
     this.peerDiscoveryClient = new PeerIdentityClient(context.getSystem(), self);
     this.fenced = FencedNodes.get(context.getSystem());
     this.stage = stage;
-    this.memory = memory;
+    this.memory = settings.memory();
     this.id = memory.cluster();
     StartupWaitReason startupWaitReason = StartupWaitReason.get(context.getSystem());
     NodeConnectionListener.of(context.getSystem())
-        .ifPresent(port -> port.setHandshakeSources(() -> id, startupWaitReason::reason));
+        .ifPresent(
+            port -> {
+              port.setHandshakeSources(() -> id, startupWaitReason::reason);
+              List<String> known =
+                  Stream.concat(settings.seeds().stream(), settings.rejoin().stream()).toList();
+              EvictionDetector.start(context.getSystem(), port, known, () -> id);
+            });
   }
 
   /** Creates the actor, which needs a blocking dispatcher. */
-  static Behavior<Command> create(
-      NodeId self, Supplier<ClusterJoinPhase> stage, ClusterIdentityStore memory) {
+  static Behavior<Command> create(ClusterJoinSettings settings, Supplier<ClusterJoinPhase> stage) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
                 timers -> {
                   context.setLoggerName(PeerIdentityEndpoint.class);
-                  PeerIdentityEndpoint r = new PeerIdentityEndpoint(context, self, stage, memory);
+                  PeerIdentityEndpoint r = new PeerIdentityEndpoint(context, settings, stage);
                   timers.startTimerWithFixedDelay(new SpreadFence(), SPREAD_INTERVAL);
                   if (r.id.isEmpty()) {
                     timers.startTimerWithFixedDelay(new ResolveClusterId(), CLUSTER_ID_INTERVAL);
@@ -204,7 +209,8 @@ final class PeerIdentityEndpoint {
         members,
         ClusterViewCache.get(context.getSystem()).view().protocol(),
         StartupWaitReason.get(context.getSystem()).reason(),
-        fenced.all());
+        fenced.all(),
+        EvictionDetector.isCutOff(cluster, ClusterViewCache.get(context.getSystem())));
   }
 
   /** Gets the cluster id from the oldest member, so that all members have the same. */

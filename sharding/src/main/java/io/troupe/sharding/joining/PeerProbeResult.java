@@ -30,6 +30,7 @@ sealed interface PeerProbeResult {
    * @param protocol the {@link io.troupe.actors.directory.ProtocolVersions} that its cluster uses
    * @param waitsFor what it is waiting for, as text for the operator; empty once it serves
    * @param fenced see {@link FencedNodes}
+   * @param isCutOff see {@link EvictionDetector#isCutOff}
    */
   record Node(
       NodeId node,
@@ -39,14 +40,15 @@ sealed interface PeerProbeResult {
       List<Resident> members,
       @AddedInLaterRelease int protocol,
       @AddedInLaterRelease String waitsFor,
-      @AddedInLaterRelease List<Resident> fenced)
+      @AddedInLaterRelease List<Resident> fenced,
+      @AddedInLaterRelease boolean isCutOff)
       implements PeerProbeResult, KryoSerializable {
     public Node {
       members = List.copyOf(members);
       fenced = List.copyOf(fenced);
     }
 
-    /** A node that knows of no fenced nodes. */
+    /** A node that is not cut off, and knows of no fenced nodes. */
     public Node(
         NodeId node,
         long process,
@@ -55,7 +57,7 @@ sealed interface PeerProbeResult {
         List<Resident> members,
         int protocol,
         String waitsFor) {
-      this(node, process, stage, cluster, members, protocol, waitsFor, List.of());
+      this(node, process, stage, cluster, members, protocol, waitsFor, List.of(), false);
     }
 
     boolean isMember() {

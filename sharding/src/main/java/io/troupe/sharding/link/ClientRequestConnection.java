@@ -1,5 +1,6 @@
 package io.troupe.sharding.link;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
 import java.io.IOException;
@@ -31,14 +32,15 @@ public final class ClientRequestConnection implements AutoCloseable {
   static final long PUSH = -1;
 
   private static final int PREAMBLE_MILLIS = 5_000;
+  private static final int MAX_HANDSHAKE_BYTES = 64 << 10;
 
   /** Generous, because TLS between two cold JVMs on a busy machine takes many seconds. */
   static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(20);
 
   /** How long a node may leave pings without an answer. */
-  private static final long PING_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final Duration PING_TIMEOUT = Duration.ofSeconds(3);
 
-  private static final long OVERDUE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final Duration OVERDUE_AFTER = Duration.ofSeconds(1);
 
   private final FramedConnection connection;
   private final CompletableFuture<byte[]> greeted = new CompletableFuture<>();
@@ -77,14 +79,47 @@ public final class ClientRequestConnection implements AutoCloseable {
         maxMessageBytes,
         blocking,
         connection -> {
-          connection.socket().setSoTimeout(PREAMBLE_MILLIS);
-          if (!PortMultiplexer.requestLink(connection.socket())) {
-            connection.close();
+          if (!requestLink(connection)) {
             return Optional.empty();
           }
           var link = new ClientRequestConnection(connection);
           byte[] reply = link.greet(new byte[0], HANDSHAKE_LIMIT);
           return Optional.of(new Opened(link, NodeHandshakeInfo.decode(reply)));
+        });
+  }
+
+  /** Exchanges the preamble, and closes the connection if the peer does not know it. */
+  private static boolean requestLink(FramedConnection connection) throws IOException {
+    connection.socket().setSoTimeout(PREAMBLE_MILLIS);
+    long startNanos = System.nanoTime();
+    if (!PortMultiplexer.requestLink(connection.socket())) {
+      connection.close();
+      return false;
+    }
+    connection.recordRoundTrip(Duration.ofNanos(System.nanoTime() - startNanos));
+    return true;
+  }
+
+  /**
+   * Sends a greeting to a {@link NodeConnectionListener} on a connection of its own, and returns
+   * the reply.
+   */
+  static byte[] exchangeGreeting(
+      InetSocketAddress to, TlsContext tlsContext, byte[] greeting, Executor blocking)
+      throws IOException {
+    return FramedConnection.connect(
+        to,
+        FramedConnection.End.CLIENT,
+        tlsContext,
+        MAX_HANDSHAKE_BYTES,
+        blocking,
+        connection -> {
+          if (!requestLink(connection)) {
+            throw new IOException(to + " accepts no links");
+          }
+          try (var link = new ClientRequestConnection(connection)) {
+            return link.greet(greeting, HANDSHAKE_LIMIT);
+          }
         });
   }
 
@@ -195,7 +230,8 @@ public final class ClientRequestConnection implements AutoCloseable {
    * @param now the value of {@link System#nanoTime}
    */
   public synchronized boolean isOverdue(long now) {
-    return awaitingSince.isPresent() && now - awaitingSince.getAsLong() > OVERDUE_NANOS;
+    return awaitingSince.isPresent()
+        && now - awaitingSince.getAsLong() > distance().extend(OVERDUE_AFTER, 1).toNanos();
   }
 
   /**
@@ -209,7 +245,7 @@ public final class ClientRequestConnection implements AutoCloseable {
       long now = System.nanoTime();
       // One unanswered ping is not enough: this process may have been paused before reading the
       // reply.
-      alive = pings < 2 || now - pingedAt < PING_TIMEOUT_NANOS;
+      alive = pings < 2 || now - pingedAt < distance().extend(PING_TIMEOUT, 1).toNanos();
       pingedAt = pings == 0 ? now : pingedAt;
       pings++;
     }
@@ -222,6 +258,11 @@ public final class ClientRequestConnection implements AutoCloseable {
     if (pendingReply != null) {
       pendingReply.completeExceptionally(new IOException("the connection is closed"));
     }
+  }
+
+  /** The distance to the node, measured while connecting. */
+  public NetworkDistance distance() {
+    return connection.distance();
   }
 
   public boolean isClosed() {

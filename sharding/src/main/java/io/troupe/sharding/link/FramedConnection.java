@@ -1,6 +1,7 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.security.ByteStreamTransport;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
@@ -81,6 +82,7 @@ final class FramedConnection implements AutoCloseable {
   private final ConnectionWriter writer;
   private volatile @Nullable Selector readable;
   private volatile boolean greeted;
+  private volatile NetworkDistance distance = NetworkDistance.LOCAL;
 
   /**
    * Until this time, work runs on thread pools instead of inline. Used only by the reader thread.
@@ -121,14 +123,32 @@ final class FramedConnection implements AutoCloseable {
     SocketChannel channel = SocketChannel.open();
     AutoCloseable owner = channel;
     try {
+      long startNanos = System.nanoTime();
       channel.socket().connect(to, (int) CONNECT_TIMEOUT.toMillis());
+      Duration roundTrip = Duration.ofNanos(System.nanoTime() - startNanos);
       TcpAcceptor.setSocketOptions(channel);
       var connection = new FramedConnection(channel, end, tls, maxMessageBytes, blocking);
       owner = connection;
+      connection.distance = new NetworkDistance(roundTrip);
       return handshake.perform(connection);
     } catch (IOException | RuntimeException e) {
       CloseHelper.quietClose(owner);
       throw e;
+    }
+  }
+
+  /** The distance to the peer of an outgoing connection, measured by its handshake. */
+  NetworkDistance distance() {
+    return distance;
+  }
+
+  /**
+   * Records a further round trip of the handshake. The shortest counts, since any may include a
+   * lost packet or a pause.
+   */
+  void recordRoundTrip(Duration roundTrip) {
+    if (roundTrip.compareTo(distance.roundTrip()) < 0) {
+      distance = new NetworkDistance(roundTrip);
     }
   }
 
@@ -143,6 +163,7 @@ final class FramedConnection implements AutoCloseable {
    */
   FramedConnection startSending(byte[] greeting) throws IOException {
     socket().setSoTimeout((int) CONNECT_TIMEOUT.toMillis());
+    long startNanos = System.nanoTime();
     writer.wire().send(LengthPrefixedFrameCodec.encode(greeting));
     byte[] received = new byte[HANDSHAKE_BYTES];
     ByteArrayOutputStream reply = new ByteArrayOutputStream();
@@ -152,6 +173,7 @@ final class FramedConnection implements AutoCloseable {
     if (reply.size() == 0 || reply.toByteArray()[0] != GREETING_ACK) {
       throw new IOException("the peer did not acknowledge the handshake");
     }
+    recordRoundTrip(Duration.ofNanos(System.nanoTime() - startNanos));
     channel.configureBlocking(false);
     return this;
   }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.agrona.CloseHelper;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -42,6 +43,7 @@ public final class NodeConnectionListener extends Setup implements AutoCloseable
   private volatile Optional<ClientRequestHandler> handler = Optional.empty();
   private volatile Supplier<Optional<UUID>> cluster = Optional::empty;
   private volatile Supplier<String> waitsFor = () -> "";
+  private volatile LongPredicate isEvicted = process -> false;
   private volatile Consumer<CrashNotice> crashListener = notice -> {};
 
   private NodeConnectionListener(
@@ -55,7 +57,7 @@ public final class NodeConnectionListener extends Setup implements AutoCloseable
             maxMessageBytes,
             MAX_LINKS,
             ClientRequestConnection.HANDSHAKE_LIMIT,
-            (connection, greeting) -> admit(connection));
+            (connection, greeting) -> admit(connection, greeting));
     this.port =
         new PortMultiplexer(
             address,
@@ -119,6 +121,11 @@ public final class NodeConnectionListener extends Setup implements AutoCloseable
     waitsFor = waitingFor;
   }
 
+  /** Sets the source of the answers to an {@link EvictionQuery}. */
+  public void answerEvictionQueries(LongPredicate isProcessEvicted) {
+    isEvicted = isProcessEvicted;
+  }
+
   /** Sets the receiver of other nodes' crash notices, which must not block. */
   public void onCrashNotice(Consumer<CrashNotice> listener) {
     crashListener = listener;
@@ -143,7 +150,7 @@ public final class NodeConnectionListener extends Setup implements AutoCloseable
     }
   }
 
-  private Consumer<byte[]> admit(FramedConnection connection) {
+  private Consumer<byte[]> admit(FramedConnection connection, byte[] greeting) {
     var link = new ServerRequestConnection(connection);
     Optional<CertificateSubject> untrustedClient = connection.untrustedClient();
     Optional<ClientRequestHandler> found =
@@ -154,7 +161,9 @@ public final class NodeConnectionListener extends Setup implements AutoCloseable
                     : Optional.of(all.forTrustedClient(link::push)));
     NodeHandshakeInfo nodeHandshakeInfo =
         new NodeHandshakeInfo(self, cluster.get(), found.isPresent(), waitsFor.get());
-    return link.admit(nodeHandshakeInfo.encode(), found.orElse((request, limit, reply) -> {}));
+    return link.admit(
+        EvictionQuery.reply(greeting, nodeHandshakeInfo, isEvicted),
+        found.orElse((request, limit, reply) -> {}));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.time.Backoff;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ final class PeerLinkHealthTracker {
   private long unansweredSince;
   private long lastRequestAt;
   private long usedAt;
+  private long replyTimeoutNanos = REPLY_TIMEOUT_NANOS;
 
   /** How to send a message. */
   enum Choice {
@@ -55,8 +57,8 @@ final class PeerLinkHealthTracker {
   synchronized Choice choose(boolean expectsReply, long now) {
     usedAt = now;
     // A request that is not repeated no longer needs a reply.
-    boolean waits = unanswered && now - lastRequestAt <= REPLY_TIMEOUT_NANOS;
-    boolean silent = waits && now - unansweredSince > REPLY_TIMEOUT_NANOS;
+    boolean waits = unanswered && now - lastRequestAt <= replyTimeoutNanos;
+    boolean silent = waits && now - unansweredSince > replyTimeoutNanos;
     if (expectsReply) {
       unansweredSince = waits ? unansweredSince : now;
       unanswered = true;
@@ -90,6 +92,7 @@ final class PeerLinkHealthTracker {
   synchronized void opened(FramedConnection fresh) {
     drop();
     link = fresh;
+    replyTimeoutNanos = fresh.distance().extend(Duration.ofNanos(REPLY_TIMEOUT_NANOS), 4).toNanos();
     unanswered = false;
   }
 

@@ -304,4 +304,44 @@ final class ClusterJoinPolicyTest {
     ClusterJoinPolicy a = nodes.get(name);
     return a == null ? new PeerProbeResult.NotListening() : waiting(number, a.stage());
   }
+
+  private static PeerProbeResult cutOffMember(int number, Resident... others) {
+    return new PeerProbeResult.Node(
+        node(number),
+        number,
+        ClusterJoinPhase.JOINS,
+        Optional.of(OURS),
+        List.of(others),
+        1,
+        "",
+        List.of(),
+        true);
+  }
+
+  @Test
+  void prefersMembersThatReachTheDirToNearOnesThatAreCutOff() {
+    ClusterJoinPolicy policy = policy(List.of(), List.of("near:1", "far:1"));
+
+    assertThat(after(policy, 0, Map.of("near:1", cutOffMember(2, resident(2, "near:1")))))
+        .isInstanceOf(Action.KeepProbing.class);
+    assertThat(after(policy, 0, Map.of("far:1", member(3, OURS, resident(3, "far:1")))))
+        .isEqualTo(new Action.Join(List.of("far:1")));
+  }
+
+  @Test
+  void joinsMembersThatAreCutOffIfNoOtherAnswers() {
+    ClusterJoinPolicy policy = policy(List.of(), List.of("near:1", "far:1"));
+
+    Action action =
+        after(
+            policy,
+            0,
+            Map.of(
+                "near:1",
+                cutOffMember(2, resident(2, "near:1")),
+                "far:1",
+                new PeerProbeResult.Unreachable()));
+
+    assertThat(action).isEqualTo(new Action.Join(List.of("near:1")));
+  }
 }

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.testkit.SimEventLoop;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -19,6 +20,8 @@ final class ClusterFaultInjector {
 
   /** Longer than the timeouts of calls. Only servers have outages this long. */
   private static final int LONG_OUTAGE_MILLIS = 90_000;
+
+  private static final int ELECTION_MILLIS = 4_000;
 
   /** The kinds of fault. */
   enum Kind {
@@ -121,6 +124,28 @@ final class ClusterFaultInjector {
       case DISTURB_OSD -> disturb(cluster.osds.get(osd));
       case KILL_MRC -> crashMrc(false, serverOutage(outage));
       case MRC_LOSES_POWER -> crashMrc(true, serverOutage(outage));
+    }
+  }
+
+  /**
+   * Cuts a site off for a while, unless the faults have ended. Its replica set masters are
+   * replaced.
+   */
+  void cutOffSite(int site, Duration outage) {
+    if (isStopped) {
+      return;
+    }
+    count++;
+    events.trace("FAULT site", site, "is cut off for", outage);
+    consistencyModel.mountUnreachable();
+    if (outage.toMillis() > MAX_OUTAGE_MILLIS) {
+      consistencyModel.writesMayFail();
+    }
+    cluster.sites.cutOffUntil(site, events.nanos() + outage.toNanos());
+    for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
+      if (cluster.osds.get(osd).set().filter(set -> set.cutOff(site, outage)).isPresent()) {
+        cluster.crashOsd(osd, SimOsd::kill, within(ELECTION_MILLIS));
+      }
     }
   }
 

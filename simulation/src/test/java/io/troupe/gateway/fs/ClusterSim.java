@@ -23,17 +23,20 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.StoreSnapshotRequest;
+import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.mrc.volume.SimMrc;
+import io.troupe.osd.cache.SimCaches;
 import io.troupe.osd.replica.SimMigrationTransport;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.osd.store.SimReplicaSet;
 import io.troupe.testkit.SimEventLoop;
 import io.troupe.testkit.SimNetworkLink;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,8 +81,10 @@ final class ClusterSim
   final ClusterSimSettings settings;
   final ClusterSimScenario scenario;
   final ConsistencyModel consistencyModel;
-  final DirectoryView view;
+  DirectoryView view;
+  Optional<SimCaches> caches = Optional.empty();
   final SimMrc mrc;
+  final SimSites sites;
   final List<SimOsd> osds = new ArrayList<>();
   final List<SimMount> mounts = new ArrayList<>();
   final List<Long> sharedFiles;
@@ -129,6 +134,7 @@ final class ClusterSim
       throws IOException {
     this.events = new SimEventLoop(seed);
     this.settings = settings;
+    this.sites = new SimSites(events);
     this.rules = rules;
     this.scenario = draw.apply(events);
     this.consistencyModel = new ConsistencyModel(events);
@@ -232,6 +238,7 @@ final class ClusterSim
   }
 
   void repairNetwork() {
+    sites.heal();
     lostInstallPercent = 0;
     setNetwork(SimNetworkLink.Profile.RELIABLE);
     osds.forEach(osd -> osd.set().ifPresent(SimReplicaSet::healNetwork));
@@ -263,9 +270,57 @@ final class ClusterSim
         : Optional.of(osds.get(index));
   }
 
+  /** Returns the site of an OSD, or of a replica set's master. */
+  int siteOf(OsdId osd) {
+    int index = osdIds.indexOf(osd);
+    if (index < 0) {
+      return sites.of(caches.orElseThrow().siteOf(osd));
+    }
+    return sites.of(osds.get(index).set().map(SimReplicaSet::masterNumber).orElse(index));
+  }
+
   void crashOsd(int index, Consumer<SimOsd> crash, long downUntilNanos) {
     osdDownUntilNanos[index] = downUntilNanos;
     crash.accept(osds.get(index));
+  }
+
+  /** Adds OSDs that have only a cache. The mounts are dealt to their sites in turn. */
+  SimCaches addCaches(int siteCount, int cachesPerSite) {
+    SimCaches added =
+        new SimCaches(
+            events,
+            rules.ofCaches(),
+            siteCount,
+            cachesPerSite,
+            view,
+            new SimCaches.Cluster() {
+              @Override
+              public void send(OsdId from, OsdId to, Runnable arrives) {
+                mrcLink.send(false, sites.across(siteOf(from), siteOf(to), arrives));
+              }
+
+              @Override
+              public Optional<SimOsd> store(OsdId osd) {
+                return runningOsd(osd);
+              }
+            });
+    view = added.view();
+    caches = Optional.of(added);
+    return added;
+  }
+
+  boolean isRunning(OsdId osd) {
+    return osdIds.contains(osd) ? runningOsd(osd).isPresent() : caches.orElseThrow().isRunning(osd);
+  }
+
+  /** An object request has arrived at the machine of an OSD. */
+  void transfer(
+      OsdId osd, ObjectRequest request, MemorySegment payload, SimTransferResponder responder) {
+    if (request.kind() == ObjectRequest.Kind.CACHE) {
+      caches.orElseThrow().deliver(osd, request, payload, responder);
+    } else {
+      runningOsd(osd).ifPresent(o -> o.transfer(request, payload, responder));
+    }
   }
 
   /** A message has arrived at the machine of an OSD. */
@@ -319,7 +374,7 @@ final class ClusterSim
         && events.chance(lostInstallPercent)) {
       lostInstalls++;
     } else {
-      mrcLink.send(() -> deliver(osd, file, command));
+      mrcLink.send(sites.across(SimSites.OF_MRC, siteOf(osd), () -> deliver(osd, file, command)));
     }
   }
 

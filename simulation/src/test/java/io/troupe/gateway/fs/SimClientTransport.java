@@ -1,10 +1,12 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
@@ -23,6 +25,7 @@ import io.troupe.testkit.SimNetworkLink;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -45,6 +48,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
   private final ClusterSim cluster;
   private final SimEventLoop events;
   private final SimNetworkLink link;
+  private final int mountNumber;
   private final DataBeforeMetadataCheck nameOrder;
 
   /** Runs when the process asks the MRC to end a delegation lease. */
@@ -56,7 +60,8 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
   private boolean isConnected = true;
   private long pausedUntilNanos;
 
-  SimClientTransport(ClusterSim cluster, SimNetworkLink link) {
+  SimClientTransport(ClusterSim cluster, SimNetworkLink link, int mountNumber) {
+    this.mountNumber = mountNumber;
     this.cluster = cluster;
     this.events = cluster.events;
     this.link = link;
@@ -104,19 +109,30 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
     }
   }
 
-  /** Carries a message from a server to this process. */
-  void receive(Runnable arrives) {
-    link.send(() -> run(arrives));
+  int site() {
+    return cluster.sites.of(mountNumber);
   }
 
-  private void send(boolean mayDuplicate, Runnable arrives) {
+  /** Carries a message from the MRC to this process. */
+  void receive(Runnable arrives) {
+    receive(SimSites.OF_MRC, arrives);
+  }
+
+  private void receive(int fromSite, Runnable arrives) {
+    link.send(cluster.sites.across(fromSite, site(), () -> run(arrives)));
+  }
+
+  private void send(int toSite, boolean mayDuplicate, Runnable arrives) {
     link.send(
         mayDuplicate,
-        () -> {
-          if (isConnected && nanos() >= cluster.stalledUntilNanos) {
-            arrives.run();
-          }
-        });
+        cluster.sites.across(
+            site(),
+            toSite,
+            () -> {
+              if (isConnected && nanos() >= cluster.stalledUntilNanos) {
+                arrives.run();
+              }
+            }));
   }
 
   private <T> CompletableFuture<Result<T>> answerWithin(Duration limit, Errno otherwise) {
@@ -125,11 +141,11 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
     return answer;
   }
 
-  private <T> ActorRef<Result<T>> replyTo(CompletableFuture<Result<T>> answer) {
+  private <T> ActorRef<Result<T>> replyTo(int fromSite, CompletableFuture<Result<T>> answer) {
     return SimActorRefs.to(
         result -> {
           events.trace("    reply", result);
-          receive(() -> answer.complete(result));
+          receive(fromSite, () -> answer.complete(result));
         });
   }
 
@@ -139,13 +155,26 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
   }
 
   @Override
+  public SiteTopology topology() {
+    return cluster.caches.map(caches -> caches.topology(mountNumber)).orElse(SiteTopology.NONE);
+  }
+
+  /** A replica set is one machine here. */
+  @Override
+  public Optional<NodeId> nodeOf(OsdId osd) {
+    return cluster.caches.isPresent() ? Optional.of(osd.node()) : super.nodeOf(osd);
+  }
+
+  @Override
   public <T> CompletionStage<Result<T>> askVolume(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
     if (nanos() < throwsUntilNanos) {
       throw new IllegalStateException("the request cannot be serialized");
     }
-    CompletableFuture<Result<T>> answer = answerWithin(VOLUME_TIMEOUT, Errno.EAGAIN);
-    VolumeCommand.Asked made = (VolumeCommand.Asked) command.apply(replyTo(answer));
+    CompletableFuture<Result<T>> answer =
+        answerWithin(cluster.sites.distance().extend(VOLUME_TIMEOUT, 4), Errno.EAGAIN);
+    VolumeCommand.Asked made =
+        (VolumeCommand.Asked) command.apply(replyTo(SimSites.OF_MRC, answer));
     VolumeCommand.Asked asked =
         cluster.scenario.limitsDelegations() ? SimMrc.withMinimalDelegationLimit(made) : made;
     if (cluster.clusterFaultInjector.count() == 0) {
@@ -156,6 +185,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
     }
     // A connection duplicates nothing, and changes rely on that: a failure is not remembered.
     send(
+        SimSites.OF_MRC,
         !(asked instanceof VolumeCommand.Once),
         () -> {
           events.trace("    MRC", asked);
@@ -168,8 +198,9 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
   public <T> CompletionStage<Result<T>> askFile(
       FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
     CompletableFuture<Result<T>> answer = answerWithin(REQUEST_TIMEOUT, Errno.EAGAIN);
-    FileCommand asked = command.apply(replyTo(answer));
+    FileCommand asked = command.apply(replyTo(SimSites.OF_MRC, answer));
     send(
+        SimSites.OF_MRC,
         false,
         () -> {
           events.trace("    MRC", file.inode(), asked);
@@ -191,13 +222,13 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
       Function<ActorRef<Result<T>>, ReplicaCommand> command,
       Duration limit) {
     CompletableFuture<Result<T>> answer = answerWithin(limit, Errno.ETIMEDOUT);
-    ReplicaCommand asked = command.apply(replyTo(answer));
-    return askOsd(true, answer, () -> cluster.deliver(osd, file, asked));
+    ReplicaCommand asked = command.apply(replyTo(cluster.siteOf(osd), answer));
+    return askOsd(osd, true, answer, () -> cluster.deliver(osd, file, asked));
   }
 
   /** Sends a request to an OSD, and injects the errors that the cluster is set to. */
   private <T> CompletionStage<Result<T>> askOsd(
-      boolean mayDuplicate, CompletionStage<Result<T>> answer, Runnable arrives) {
+      OsdId osd, boolean mayDuplicate, CompletionStage<Result<T>> answer, Runnable arrives) {
     if (events.chance(cluster.busyPercent)) {
       return answerWithin(Duration.ofMillis(1), Errno.EBUSY);
     }
@@ -205,13 +236,15 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
     if (fails && events.oneIn(2)) {
       return answerWithin(Duration.ofMillis(1), Errno.EIO);
     }
-    send(mayDuplicate, arrives);
+    send(cluster.siteOf(osd), mayDuplicate, arrives);
     return fails ? answer.thenApply(result -> Result.failed(Errno.EIO, "injected")) : answer;
   }
 
   @Override
   public boolean isAlive(OsdId osd) {
-    return !link.isCut() && cluster.runningOsd(osd).isPresent();
+    return !link.isCut()
+        && cluster.sites.areConnected(site(), cluster.siteOf(osd))
+        && cluster.isRunning(osd);
   }
 
   /** An OSD starts no request that its client has abandoned, as in the real streams. */
@@ -221,26 +254,22 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
     Duration limit = timeout.compareTo(STREAM_TIMEOUT) < 0 ? timeout : STREAM_TIMEOUT;
     CompletableFuture<Result<ObjectIoResult>> answer = answerWithin(limit, Errno.ETIMEDOUT);
     CompletableFuture<Result<ObjectIoResult>> atOsd = new CompletableFuture<>();
-    var unused = atOsd.thenAccept(replyTo(answer)::tell);
+    var unused = atOsd.thenAccept(replyTo(cluster.siteOf(osd), answer)::tell);
     events.after(limit, () -> atOsd.cancel(false));
     MemorySegment sent =
         switch (request.kind()) {
           case READ -> MemorySegment.NULL;
           case WRITE, PUNCH, SHOW -> memory;
-          case BATCH -> SmallIoBatchCodec.payloadOf(memory);
+          case BATCH, CACHE -> SmallIoBatchCodec.payloadOf(memory);
         };
     MemorySegment payload = MemorySegment.ofArray(sent.toArray(ValueLayout.JAVA_BYTE));
     return askOsd(
+        osd,
         false,
         answer,
         () -> {
           events.trace("    OSD", osd, request);
-          cluster
-              .runningOsd(osd)
-              .ifPresent(
-                  o ->
-                      o.transfer(
-                          request, payload, new SimTransferResponder(request, memory, atOsd)));
+          cluster.transfer(osd, request, payload, new SimTransferResponder(request, memory, atOsd));
         });
   }
 
@@ -258,6 +287,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
             .thenApply(
                 result -> {
                   if (request.kind() != ObjectRequest.Kind.READ
+                      && request.kind() != ObjectRequest.Kind.CACHE
                       && result instanceof Result.Ok<ObjectIoResult>) {
                     nameOrder.acknowledged(request.file().inode());
                   }

@@ -101,7 +101,7 @@ final class SimMount implements OuterCache {
 
   /** One process of the client. */
   private final class Client {
-    final SimClientTransport ports = new SimClientTransport(cluster, link);
+    final SimClientTransport ports = new SimClientTransport(cluster, link, number);
     ActorRef<SessionEvent> session = newSession();
     final List<ActorRef<SessionEvent>> replacedSessions = new ArrayList<>();
     final DelegationClientOptions holder =
@@ -132,6 +132,7 @@ final class SimMount implements OuterCache {
                   cluster.scenario.unsyncedMemoryBytes(), settings.dataTimeout(), ports),
               holder);
       fs.quiesce().followOnly(cluster.rules.ofSnapshots());
+      fs.cachedReads().followOnly(cluster.rules.ofCaches());
       if (kind != Kind.CLOSE_TO_OPEN) {
         fs.offerDelegations();
         fs.keepBacklogsIn(backlogStore, kind == Kind.DEFERRING);

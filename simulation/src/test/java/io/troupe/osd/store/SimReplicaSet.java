@@ -411,16 +411,42 @@ public final class SimReplicaSet implements SimOsdStorage {
   }
 
   private void partition(Machine member) {
-    if (areAllReachable() && !isNetworkHealed) {
-      member.isReachable = false;
-      eventCounts.merge(Event.CUT_OFF, 1, Integer::sum);
-      later.accept(
-          Duration.ofMillis(random.nextInt(3_000)),
-          () -> {
-            member.isReachable = true;
-            scheduleMaintenance();
-          });
+    if (mayPartition()) {
+      partition(member, Duration.ofMillis(random.nextInt(3_000)));
     }
+  }
+
+  private boolean mayPartition() {
+    return areAllReachable() && !isNetworkHealed;
+  }
+
+  private void partition(Machine member, Duration outage) {
+    member.isReachable = false;
+    eventCounts.merge(Event.CUT_OFF, 1, Integer::sum);
+    later.accept(
+        outage,
+        () -> {
+          member.isReachable = true;
+          scheduleMaintenance();
+        });
+  }
+
+  /** The master's position among the members. */
+  public int masterNumber() {
+    return members.all().indexOf(members.master());
+  }
+
+  /**
+   * Cuts off the member at this position, unless another is unreachable.
+   *
+   * @return whether that is the master, which the caller must then replace
+   */
+  public boolean cutOff(int number, Duration outage) {
+    if (!mayPartition()) {
+      return false;
+    }
+    partition(members.all().get(number), outage);
+    return number == masterNumber();
   }
 
   /** The member returns with an empty disk, or never. */

@@ -132,7 +132,15 @@ public final class ReplicationGroupMember implements AutoCloseable {
             pendingProposalTable,
             loaded.logSummary().lastIndex());
     this.sender =
-        new SnapshotSender(store, thread, log, ranges, settings, groupMemberEffects, transferIds);
+        new SnapshotSender(
+            store,
+            thread,
+            log,
+            ranges,
+            settings,
+            groupMemberEffects,
+            transferIds,
+            () -> core.retryNanos(0));
     this.snapshotInstaller =
         new SnapshotInstaller(
             store,
@@ -147,13 +155,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
             this::installed);
     this.receiver =
         new SnapshotReceiver(
-            core,
-            staging,
-            ranges,
-            snapshotInstaller,
-            stagingCommitter,
-            groupMemberEffects,
-            settings.log().retryNanos());
+            core, staging, ranges, snapshotInstaller, stagingCommitter, groupMemberEffects);
     this.trim = new LogTrimmer(log, sizes, core, sender, trimCommitter, this::input);
   }
 
@@ -198,6 +200,11 @@ public final class ReplicationGroupMember implements AutoCloseable {
           input(new ReplicatedLogInput.SpaceStatus(store.hasSpace()));
           input(new ReplicatedLogInput.Tick());
         });
+  }
+
+  /** See {@link ReplicatedLog#setDelayAllowance}. */
+  public void setDelayAllowance(long nanos) {
+    core.setDelayAllowance(nanos);
   }
 
   /** Reports that this member holds the group's lease and should become master. */

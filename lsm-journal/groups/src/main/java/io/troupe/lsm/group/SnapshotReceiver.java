@@ -43,7 +43,7 @@ final class SnapshotReceiver {
   private final SnapshotInstaller snapshotInstaller;
   private final SerialBatchCommitter committer;
   private final GroupMemberOutputListener groupMemberEffects;
-  private final long retryNanos;
+
   private @Nullable IncomingTransfer current;
 
   /** Whether chunks of an abandoned transfer may still be staged. */
@@ -55,15 +55,13 @@ final class SnapshotReceiver {
       LocalGroupKeyRanges ranges,
       SnapshotInstaller snapshotInstaller,
       SerialBatchCommitter committer,
-      GroupMemberOutputListener groupMemberEffects,
-      long retryNanos) {
+      GroupMemberOutputListener groupMemberEffects) {
     this.core = core;
     this.staging = staging;
     this.ranges = ranges;
     this.snapshotInstaller = snapshotInstaller;
     this.committer = committer;
     this.groupMemberEffects = groupMemberEffects;
-    this.retryNanos = retryNanos;
   }
 
   /** The progress of the current transfer, if any. */
@@ -126,7 +124,7 @@ final class SnapshotReceiver {
       clearStaleChunks();
       return;
     }
-    if (now - incoming.requestedAt < retryNanos) {
+    if (now - incoming.requestedAt < core.retryNanos(incoming.unansweredPulls)) {
       return;
     }
     if (!incoming.complete && committer.refusals() >= MAX_RETRIES) {

@@ -54,6 +54,7 @@ final class SnapshotSender {
   private final ReplicationGroupSettings settings;
   private final GroupMemberOutputListener groupMemberEffects;
   private final LongSupplier transferIds;
+  private final LongSupplier retryNanos;
   private final Map<GroupMemberId, OutgoingTransfer> transfers = new HashMap<>();
 
   SnapshotSender(
@@ -63,7 +64,8 @@ final class SnapshotSender {
       LocalGroupKeyRanges ranges,
       ReplicationGroupSettings settings,
       GroupMemberOutputListener groupMemberEffects,
-      LongSupplier transferIds) {
+      LongSupplier transferIds,
+      LongSupplier retryNanos) {
     this.store = store;
     this.thread = thread;
     this.log = log;
@@ -71,13 +73,13 @@ final class SnapshotSender {
     this.settings = settings;
     this.groupMemberEffects = groupMemberEffects;
     this.transferIds = transferIds;
+    this.retryNanos = retryNanos;
   }
 
   /** Starts a transfer to a member, or repeats its offer. */
   void ship(GroupMemberId to, long applied, long now) {
     OutgoingTransfer known = transfers.get(to);
-    if (known != null
-        && now - known.lastPullAt > RESTART_AFTER_RETRIES * settings.log().retryNanos()) {
+    if (known != null && now - known.lastPullAt > RESTART_AFTER_RETRIES * retryNanos.getAsLong()) {
       onClose(to, known.transfer); // the receiver may have restarted and lost the transfer
     } else if (known != null) {
       if (known.acknowledged == 0) {
@@ -136,7 +138,7 @@ final class SnapshotSender {
     Iterator<OutgoingTransfer> all = transfers.values().iterator();
     while (all.hasNext()) {
       OutgoingTransfer outgoing = all.next();
-      if (now - outgoing.lastPullAt > ABANDON_AFTER_RETRIES * settings.log().retryNanos()) {
+      if (now - outgoing.lastPullAt > ABANDON_AFTER_RETRIES * retryNanos.getAsLong()) {
         all.remove();
         thread.close(outgoing.source);
       }

@@ -2,6 +2,7 @@ package io.troupe.lsm.replicated;
 
 /** The master's replication state for one follower. */
 final class FollowerProgress {
+
   /** The highest index known to be durable on the follower. */
   long match;
 
@@ -19,6 +20,9 @@ final class FollowerProgress {
 
   /** Since when the follower has had unacknowledged entries without progress. */
   long awaitingSince;
+
+  /** The retransmissions since the last reply. */
+  int unansweredRetries;
 
   /** Whether the follower last reported free space. */
   boolean hasSpace = true;

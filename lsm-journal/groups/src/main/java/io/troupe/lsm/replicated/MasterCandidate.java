@@ -103,8 +103,8 @@ final class MasterCandidate {
   }
 
   void onTick(long now) {
-    catchUpAnyway &= now - startedAt < state.settings.timeoutNanos();
-    if (now - requestedAt >= state.settings.retryNanos()) {
+    catchUpAnyway &= now - startedAt < state.timeoutNanos();
+    if (now - requestedAt >= state.retryNanos()) {
       requestedAt = now;
       GroupMemberId silent = source;
       if (silent != null && ++unanswered >= MAX_UNANSWERED) {
@@ -162,8 +162,7 @@ final class MasterCandidate {
             .filter(
                 m ->
                     !slow.isEmpty()
-                        || last(m).index() - state.logSummary.lastIndex()
-                            > state.settings.window());
+                        || last(m).index() - state.logSummary.lastIndex() > state.window());
     return complete.isPresent() && release(complete);
   }
 

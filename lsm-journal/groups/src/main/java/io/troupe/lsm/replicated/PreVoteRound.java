@@ -22,7 +22,7 @@ final class PreVoteRound {
   }
 
   void onTick(long now) {
-    if (now - requestedAt >= state.settings.retryNanos()) {
+    if (now - requestedAt >= state.retryNanos()) {
       sendRequests(now);
     }
   }

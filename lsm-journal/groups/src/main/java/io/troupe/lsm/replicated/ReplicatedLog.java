@@ -79,6 +79,23 @@ public final class ReplicatedLog {
     this.follower = new ReplicatedLogFollower(state);
   }
 
+  /**
+   * Sets the time that an exchange with the farthest member may take beyond one on a local network.
+   * Retransmissions and timeouts wait that much longer, and the window grows.
+   */
+  public void setDelayAllowance(long nanos) {
+    state.setDelayAllowance(nanos);
+  }
+
+  /**
+   * Returns the delay before a retransmission. Its allowance for distance doubles with each
+   * unanswered one, because a slow link is more likely still carrying the data than to have lost
+   * it.
+   */
+  public long retryNanos(int unanswered) {
+    return state.retryNanos(unanswered);
+  }
+
   /** Whether this member may serve reads from its state while it holds the lease. */
   public boolean isServing() {
     return master != null && master.isServing();
@@ -301,7 +318,7 @@ public final class ReplicatedLog {
       case LogReplicationMessage.Refused refused -> {
         if (refused.epoch() == epoch()) {
           seenEpoch = Math.max(seenEpoch, refused.promised());
-          recoverAt = now + state.settings.retryNanos();
+          recoverAt = now + state.retryNanos();
           stepDown();
         }
       }
@@ -345,7 +362,7 @@ public final class ReplicatedLog {
     } else if (searching && now >= recoverAt) {
       startPreVote(now);
     } else if (follower.master() == null && now >= nextProbeAt) {
-      nextProbeAt = now + state.settings.timeoutNanos() / 2;
+      nextProbeAt = now + state.timeoutNanos() / 2;
       probeForMaster();
     }
   }
@@ -422,7 +439,7 @@ public final class ReplicatedLog {
       follower.forgetMaster();
       master = new ReplicatedLogMaster(state, current.epoch(), now);
     } else {
-      recoverAt = now + state.settings.retryNanos();
+      recoverAt = now + state.retryNanos();
       state.effect(new ReplicatedLogAction.ReleaseLease(Optional.empty()));
     }
   }

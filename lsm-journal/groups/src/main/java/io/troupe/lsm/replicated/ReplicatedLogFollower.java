@@ -72,7 +72,7 @@ final class ReplicatedLogFollower {
   }
 
   boolean hasRecentMasterContact() {
-    return lastSender != null && state.now() - lastContactAt < state.settings.timeoutNanos();
+    return lastSender != null && state.now() - lastContactAt < state.timeoutNanos();
   }
 
   void onNeeded(long epoch) {
@@ -82,7 +82,7 @@ final class ReplicatedLogFollower {
   }
 
   boolean isNeeded() {
-    return neededAt.filter(at -> state.now() - at < state.settings.timeoutNanos()).isPresent();
+    return neededAt.filter(at -> state.now() - at < state.timeoutNanos()).isPresent();
   }
 
   /**
@@ -97,10 +97,10 @@ final class ReplicatedLogFollower {
     long now = state.now();
     boolean silent = known == null || known.equals(from);
     if (known != null && !silent) {
-      long probeTime = probedAt.filter(at -> now - at < state.settings.timeoutNanos()).orElse(now);
+      long probeTime = probedAt.filter(at -> now - at < state.timeoutNanos()).orElse(now);
       probedAt = Optional.of(probeTime);
       state.send(known, new LogReplicationMessage.AskMaster(epoch));
-      silent = now - probeTime >= MASTER_PROBE_RETRIES * state.settings.retryNanos();
+      silent = now - probeTime >= MASTER_PROBE_RETRIES * state.retryNanos();
     }
     if (silent) {
       state.send(from, new LogReplicationMessage.NoMaster(epoch, state.promised()));
@@ -171,7 +171,7 @@ final class ReplicatedLogFollower {
       state.send(
           from, new LogReplicationMessage.Mismatch(fetch.epoch(), tryAfter(fetch.after().index())));
     } else {
-      long upTo = Math.min(logSummary.lastIndex(), fetch.after().index() + state.settings.window());
+      long upTo = Math.min(logSummary.lastIndex(), fetch.after().index() + state.window());
       state.effect(
           new ReplicatedLogAction.Ship(
               from, fetch.epoch(), fetch.after(), upTo, state.committed(), true));

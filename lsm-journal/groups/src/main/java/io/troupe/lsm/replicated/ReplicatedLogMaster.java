@@ -112,7 +112,7 @@ final class ReplicatedLogMaster {
   }
 
   private Optional<GroupMemberId> successor(Predicate<FollowerProgress> eligible) {
-    long near = state.logSummary.lastIndex() - state.settings.window();
+    long near = state.logSummary.lastIndex() - state.window();
     return followers.entrySet().stream()
         .filter(other -> state.logSummary.membership().voters().contains(other.getKey()))
         .filter(other -> other.getValue().match >= near)
@@ -149,7 +149,7 @@ final class ReplicatedLogMaster {
       return;
     }
     long since = handOverRequestedAt.get();
-    if (now - since >= state.settings.timeoutNanos()) {
+    if (now - since >= state.timeoutNanos()) {
       handOverRequestedAt = Optional.empty();
       if (successor != null) {
         onTransfer(state.self);
@@ -172,6 +172,7 @@ final class ReplicatedLogMaster {
     progress.committed = Math.max(progress.committed, appended.committed());
     progress.lastActivityAt = now;
     progress.lastReplyAt = now;
+    progress.unansweredRetries = 0;
     progress.hasSpace = appended.hasSpace();
     advanceCommitIndex();
     if (hasAdvanced || progress.hasSpace) {
@@ -184,7 +185,7 @@ final class ReplicatedLogMaster {
     FollowerProgress progress = followers.get(from);
     if (progress != null
         && tryAfter + 1 < progress.next
-        && progress.recordMismatch(tryAfter, now, state.settings.retryNanos())) {
+        && progress.recordMismatch(tryAfter, now, state.retryNanos())) {
       progress.lowerMatch(tryAfter, now);
       progress.startAfter(tryAfter);
       if (progress.hasSpace) {
@@ -201,9 +202,10 @@ final class ReplicatedLogMaster {
   void onTick(long now) {
     followers.forEach(
         (member, progress) -> {
-          if (now - progress.lastActivityAt >= state.settings.retryNanos()) {
+          if (now - progress.lastActivityAt >= state.retryNanos(progress.unansweredRetries)) {
             if (progress.match < state.logSummary.lastIndex()) {
               progress.rewind();
+              progress.unansweredRetries++;
               LogPosition base = state.logSummary.base();
               if (progress.awaitsSnapshot && progress.next > base.index()) {
                 progress.lastActivityAt = now;
@@ -252,7 +254,7 @@ final class ReplicatedLogMaster {
     }
     boolean silent =
         progress.match < state.logSummary.lastIndex()
-            && state.now() - progress.awaitingSince >= state.settings.timeoutNanos();
+            && state.now() - progress.awaitingSince >= state.timeoutNanos();
     return progress.hasSpace && !silent;
   }
 
@@ -278,7 +280,7 @@ final class ReplicatedLogMaster {
     if (state.committed() == last) {
       stalled = false;
     } else if (state.committed() == lastProgressIndex) {
-      stalled |= now - lastProgressAt >= state.settings.timeoutNanos();
+      stalled |= now - lastProgressAt >= state.timeoutNanos();
     }
     if (state.committed() == last || state.committed() > lastProgressIndex) {
       lastProgressIndex = state.committed();
@@ -307,7 +309,7 @@ final class ReplicatedLogMaster {
    */
   private void handOverIfFull(long now) {
     hadSpaceAt = state.hasSpace() ? now : hadSpaceAt;
-    boolean late = now - spaceProbeAt >= state.settings.timeoutNanos();
+    boolean late = now - spaceProbeAt >= state.timeoutNanos();
     if (transferringForSpace && successor != null) {
       if (late) {
         // cancel: the successor is unresponsive, and the transfer blocks proposals
@@ -331,7 +333,7 @@ final class ReplicatedLogMaster {
   /** Whether a member with space is likely to take over soon. */
   boolean isHandingOverForSpace() {
     return serving
-        && state.now() - hadSpaceAt < MAX_SPACE_PROBES * state.settings.timeoutNanos()
+        && state.now() - hadSpaceAt < MAX_SPACE_PROBES * state.timeoutNanos()
         && quorumHasSpace(false);
   }
 
@@ -362,9 +364,7 @@ final class ReplicatedLogMaster {
     }
     for (GroupMemberId voter : membership.voters()) {
       boolean known = state.logSummary.membership().voters().contains(voter);
-      if (!known
-          && matchIndex(voter).orElse(0L) + state.settings.window()
-              < state.logSummary.lastIndex()) {
+      if (!known && matchIndex(voter).orElse(0L) + state.window() < state.logSummary.lastIndex()) {
         return Optional.of(
             voter + " lags behind: it must catch up as a learner before it can vote");
       }
@@ -400,7 +400,7 @@ final class ReplicatedLogMaster {
       state.effect(new ReplicatedLogAction.ShipSnapshot(to, epoch));
       return;
     }
-    long upTo = Math.min(state.logSummary.lastIndex(), progress.limit(state.settings.window()));
+    long upTo = Math.min(state.logSummary.lastIndex(), progress.limit(state.window()));
     if (progress.next <= upTo && !progress.awaitsSnapshot) {
       long after = progress.next - 1;
       progress.lastActivityAt = now;

@@ -20,8 +20,16 @@ final class ReplicatedLogState {
     }
   }
 
+  /** The window grows by its configured size for each such delay. */
+  private static final long WINDOW_STEP_NANOS = 25_000_000;
+
+  /** So many windows of the usual entries still fit into a link's send queue. */
+  private static final int MAX_WINDOW_FACTOR = 4;
+
+  private static final int MAX_RETRY_DOUBLINGS = 2;
+
   final GroupMemberId self;
-  final LogReplicationSettings settings;
+  private final LogReplicationSettings settings;
   final LogEpochIndex logSummary;
   private final ArrayDeque<PendingWrite> writes = new ArrayDeque<>();
   private List<ReplicatedLogAction> effects = new ArrayList<>();
@@ -31,6 +39,7 @@ final class ReplicatedLogState {
   private long lastTicket;
   private long promiseTicket;
   private long persisted;
+  private long allowanceNanos;
 
   /** The time of the current input. */
   private long now;
@@ -50,6 +59,30 @@ final class ReplicatedLogState {
     this.promised = promised;
     this.committed = committed;
     this.durable = logSummary.lastIndex();
+  }
+
+  void setDelayAllowance(long nanos) {
+    allowanceNanos = nanos;
+  }
+
+  long retryNanos() {
+    return retryNanos(0);
+  }
+
+  /** See {@link ReplicatedLog#retryNanos}. */
+  long retryNanos(int unanswered) {
+    return settings.retryNanos() + (allowanceNanos << Math.min(unanswered, MAX_RETRY_DOUBLINGS));
+  }
+
+  /** The time after which another member counts as unresponsive. */
+  long timeoutNanos() {
+    return settings.timeoutNanos() + 4 * allowanceNanos;
+  }
+
+  /** The maximum number of entries in flight to a member. */
+  int window() {
+    return settings.window()
+        * (int) Math.min(1 + allowanceNanos / WINDOW_STEP_NANOS, MAX_WINDOW_FACTOR);
   }
 
   /** The highest promised epoch, which may not be on disk yet. */

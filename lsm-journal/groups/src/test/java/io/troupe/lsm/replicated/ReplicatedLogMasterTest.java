@@ -230,4 +230,34 @@ final class ReplicatedLogMasterTest {
     master.onPropose(new ReplicatedLogEntry.Batch(new byte[0]), now);
     assertThat(state.takeEffects()).noneMatch(ReplicatedLogAction.Rejected.class::isInstance);
   }
+
+  @Test
+  void retransmissionsToADistantFollowerWaitForItsReplyAndBackOff() {
+    dropAll();
+    state.setDelayAllowance(2 * RETRY);
+    master.onPropose(new ReplicatedLogEntry.Batch(new byte[0]), now);
+
+    List<Integer> resendTicks = new ArrayList<>();
+    for (int i = 1; i <= 20; i++) {
+      if (tick().stream().anyMatch(ReplicatedLogAction.Ship.class::isInstance)) {
+        resendTicks.add(i);
+      }
+    }
+
+    assertThat(resendTicks).containsExactly(3, 8, 17);
+  }
+
+  @Test
+  void aDistantFollowerGetsALargerWindow() {
+    dropAll();
+    state.setDelayAllowance(100_000_000);
+
+    for (int i = 0; i < 300; i++) {
+      master.onPropose(new ReplicatedLogEntry.Batch(new byte[0]), now);
+    }
+
+    assertThat(state.takeEffects())
+        .filteredOn(ReplicatedLogAction.Ship.class::isInstance)
+        .hasSize(256);
+  }
 }

@@ -13,9 +13,10 @@ import java.util.concurrent.TimeUnit;
 final class CatchUpProgressPrinter {
   private CatchUpProgressPrinter() {}
 
-  /** Starts reporting on a background thread. */
+  /** Starts reporting on a background thread, until the node has caught up or ended. */
   static void start(NodeRuntime node) {
-    var unused = Thread.ofVirtual().name("catching-up").start(() -> reportProgress(node));
+    Thread printer = Thread.ofVirtual().name("catching-up").start(() -> reportProgress(node));
+    var unused = node.whenTerminated().thenRun(printer::interrupt);
   }
 
   private static void reportProgress(NodeRuntime node) {

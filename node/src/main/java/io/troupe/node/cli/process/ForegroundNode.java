@@ -1,7 +1,11 @@
 package io.troupe.node.cli.process;
 
 import io.troupe.node.cli.output.CommandFailedException;
+import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
+import io.troupe.sharding.joining.NodeEvictedException;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -10,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node that runs until the process is signalled, its last volume is unmounted, or it fails.
- * SIGTERM and Ctrl-C stop it cleanly: a shutdown hook waits until it is closed.
+ * SIGTERM and Ctrl-C stop it cleanly: a shutdown hook waits until it is closed. An evicted node is
+ * closed and started again in this process.
  */
 final class ForegroundNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ForegroundNode.class);
@@ -18,7 +23,17 @@ final class ForegroundNode implements AutoCloseable {
   /** Exceeds the slowest clean shutdown. After this time the process exits anyway. */
   private static final long STOP_SECONDS = 40;
 
+  /** Keeps a node that is evicted again at once from restarting in a tight loop. */
+  private static final Duration REJOIN_DELAY = Duration.ofSeconds(1);
+
+  /** What a command does after each start of its node, such as mounting volumes. */
+  interface StartAction {
+    void run(NodeRuntime node) throws IOException, InterruptedException;
+  }
+
   private final NodeRuntime runtime;
+  private final boolean rejoins;
+  private volatile boolean isStopRequested;
   private final CountDownLatch signalled = new CountDownLatch(1);
   private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -27,19 +42,58 @@ final class ForegroundNode implements AutoCloseable {
 
   private final Thread hook = Thread.ofPlatform().name("stop").unstarted(this::stop);
 
-  private ForegroundNode(NodeRuntime runtime) {
+  private ForegroundNode(NodeRuntime runtime, boolean rejoins) {
+    this.rejoins = rejoins;
     this.runtime = runtime;
   }
 
-  static ForegroundNode of(NodeRuntime runtime) {
-    ForegroundNode f = new ForegroundNode(runtime);
+  /**
+   * Runs a node until it is stopped.
+   *
+   * @throws CommandFailedException with the reason, if the node failed
+   */
+  static void run(NodeOptions options, StartAction afterStart)
+      throws IOException, InterruptedException {
+    boolean rejoins = options.config().getBoolean("troupe.node.rejoin");
+    while (true) {
+      try {
+        if (!runOnce(options, afterStart, rejoins)) {
+          return;
+        }
+      } catch (NodeEvictedException duringStart) {
+        if (!rejoins) {
+          throw duringStart;
+        }
+      }
+      LOG.warn("event=rejoining cause=\"this node was evicted from the cluster\"");
+      Thread.sleep(REJOIN_DELAY);
+    }
+  }
+
+  /** Returns whether the node is to start again. */
+  private static boolean runOnce(NodeOptions options, StartAction afterStart, boolean rejoins)
+      throws IOException, InterruptedException {
+    ForegroundNode node = of(NodeRuntime.start(options), rejoins);
+    try (node) {
+      afterStart.run(node.runtime);
+      node.awaitEnd();
+    } catch (IOException | RuntimeException e) {
+      if (!node.mustRejoin()) {
+        throw e;
+      }
+    }
+    return node.mustRejoin() && !node.isStopRequested;
+  }
+
+  private boolean mustRejoin() {
+    return rejoins && runtime.wasEvicted();
+  }
+
+  private static ForegroundNode of(NodeRuntime runtime, boolean rejoins) {
+    ForegroundNode f = new ForegroundNode(runtime, rejoins);
     var unused = runtime.whenTerminated().thenAccept(f::onTerminated);
     Runtime.getRuntime().addShutdownHook(f.hook);
     return f;
-  }
-
-  NodeRuntime runtime() {
-    return runtime;
   }
 
   /**
@@ -47,11 +101,12 @@ final class ForegroundNode implements AutoCloseable {
    *
    * @throws CommandFailedException with the reason, if the node failed
    */
-  void awaitEnd() {
+  private void awaitEnd() {
     try {
       signalled.await();
     } catch (InterruptedException e) {
       // Not restored: the interrupt asks for the orderly stop that follows.
+      isStopRequested = true;
     }
     if (!failure.isEmpty()) {
       throw new CommandFailedException(failure);
@@ -60,8 +115,10 @@ final class ForegroundNode implements AutoCloseable {
 
   private void onTerminated(Optional<String> reason) {
     if (reason.isPresent()) {
-      failure = reason.get();
-      LOG.error("node={} event=ends cause=\"{}\"", runtime.node(), failure);
+      if (!mustRejoin()) {
+        failure = reason.get();
+        LOG.error("node={} event=ends cause=\"{}\"", runtime.node(), failure);
+      }
       // The failure may prevent a clean shutdown.
       Thread.ofPlatform().daemon().name("end").start(this::haltUnlessClosed);
     }
@@ -75,6 +132,7 @@ final class ForegroundNode implements AutoCloseable {
   }
 
   private void stop() {
+    isStopRequested = true;
     signalled.countDown();
     var unused = awaitClosed();
   }

@@ -8,7 +8,6 @@ import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.keys.JoinToken;
 import io.troupe.node.runtime.NodeOptions;
-import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.node.runtime.StoredClusterJoinInfo;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -138,23 +137,25 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
       // After an outage a node waits for its peers indefinitely, which must not block the boot.
       var unused = systemd.notifyReadyAfter(Duration.ofMinutes(1));
     }
-    try (ForegroundNode node = ForegroundNode.of(NodeRuntime.start(options))) {
-      for (VolumeMountArgument m : mounts) {
-        VolumeMountArgument.warnIfNotEmpty(m.directory());
-        node.runtime().mount(m.volume(), m.directory(), consistency.value());
-        System.out.printf(
-            "Volume %s is mounted on %s%n", m.volume(), m.directory().toAbsolutePath().normalize());
-      }
-      System.out.printf(
-          "Node %s is running with roles %s on %s%n",
-          node.runtime().node(),
-          String.join(",", roles.stream().map(Role::label).toList()),
-          node.runtime().address());
-      System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
-      systemd.notifyReady("Running");
-      CatchUpProgressPrinter.start(node.runtime());
-      node.awaitEnd();
-    }
+    ForegroundNode.run(
+        options,
+        node -> {
+          for (VolumeMountArgument m : mounts) {
+            VolumeMountArgument.warnIfNotEmpty(m.directory());
+            node.mount(m.volume(), m.directory(), consistency.value());
+            System.out.printf(
+                "Volume %s is mounted on %s%n",
+                m.volume(), m.directory().toAbsolutePath().normalize());
+          }
+          System.out.printf(
+              "Node %s is running with roles %s on %s%n",
+              node.node(),
+              String.join(",", roles.stream().map(Role::label).toList()),
+              node.address());
+          System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
+          systemd.notifyReady("Running");
+          CatchUpProgressPrinter.start(node);
+        });
     return 0;
   }
 

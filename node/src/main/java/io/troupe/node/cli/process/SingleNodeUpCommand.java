@@ -7,7 +7,6 @@ import io.troupe.fuse.FuseMount;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.config.SettingsSection;
 import io.troupe.node.runtime.NodeOptions;
-import io.troupe.node.runtime.NodeRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -68,17 +67,19 @@ public final class SingleNodeUpCommand implements Callable<Integer> {
             CommonOptions.of(parent).load(overrides));
     SettingsSection.MOUNT.check(options.config());
     FuseMount.check(mount);
-    try (ForegroundNode node = ForegroundNode.of(NodeRuntime.start(options))) {
-      node.runtime().makeVolumeIfMissing(volume);
-      VolumeMountArgument.warnIfNotEmpty(mount);
-      node.runtime().mount(volume, mount, consistency.value());
-      System.out.printf("Volume %s is mounted on %s%n", volume, mount.toAbsolutePath().normalize());
-      System.out.printf("Its data is in %s%n", options.data().toAbsolutePath().normalize());
-      node.runtime().terminateWhenUnmounted();
-      System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
-      SystemdClient.ofThisProcess().notifyReady("Mounted");
-      node.awaitEnd();
-    }
+    ForegroundNode.run(
+        options,
+        node -> {
+          node.makeVolumeIfMissing(volume);
+          VolumeMountArgument.warnIfNotEmpty(mount);
+          node.mount(volume, mount, consistency.value());
+          System.out.printf(
+              "Volume %s is mounted on %s%n", volume, mount.toAbsolutePath().normalize());
+          System.out.printf("Its data is in %s%n", options.data().toAbsolutePath().normalize());
+          node.terminateWhenUnmounted();
+          System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
+          SystemdClient.ofThisProcess().notifyReady("Mounted");
+        });
     return 0;
   }
 
