@@ -40,6 +40,12 @@ public final class ClientSiteLocator {
    */
   private int rounds;
 
+  /**
+   * An unknown site is logged only after a while, because a command that checks it reports it
+   * first.
+   */
+  private final long warnAt;
+
   private boolean hasWarned;
 
   ClientSiteLocator(String toldSite, SiteRoundTripMeter meter, LongSupplier nanoClock) {
@@ -47,6 +53,7 @@ public final class ClientSiteLocator {
     this.meter = meter;
     this.nanoClock = nanoClock;
     this.dueAt = nanoClock.getAsLong();
+    this.warnAt = dueAt + INTERVAL_NANOS;
   }
 
   /**
@@ -93,7 +100,7 @@ public final class ClientSiteLocator {
     ClusterPolicies policies = answer.get().policies();
     List<String> sites = policies.siteNames();
     boolean isTold = sites.contains(toldSite);
-    if (!isTold && !toldSite.isEmpty() && !hasWarned) {
+    if (!isTold && !toldSite.isEmpty() && !hasWarned && nanoClock.getAsLong() - warnAt >= 0) {
       hasWarned = true;
       LOG.warn(
           "site={} event=site-unknown detail=\"no node is in this site, so the nearest one is used\"",
