@@ -58,7 +58,7 @@ final class ClientIoMeter {
   private void record(ObjectRequest request, OperationOutcomeCategory outcome, long nanos) {
     int bytes = outcome == OperationOutcomeCategory.OK ? request.lengthBytes() : 0;
     switch (request.kind()) {
-      case READ -> {
+      case READ, CACHE -> {
         activity.stats(FileSystemOperationKind.READ).record(outcome, nanos);
         activity.readBytes().add(bytes);
       }

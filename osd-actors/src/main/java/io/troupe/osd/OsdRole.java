@@ -1,5 +1,7 @@
 package io.troupe.osd;
 
+import io.troupe.actors.cache.CacheRequest;
+import io.troupe.actors.cache.CacheRequestCodec;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -19,6 +21,8 @@ import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.osd.access.CapabilityVerifier;
+import io.troupe.osd.cache.CacheCounters;
+import io.troupe.osd.cache.ObjectCacheActor;
 import io.troupe.osd.migration.OsdDrainer;
 import io.troupe.osd.migration.OsdToMrcClient;
 import io.troupe.osd.paths.DamagedFileReporter;
@@ -44,6 +48,8 @@ import io.troupe.sharding.ShardedEntityTypes;
 import io.troupe.sharding.group.GroupMembershipReconciler;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -101,6 +107,9 @@ public final class OsdRole implements AutoCloseable {
   private final AtomicBoolean closed = new AtomicBoolean();
   private @Nullable ObjectStreamServer server;
   private volatile @Nullable ReplicaSetHost sets;
+  private final CacheCounters cacheCounters = new CacheCounters();
+  private volatile Optional<ObjectCacheActor> cache = Optional.empty();
+  private volatile Optional<ObjectStreamClient> cacheStreams = Optional.empty();
 
   /** Whether this OSD was draining at the previous check. */
   private volatile boolean wasDraining;
@@ -275,6 +284,7 @@ public final class OsdRole implements AutoCloseable {
       all.deleteOrphanedReplicas();
     }
     sets = all;
+    startCache(entities, streams);
     system.systemActorOf(
         // One set with unreadable records must not stop the others.
         Behaviors.supervise(
@@ -283,6 +293,24 @@ public final class OsdRole implements AutoCloseable {
             .onFailure(SupervisorStrategy.resume()),
         "osd-sets",
         DispatcherSelector.fromConfig(DISPATCHER));
+  }
+
+  private void startCache(Entities entities, ObjectStreamSettings streams) {
+    Path directory = objects.resolve("cache");
+    if (settings.cacheBytes() == 0) {
+      ObjectCacheActor.deleteLeftovers(directory);
+      return;
+    }
+    ObjectStreamClient client = ObjectStreamClient.startWithInProcessLinks(streams);
+    cacheStreams = Optional.of(client);
+    cache =
+        Optional.of(
+            new ObjectCacheActor(
+                system,
+                new ObjectCacheActor.Storage(directory, settings.cacheBytes(), store, disk),
+                entities,
+                client,
+                cacheCounters));
   }
 
   /**
@@ -341,18 +369,55 @@ public final class OsdRole implements AutoCloseable {
               }
               ObjectRequestWithPayload task =
                   new ObjectRequestWithPayload(request, payload, responder);
-              dispatch(
-                  meter.isEmpty() ? task : meter.get().meter(task), entities, capabilityVerifier);
+              if (request.kind() == ObjectRequest.Kind.CACHE
+                  || request.set() == ObjectRequest.CACHE_SET) {
+                dispatchCacheRequest(task, entities);
+              } else {
+                dispatch(
+                    meter.isEmpty() ? task : meter.get().meter(task), entities, capabilityVerifier);
+              }
             });
     server = started;
     return started.endpoint();
+  }
+
+  private void dispatchCacheRequest(ObjectRequestWithPayload task, Entities entities) {
+    ObjectRequest request = task.request();
+    Optional<CacheRequest> decoded = CacheRequestCodec.decode(request, task.payload());
+    Optional<ObjectCacheActor> running = cache;
+    if (decoded.isEmpty()
+        || request.kind() != ObjectRequest.Kind.CACHE
+        || ReplicaSetHost.isSegment(request.file())) {
+      task.responder().failed(Errno.EINVAL, "the request about read-only replicas is malformed");
+    } else if (request.set() != ObjectRequest.CACHE_SET) {
+      // The entity decodes a copy, because the stream frees the payload of a request that expires.
+      ObjectRequestWithPayload copy =
+          new ObjectRequestWithPayload(
+              request,
+              MemorySegment.ofArray(task.payload().toArray(ValueLayout.JAVA_BYTE)),
+              task.responder());
+      entities.tellHere(
+          ownerOf(request),
+          request.file(),
+          meter.isPresent() && decoded.get() instanceof CacheRequest.Fetch
+              ? meter.get().meter(copy)
+              : copy);
+    } else if (running.isPresent()) {
+      running.get().tell(request, decoded.get(), task.responder());
+    } else {
+      task.responder().failed(Errno.EOPNOTSUPP, "this OSD has no cache; set troupe.osd.cache-size");
+    }
+  }
+
+  private OsdId ownerOf(ObjectRequest request) {
+    return request.set() == 0 ? osd : OsdId.ofSet(request.set());
   }
 
   private void dispatch(
       ObjectRequestWithPayload task, Entities entities, CapabilityVerifier capabilityVerifier) {
     ObjectRequest request = task.request();
     FileId file = request.file();
-    OsdId owner = request.set() == 0 ? osd : OsdId.ofSet(request.set());
+    OsdId owner = ownerOf(request);
     if (request.kind() != ObjectRequest.Kind.BATCH) {
       entities.tellHere(owner, file, task);
     } else if (file.inode() != FileId.ROOT_INODE || ReplicaSetHost.isSegment(file)) {
@@ -373,8 +438,13 @@ public final class OsdRole implements AutoCloseable {
     return store.capacityBytes();
   }
 
+  /** Includes the space of the cache, which gives way to data. */
   public long freeBytes() throws IOException {
-    return store.freeBytes();
+    return store.freeBytes() + cache.map(ObjectCacheActor::usedBytes).orElse(0L);
+  }
+
+  public CacheCounters cacheCounters() {
+    return cacheCounters;
   }
 
   /**
@@ -478,6 +548,7 @@ public final class OsdRole implements AutoCloseable {
         all.close();
       }
       scrubber.close();
+      cacheStreams.ifPresent(ObjectStreamClient::close);
       try {
         boolean isClean = store.close(CLOSE_TIMEOUT);
         LOG.info("osd={} event=closed unbroken={}", osd, isClean);

@@ -164,6 +164,7 @@ final class FrameAssembler implements FragmentHandler {
           REWRITE,
           SHOW,
           BATCH,
+          CACHE,
           REPLY,
           BATCH_REPLY,
           BYE ->

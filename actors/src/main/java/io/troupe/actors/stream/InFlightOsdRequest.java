@@ -126,7 +126,7 @@ final class InFlightOsdRequest implements ObjectResponder {
         switch (request.kind()) {
           case READ -> request.lengthBytes();
           case WRITE, PUNCH, SHOW -> 0;
-          case BATCH -> Math.min(bytes.byteSize(), request.lengthBytes());
+          case BATCH, CACHE -> Math.min(bytes.byteSize(), request.lengthBytes());
         };
     if (bytes.byteSize() != expected) {
       failed(

@@ -41,6 +41,9 @@ public record ObjectRequest(
   /** A view version of at least this value marks a write as a copy from another OSD. */
   public static final int COPIES = 1 << 30;
 
+  /** In place of a replica set, addresses the OSD's cache of read-only replicas. */
+  public static final int CACHE_SET = Integer.MAX_VALUE;
+
   /** The requested operation. */
   public enum Kind {
     READ,
@@ -53,7 +56,13 @@ public record ObjectRequest(
      */
     SHOW,
     /** Many small reads and writes, see {@link SmallIoBatchCodec}. */
-    BATCH
+    BATCH,
+
+    /**
+     * A {@code CacheRequest}, for read-only replicas. As in a batch, the memory begins with the
+     * payload, whose first i32 is its length, and the reply overwrites it.
+     */
+    CACHE
   }
 
   /**

@@ -22,6 +22,9 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
   /** Longer than a usual reply or handshake, and shorter than a failover. */
   private static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /** Those of Aeron, TLS and HELLO together. */
+  private static final int HANDSHAKE_ROUND_TRIPS = 4;
+
   private enum Phase {
     /** There is no stream yet. */
     SILENT,
@@ -61,6 +64,12 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
   private long lastHelloNanos;
   private long lastPingNanos;
 
+  /**
+   * The time of the last ping, including the wait behind data. Until then it is estimated from the
+   * handshake.
+   */
+  private volatile long roundTripNanos;
+
   ObjectStreamClientProtocol(
       ConnectionIdentity identity, ObjectStreamSettings settings, LongSupplier clock) {
     long now = clock.getAsLong();
@@ -84,6 +93,10 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
       case ENDED -> pending.fail(Errno.ETIMEDOUT, endReason());
     }
     return s;
+  }
+
+  long roundTripNanos() {
+    return roundTripNanos;
   }
 
   boolean hasEnded() {
@@ -223,17 +236,22 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
     }
     return switch (frame.kind()) {
       case WELCOME -> {
+        if (phase != Phase.OPEN) {
+          roundTripNanos = (clock.getAsLong() - begunNanos) / HANDSHAKE_ROUND_TRIPS;
+        }
         window.onOsdClock(frame.stamp(), clock.getAsLong());
         updateWindow(frame);
         yield Optional.empty();
       }
       case PONG -> {
+        roundTripNanos = Math.max(0, clock.getAsLong() - frame.correlation());
         window.onOsdClock(frame.stamp(), frame.correlation(), clock.getAsLong());
         updateWindow(frame);
         yield Optional.empty();
       }
       case REPLY, BATCH_REPLY -> reply(frame);
-      case HELLO, READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH, PING, BYE -> Optional.empty();
+      case HELLO, READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH, CACHE, PING, BYE ->
+          Optional.empty();
     };
   }
 

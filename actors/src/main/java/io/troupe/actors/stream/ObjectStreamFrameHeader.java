@@ -61,6 +61,9 @@ import org.agrona.MutableDirectBuffer;
  * space that they take in the window, and bounds both payloads. A BATCH that fails as a whole gets
  * a REPLY.
  *
+ * <p>A CACHE frame is like a BATCH, and gets a BATCH_REPLY. It has the number of a snapshot, or 0,
+ * in the writer field. Since protocol 21.
+ *
  * <p>HELLO has the reply stream's id in {@code length} and the client id in {@code correlation}.
  * Its payload is the reply channel and, on a second line, the intended OSD; see {@link #greeting}.
  * WELCOME and PONG have the window's bytes in {@code length} and its requests in {@code offset}.
@@ -163,7 +166,8 @@ record ObjectStreamFrameHeader(
     SHOW,
     BATCH,
     BATCH_REPLY,
-    SNAPSHOT_READ
+    SNAPSHOT_READ,
+    CACHE
   }
 
   static ObjectStreamFrameHeader control(
@@ -230,6 +234,7 @@ record ObjectStreamFrameHeader(
           case READ -> r.snapshot() == 0 ? Kind.READ : Kind.SNAPSHOT_READ;
           case SHOW -> Kind.SHOW;
           case BATCH -> Kind.BATCH;
+          case CACHE -> Kind.CACHE;
           case WRITE, PUNCH -> r.rewrite().isPresent() ? Kind.REWRITE : Kind.WRITE;
         },
         r.set(),
@@ -253,7 +258,9 @@ record ObjectStreamFrameHeader(
                         ? PUNCH_FLAG
                         : r.syncs()
                             ? SYNC_FLAG
-                            : r.referral().map(ReadRedirectRequestFields::about).orElse(0L)),
+                            : r.kind() == ObjectRequest.Kind.CACHE
+                                ? r.snapshot()
+                                : r.referral().map(ReadRedirectRequestFields::about).orElse(0L)),
         r.rewrite()
             .map(ObjectRequest.Rewrite::applied)
             .or(() -> r.mtime().map(FileTime::toNanos))
@@ -283,7 +290,9 @@ record ObjectStreamFrameHeader(
       long sequence,
       MemorySegment payload) {
     return new ObjectStreamFrameHeader(
-        request.kind == Kind.BATCH && errno == 0 ? Kind.BATCH_REPLY : Kind.REPLY,
+        (request.kind == Kind.BATCH || request.kind == Kind.CACHE) && errno == 0
+            ? Kind.BATCH_REPLY
+            : Kind.REPLY,
         errno,
         request.correlation,
         request.connection,
@@ -323,7 +332,7 @@ record ObjectStreamFrameHeader(
         object,
         offset,
         length,
-        kind == Kind.SNAPSHOT_READ ? 0 : truncateEpoch,
+        kind == Kind.SNAPSHOT_READ || (kind == Kind.CACHE && end != 0) ? 0 : truncateEpoch,
         viewVersion,
         append,
         errnoOrSet,
@@ -333,7 +342,7 @@ record ObjectStreamFrameHeader(
         isRead() ? ReadRedirectRequestFields.of(sequence, end) : Optional.empty(),
         syncs(),
         syncs() && sequence != 0 ? Optional.of(FileTime.ofNanos(sequence)) : Optional.empty(),
-        kind == Kind.SNAPSHOT_READ ? truncateEpoch : 0);
+        kind == Kind.CACHE ? (int) end : kind == Kind.SNAPSHOT_READ ? truncateEpoch : 0);
   }
 
   private boolean isRead() {
@@ -350,6 +359,9 @@ record ObjectStreamFrameHeader(
     }
     if (kind == Kind.SHOW) {
       return ObjectRequest.Kind.SHOW;
+    }
+    if (kind == Kind.CACHE) {
+      return ObjectRequest.Kind.CACHE;
     }
     if (kind == Kind.BATCH) {
       return ObjectRequest.Kind.BATCH;
@@ -546,7 +558,7 @@ record ObjectStreamFrameHeader(
                   + payloadLength);
         }
       }
-      case BATCH, BATCH_REPLY -> {
+      case BATCH, BATCH_REPLY, CACHE -> {
         checkRange(object, offset, length);
         if (payloadLength > length) {
           throw new IllegalArgumentException(
@@ -581,7 +593,7 @@ record ObjectStreamFrameHeader(
     int highest =
         switch (kind) {
           case REPLY -> MAX_ERRNO;
-          case READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH -> Integer.MAX_VALUE;
+          case READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH, CACHE -> Integer.MAX_VALUE;
           case HELLO, WELCOME, PING, PONG, BYE, BATCH_REPLY -> 0;
         };
     if (errnoOrSet < 0 || errnoOrSet > highest) {

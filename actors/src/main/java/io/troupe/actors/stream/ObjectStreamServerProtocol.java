@@ -345,7 +345,7 @@ final class ObjectStreamServerProtocol {
       }
       connectedStreamClient.onReceived(clock.getAsLong());
       switch (frame.kind()) {
-        case READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH -> {
+        case READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH, CACHE -> {
           return admit(frame, connectedStreamClient);
         }
         case PING -> {

@@ -40,22 +40,30 @@ final class PendingClientObjectRequest {
     return switch (request.kind()) {
       case READ -> MemorySegment.NULL;
       case WRITE, PUNCH, SHOW -> memory;
-      case BATCH -> SmallIoBatchCodec.payloadOf(memory);
+      case BATCH, CACHE -> SmallIoBatchCodec.payloadOf(memory);
     };
   }
 
-  /** Where the payload of a successful reply goes. Only that of a batch varies in length. */
+  /**
+   * Where the payload of a successful reply goes. Only that of a batch or a cache request varies in
+   * length.
+   */
   MemorySegment destination(long replyBytes) {
     return switch (request.kind()) {
       case READ -> memory;
       case WRITE, PUNCH, SHOW -> MemorySegment.NULL;
-      case BATCH -> memory.asSlice(0, Math.min(replyBytes, memory.byteSize()));
+      case BATCH, CACHE -> memory.asSlice(0, Math.min(replyBytes, memory.byteSize()));
     };
   }
 
-  /** The value for {@link ObjectIoResult#bytes}: of a batch, the length of its reply. */
+  /**
+   * The value for {@link ObjectIoResult#bytes}: of a batch or a cache request, the length of its
+   * reply.
+   */
   int transferred(long replyBytes) {
-    return request.kind() == ObjectRequest.Kind.BATCH ? (int) replyBytes : bytes();
+    return request.kind() == ObjectRequest.Kind.BATCH || request.kind() == ObjectRequest.Kind.CACHE
+        ? (int) replyBytes
+        : bytes();
   }
 
   long timeoutNanos() {

@@ -70,7 +70,7 @@ final class ObjectStreamBenchServer implements AutoCloseable {
         PayloadStamper.stamp(part, r.object());
         responder.ok(part, INCARNATION);
       }
-      case PUNCH, SHOW, BATCH ->
+      case PUNCH, SHOW, BATCH, CACHE ->
           responder.failed(Errno.EOPNOTSUPP, "the streams' benchmark only reads and writes");
     }
   }

@@ -361,7 +361,7 @@ public final class FileWriteState {
   }
 
   /** Returns the latest ctime that the MRC has returned. */
-  synchronized FileTime changedAt() {
+  public synchronized FileTime changedAt() {
     return changedAt;
   }
 

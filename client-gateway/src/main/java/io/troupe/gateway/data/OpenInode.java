@@ -41,6 +41,7 @@ public final class OpenInode {
 
   private boolean hasBypassedJournal;
   private int handles;
+  private long opens;
 
   /** When the last handle was released. */
   private @Nullable Instant releasedAt;
@@ -174,7 +175,13 @@ public final class OpenInode {
 
   public void handleAdded() {
     handles++;
+    opens++;
     releasedAt = null;
+  }
+
+  /** Counts all handles so far, including closed ones. */
+  public long opens() {
+    return opens;
   }
 
   public void handleRemoved(Instant now) {

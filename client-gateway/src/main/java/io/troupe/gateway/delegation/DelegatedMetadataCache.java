@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -112,6 +113,13 @@ final class DelegatedMetadataCache {
     return blindChanges > 0 || stamps.isChanging(inode)
         ? Optional.empty()
         : table.inode(inode).filter(i -> i.stamp > blindStamp).map(i -> i.attributes);
+  }
+
+  /** Returns the logical time at which the inode's valid attributes were cached. */
+  OptionalLong attributesStamp(long inode) {
+    return attributes(inode).isEmpty()
+        ? OptionalLong.empty()
+        : OptionalLong.of(table.inode(inode).orElseThrow().stamp);
   }
 
   /** Resolves a name by its own delegation; returns 0 if it does not exist, or {@link #UNKNOWN}. */

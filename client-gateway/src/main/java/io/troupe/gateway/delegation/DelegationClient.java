@@ -128,6 +128,16 @@ public final class DelegationClient implements Delegations {
     }
   }
 
+  /**
+   * Identifies the cached attributes. While the number stays the same, no client has reported a
+   * change of the file.
+   */
+  public OptionalLong attributesStamp(long inode) {
+    synchronized (cache) {
+      return remainingNanos(inode) > 0 ? cache.attributesStamp(inode) : OptionalLong.empty();
+    }
+  }
+
   /** Returns the cached inode of a name; 0 if the name is known not to exist. */
   public OptionalLong target(long directory, Name name) {
     synchronized (cache) {

@@ -4,8 +4,11 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.actor.VolumeGatewayActor;
@@ -13,6 +16,8 @@ import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
 import io.troupe.gateway.backlog.MetadataWriteBack;
+import io.troupe.gateway.cache.CachedReads;
+import io.troupe.gateway.cache.ReadOnlyReplicas;
 import io.troupe.gateway.data.DataWriteBack;
 import io.troupe.gateway.data.FileAllocationQueries;
 import io.troupe.gateway.data.FileFlusher;
@@ -33,6 +38,7 @@ import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
+import io.troupe.gateway.opens.SequentialReadAhead;
 import io.troupe.gateway.opens.SmallFilePrefetcher;
 import io.troupe.gateway.opens.SpeculativeFileOpener;
 import io.troupe.gateway.quiesce.SnapshotParticipant;
@@ -44,6 +50,7 @@ import io.troupe.gateway.snapshot.ClusterVolumeSnapshots;
 import io.troupe.gateway.snapshot.SnapshotCatalog;
 import io.troupe.gateway.snapshot.SnapshotDataReader;
 import io.troupe.gateway.snapshot.SnapshotFileHandles;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.snapshot.SnapshotRpcClient;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
 import java.time.Clock;
@@ -72,6 +79,7 @@ final class ClientVolumeComponents {
   final FileOpener opener;
   final SpeculativeFileOpener speculativeFileOpener;
   final SmallFilePrefetcher prefetch;
+  final SequentialReadAhead readAhead;
   final InodeAttributeOperations attributes;
   final FileHandleOperations calls;
   final ListAndRenameOperations names;
@@ -97,6 +105,8 @@ final class ClientVolumeComponents {
   final SnapshotCatalog snapshotCatalog;
   final SnapshotFileHandles snapshotHandles;
   final SnapshotInodeReader snapshotInodes;
+  final CachedReads cachedReads;
+  final ReadOnlyReplicas readOnlyReplicas;
 
   // The owner of the file system sets these from its own thread.
   volatile Optional<JournalStore> journals = Optional.empty();
@@ -167,7 +177,12 @@ final class ClientVolumeComponents {
                     + ProcessHandle.current().pid(),
                 this::flushForSnapshot,
                 this::isDone));
-    StripedIo io = unfenced.withFilter(next -> quiesce.guard(fence.wrap(next)));
+    this.cachedReads =
+        new CachedReads(
+            cluster,
+            timer,
+            new CachedReadCoherence(holder, files, inode -> locks().isLocked(inode)));
+    StripedIo io = unfenced.withFilter(next -> quiesce.guard(fence.wrap(cachedReads.wrap(next))));
     UncommittedWriteReplayer writeReplayer = new UncommittedWriteReplayer(io, memory, gateway);
     this.flush =
         new FileFlusher(cluster, mrc, retry, io::isAlive, rules, writeReplayer, changes.backlogs());
@@ -225,6 +240,7 @@ final class ClientVolumeComponents {
     this.calls =
         new FileHandleOperations(
             files, content, writeBack, flush, space, memory, attributes::clearPrivileges);
+    this.readAhead = new SequentialReadAhead(new DelegatedFileReader(files, holder, calls), timer);
     this.names =
         new ListAndRenameOperations(volume, cluster, mrc, reads, changes, files, opener, calls);
     this.locks =
@@ -237,8 +253,12 @@ final class ClientVolumeComponents {
             volume, opener.openTracker(), speculativeFileOpener, files, locks, fence);
     this.xattrs = new XattrOperations(volume, cluster, mrc, holder, reads);
     SnapshotRpcClient snapshotRpc = new SnapshotRpcClient(volume, cluster, plain, retry);
-    SnapshotDataReader snapshotData = new SnapshotDataReader(snapshotRpc, unfenced);
-    this.snapshots = new ClusterVolumeSnapshots(snapshotRpc, snapshotData, setup.id());
+    SnapshotDataReader snapshotData =
+        new SnapshotDataReader(snapshotRpc, unfenced.withFilter(cachedReads::wrap));
+    // A backup reads everything once, and would only evict what others need from the caches.
+    this.snapshots =
+        new ClusterVolumeSnapshots(
+            snapshotRpc, new SnapshotDataReader(snapshotRpc, unfenced), setup.id());
     this.snapshotCatalog = new SnapshotCatalog(snapshotRpc);
     this.snapshotHandles = new SnapshotFileHandles(snapshotCatalog, snapshotData);
     this.snapshotInodes =
@@ -248,6 +268,7 @@ final class ClientVolumeComponents {
             snapshotData,
             snapshotHandles,
             () -> openAuthorizationClient);
+    this.readOnlyReplicas = new ReadOnlyReplicas(cluster, unfenced, retry, this::locate);
     this.syncs =
         new FsyncOperations(
             volume, mrc, partitionBroadcaster, calls, flush, metadataWriteBack, fence, refusals);
@@ -273,6 +294,22 @@ final class ClientVolumeComponents {
         recovery,
         journals,
         snapshotHandles);
+  }
+
+  private CompletionStage<Result<ReadOnlyReplicas.LocatedFile>> locate(long inode) {
+    FileId file = new FileId(volume, SnapshotInodeNumbers.inVolume(inode));
+    return SnapshotInodeNumbers.isInSnapshot(inode)
+        ? AsyncResultCombinators.then(
+            snapshotCatalog.numberOf(inode),
+            snapshot ->
+                AsyncResultCombinators.map(
+                    snapshotInodes.data().describe(snapshot, file.inode()),
+                    d -> new ReadOnlyReplicas.LocatedFile(file, snapshot, d)))
+        : AsyncResultCombinators.map(
+            mrc.about(file.inode())
+                .<AttributesAndLayout>ask(
+                    file.partition(), r -> new VolumeCommand.Describe(file.inode(), r)),
+            d -> new ReadOnlyReplicas.LocatedFile(file, 0, d));
   }
 
   /** Whether the volume is closed and has nothing left to send to the cluster. */

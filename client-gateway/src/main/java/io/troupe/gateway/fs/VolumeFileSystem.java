@@ -31,6 +31,8 @@ import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.actor.VolumeGatewayActor;
 import io.troupe.gateway.backlog.BacklogShelf;
+import io.troupe.gateway.cache.CachedReads;
+import io.troupe.gateway.cache.ReadOnlyReplicas;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.FlushSafetyRules;
 import io.troupe.gateway.data.WriteMemoryBudget;
@@ -269,6 +271,15 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return parts.snapshots;
   }
 
+  /** Returns the interface for filling, listing and unpinning read-only replicas. */
+  public ReadOnlyReplicas readOnlyReplicas() {
+    return parts.readOnlyReplicas;
+  }
+
+  CachedReads cachedReads() {
+    return parts.cachedReads;
+  }
+
   /**
    * Keeps snapshots from holding this client's calls, because each is part of a call of another
    * client.
@@ -341,6 +352,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   private <T> CompletionStage<Result<T>> afterChanges(Supplier<CompletionStage<Result<T>>> call) {
     return gateway.call(() -> parts.quiesce.afterQueued(call));
+  }
+
+  private CompletionStage<Result<Done>> flushAfterChanges(
+      Supplier<CompletionStage<Result<Done>>> flush) {
+    return afterChanges(() -> parts.cachedReads.afterReplaysAreVisible(flush.get()));
   }
 
   private <T> CompletionStage<Result<T>> changeInode(
@@ -581,10 +597,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
     return afterChanges(
-        () ->
-            SnapshotFileHandles.isSnapshotHandle(handle)
-                ? parts.snapshotHandles.release(handle)
-                : lifecycle.release(handle));
+        () -> {
+          parts.readAhead.release(handle);
+          return SnapshotFileHandles.isSnapshotHandle(handle)
+              ? parts.snapshotHandles.release(handle)
+              : lifecycle.release(handle);
+        });
   }
 
   @Override
@@ -638,7 +656,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       return gateway.call(() -> parts.snapshotHandles.read(handle, offset, destination));
     }
     Supplier<CompletionStage<Result<Integer>>> fromOsds =
-        () -> parts.calls.read(handle, offset, destination);
+        () -> parts.readAhead.read(handle, offset, destination);
     return onRevalidated(handle, () -> parts.prefetch.read(handle, offset, destination, fromOsds));
   }
 
@@ -719,21 +737,22 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return SnapshotRouter.syncIfLive(
         handle,
         () ->
-            afterChanges(
+            flushAfterChanges(
                 () -> parts.calls.flush(handle).thenApply(r -> parts.refusals.closed(handle, r))));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
     return SnapshotRouter.syncIfLive(
-        handle, () -> afterChanges(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.FSYNC)));
+        handle,
+        () -> flushAfterChanges(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.FSYNC)));
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
     return SnapshotRouter.syncIfLive(
         handle,
-        () -> afterChanges(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.DATASYNC)));
+        () -> flushAfterChanges(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.DATASYNC)));
   }
 
   @Override
@@ -745,7 +764,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> sync() {
-    return afterChanges(parts.syncs::syncVolume);
+    return flushAfterChanges(parts.syncs::syncVolume);
   }
 
   /**

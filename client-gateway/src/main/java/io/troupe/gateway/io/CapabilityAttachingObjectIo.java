@@ -45,7 +45,9 @@ public record CapabilityAttachingObjectIo(
       long begun) {
     CompletionStage<Result<ObjectIoResult>> attempt(int tries) {
       int right =
-          request.kind() == ObjectRequest.Kind.READ ? PermissionBits.READ : PermissionBits.WRITE;
+          request.kind() == ObjectRequest.Kind.READ || request.kind() == ObjectRequest.Kind.CACHE
+              ? PermissionBits.READ
+              : PermissionBits.WRITE;
       return io.capabilities
           .get(request.file(), request.snapshot(), right, request.viewVersion())
           .thenCompose(
@@ -72,23 +74,26 @@ public record CapabilityAttachingObjectIo(
 
     private CompletionStage<Result<ObjectIoResult>> presentAndSend(
         HeldCapabilities.CachedCapability cachedCapability) {
-      if (!cachedCapability.capability().osds().contains(osd)) {
+      boolean isForCache = request.set() == ObjectRequest.CACHE_SET;
+      if (!isForCache && !cachedCapability.capability().osds().contains(osd)) {
         return failed(Errno.EAGAIN, "the file's data was migrated from OSD " + osd);
       }
       HeldCapabilities.Recipient recipient =
-          new HeldCapabilities.Recipient(osd, io.cluster.nodeOf(osd));
+          new HeldCapabilities.Recipient(
+              isForCache ? OsdId.ofSet(ObjectRequest.CACHE_SET) : osd, io.cluster.nodeOf(osd));
       if (cachedCapability.presentedTo().contains(recipient)) {
         return send(cachedCapability, recipient);
       }
       ObjectRequest show =
           new ObjectRequest(
-              ObjectRequest.Kind.SHOW,
-              request.file(),
-              0,
-              0,
-              cachedCapability.signed().length,
-              0,
-              0);
+                  ObjectRequest.Kind.SHOW,
+                  request.file(),
+                  0,
+                  0,
+                  cachedCapability.signed().length,
+                  0,
+                  0)
+              .of(request.set());
       return io.delegate
           .transfer(osd, show, MemorySegment.ofArray(cachedCapability.signed()), remainingTimeout())
           .thenCompose(

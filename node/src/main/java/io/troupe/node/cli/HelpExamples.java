@@ -21,6 +21,7 @@ final class HelpExamples {
       troupe mount --backup /backup/home /mnt/backups
       troupe umount /mnt/home
       troupe remount /mnt/home
+      troupe share smb /mnt/home --name home
       troupe watch /mnt/home/inbox
       troupe info /mnt/home/disk.img
       troupe check home /physics
@@ -37,6 +38,9 @@ final class HelpExamples {
       troupe partition replace home node3:2551 node4:2551
       troupe replicas set -r /mnt/home/physics 3
       troupe replicas set -r /mnt/home/archive --code 4+1
+      troupe replicas fill /mnt/home/images --site paris --keep 7d
+      troupe replicas list /mnt/home/images
+      troupe replicas unpin /mnt/home/images --site paris
       troupe code archive
       troupe directory list
       troupe directory move node2:2551
@@ -68,6 +72,7 @@ final class HelpExamples {
       troupe plugins check /etc/troupe/plugins
       troupe status --node head
       troupe doctor --data /data/troupe
+      troupe doctor --smb-conf /etc/samba/smb.conf
       troupe config --changed --config troupe.conf
       troupe lsm verify /data/troupe
       troupe lsm repair /data/troupe

@@ -15,6 +15,7 @@ import io.troupe.actors.quota.Quota;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.lsm.StoreStats;
 import io.troupe.node.config.ConfigurationException;
+import io.troupe.osd.cache.CacheCounters;
 import io.troupe.osd.store.BackgroundDataScrubber;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -42,7 +43,8 @@ public final class MetricsServer implements AutoCloseable {
       DoubleSupplier followerReads,
       ClientOperationMetrics activity,
       Supplier<Map<String, List<Quota>>> quotas,
-      Supplier<Map<Integer, CodingStatus>> coding) {}
+      Supplier<Map<Integer, CodingStatus>> coding,
+      CacheCounters cache) {}
 
   private MetricsServer(InetSocketAddress address, Sources sources) throws IOException {
     node(sources);
@@ -51,6 +53,7 @@ public final class MetricsServer implements AutoCloseable {
     store(sources.store());
     scrub(sources.scrub());
     CodingMetrics.register(registry, sources.coding());
+    CacheMetrics.register(registry, sources.cache());
     counter(
         "troupe_osd_reads_for_others_total",
         "Client reads that this OSD served on behalf of a replica set's master.",

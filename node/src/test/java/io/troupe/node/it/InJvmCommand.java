@@ -32,6 +32,7 @@ final class InJvmCommand extends Process {
           "client",
           "code",
           "directory",
+          "doctor",
           "give-up",
           "invite",
           "key",
@@ -43,6 +44,7 @@ final class InJvmCommand extends Process {
           "quota",
           "replicas",
           "rmvol",
+          "share",
           "snapshot",
           "status");
 
@@ -107,7 +109,9 @@ final class InJvmCommand extends Process {
   }
 
   static boolean canRun(List<String> args) {
-    return !TestSizeSelector.isFull() && SUBCOMMANDS.contains(args.getFirst());
+    return !TestSizeSelector.isFull()
+        && SUBCOMMANDS.contains(args.getFirst())
+        && !args.contains("--follow");
   }
 
   static Process start(List<String> args) {

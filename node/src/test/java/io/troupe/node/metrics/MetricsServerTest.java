@@ -17,6 +17,7 @@ import io.troupe.actors.replica.CodingStatus;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.node.config.ConfigurationException;
+import io.troupe.osd.cache.CacheCounters;
 import io.troupe.osd.store.BackgroundDataScrubber;
 import java.io.IOException;
 import java.net.URI;
@@ -83,7 +84,8 @@ class MetricsServerTest {
                     List.of(new CodingStatus.ShardUsage(NODE, 12, true)),
                     1,
                     1,
-                    Optional.of("no OSD"))));
+                    Optional.of("no OSD"))),
+        new CacheCounters());
   }
 
   private static String get(int port) throws IOException, InterruptedException {
@@ -158,7 +160,8 @@ class MetricsServerTest {
                           () -> 4,
                           new ClientOperationMetrics(),
                           Map::of,
-                          Map::of)))
+                          Map::of,
+                          new CacheCounters())))
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining(wrong);
     }

@@ -98,7 +98,8 @@ public final class CapabilityVerifier {
   }
 
   private Optional<String> denialReason(CertificateSubject untrustedClient, ObjectRequest request) {
-    boolean reads = request.kind() == ObjectRequest.Kind.READ;
+    boolean reads =
+        request.kind() == ObjectRequest.Kind.READ || request.kind() == ObjectRequest.Kind.CACHE;
     boolean isLimited = untrustedClient.grant().orElseThrow().isLimited();
     if (request.viewVersion() >= ObjectRequest.COPIES
         || (ReplicaSetHost.isSegment(request.file())
@@ -175,7 +176,9 @@ public final class CapabilityVerifier {
     if (!c.covers(request.file())) {
       return Optional.of("for another file");
     }
-    if (!c.osds().contains(request.set() == 0 ? self : OsdId.ofSet(request.set()))) {
+    // A cache holds the objects of any OSD, and serves only reads.
+    if (request.set() != ObjectRequest.CACHE_SET
+        && !c.osds().contains(request.set() == 0 ? self : OsdId.ofSet(request.set()))) {
       return Optional.of("for other OSDs");
     }
     if (now.isAfter(c.expiresAt())) {

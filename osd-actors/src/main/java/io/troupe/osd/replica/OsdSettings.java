@@ -18,6 +18,7 @@ import java.time.Duration;
  * @param healBytesPerSecond rate limit of recovery
  * @param healSharePercent share of the time that recovery may take while clients use the OSD
  * @param codeAfter the age at which the data of a coded set is coded
+ * @param cacheBytes the space for read-only replicas; 0 for none
  */
 public record OsdSettings(
     long segmentBytes,
@@ -32,9 +33,14 @@ public record OsdSettings(
     boolean sharesReads,
     long healBytesPerSecond,
     int healSharePercent,
-    Duration codeAfter) {
+    Duration codeAfter,
+    long cacheBytes) {
   private static final Duration MIN_SCRUB_INTERVAL = Duration.ofSeconds(10);
   private static final long MIN_HEAL_BYTES = 1 << 20;
+
+  /** Holds the objects that are prefetched for a reader. */
+  private static final long MIN_CACHE_BYTES = 64 << 20;
+
   private static final long MIN_SEGMENT_BYTES = 1 << 20;
   private static final long MIN_BLOCK_MAP_CACHE_BYTES = 1 << 20;
 
@@ -42,6 +48,10 @@ public record OsdSettings(
     if (healBytesPerSecond < MIN_HEAL_BYTES) {
       throw new IllegalArgumentException(
           "troupe.osd.heal-speed must be at least 1MiB, not " + healBytesPerSecond + " bytes");
+    }
+    if (cacheBytes != 0 && cacheBytes < MIN_CACHE_BYTES) {
+      throw new IllegalArgumentException(
+          "troupe.osd.cache-size must be 0 or at least 64MiB, not " + cacheBytes + " bytes");
     }
     if (codeAfter.isNegative()) {
       throw new IllegalArgumentException(
@@ -93,7 +103,8 @@ public record OsdSettings(
         true,
         Long.MAX_VALUE,
         100,
-        Duration.ZERO);
+        Duration.ZERO,
+        0);
   }
 
   /** Reads {@code troupe.osd}. */
@@ -111,7 +122,8 @@ public record OsdSettings(
         c.getBoolean("balance-reads"),
         c.getBytes("heal-speed"),
         c.getInt("heal-time-percent"),
-        c.getDuration("code-after"));
+        c.getDuration("code-after"),
+        c.getBytes("cache-size"));
   }
 
   /** Returns a copy whose limit of dirty objects is at most the given number. */
@@ -129,6 +141,7 @@ public record OsdSettings(
         sharesReads,
         healBytesPerSecond,
         healSharePercent,
-        codeAfter);
+        codeAfter,
+        cacheBytes);
   }
 }

@@ -75,6 +75,7 @@ final class PerFileRequestScheduler {
   private final ReplicaRequestQueue replicaRequestQueue = new ReplicaRequestQueue();
   private final ReplicaWriteHandler replicaWriteHandler;
   private final ReplicaCommitScheduler replicaCommitScheduler;
+  private final ObjectVersionHandler objectVersionHandler;
   private Optional<FileSpaceUsageScan> usageScan = Optional.empty();
   private final List<ReplicaRequest.Describe> describing = new ArrayList<>();
 
@@ -115,6 +116,7 @@ final class PerFileRequestScheduler {
       MigrationSafetyRules rules) {
     this.objects = objects;
     this.settings = settings;
+    this.objectVersionHandler = new ObjectVersionHandler(objects);
     this.effects = effects;
     this.migrationTransport = migrationTransport;
     this.replicaMigrationHandler =
@@ -295,20 +297,31 @@ final class PerFileRequestScheduler {
   }
 
   private static boolean isRead(ObjectRequestWithPayload t) {
-    return t.request().kind() == ObjectRequest.Kind.READ;
+    return t.request().kind() == ObjectRequest.Kind.READ || isCacheRequest(t);
+  }
+
+  private static boolean isCacheRequest(ObjectRequestWithPayload t) {
+    return t.request().kind() == ObjectRequest.Kind.CACHE;
   }
 
   private void run(ReplicaRequest request) {
+    if (request instanceof ReplicaRequest.ObjectIo t && !isRead(t.task())) {
+      objectVersionHandler.changed();
+    }
+
     switch (request) {
       case ReplicaRequest.ObjectIo t when objects.isDeleted() -> refuseDeleted(t);
       case ReplicaRequest.ObjectIo t
           when replicaMigrationHandler.isIncoming()
               && !ReplicaMigrationHandler.isMigrationWrite(t.task().request().viewVersion()) ->
           refuseIncoming(t);
-      case ReplicaRequest.ObjectIo t when isMigrated() && !isRead(t.task()) ->
+      case ReplicaRequest.ObjectIo t
+          when isMigrated() && (!isRead(t.task()) || isCacheRequest(t.task())) ->
           // The client then fetches the new location and other changes.
           t.refuse(Errno.EAGAIN, "the data has migrated to another OSD");
       case ReplicaRequest.ObjectIo t when isMigrated() -> forwardIfTargetServes(t);
+      case ReplicaRequest.ObjectIo t when isCacheRequest(t.task()) ->
+          objectVersionHandler.handle(t.task()).ifPresent(range -> startRead(range, t.task()));
       case ReplicaRequest.ObjectIo t when isRead(t.task()) -> read(t.task());
       case ReplicaRequest.ObjectIo t when t.task().request().syncs() -> writeAndSync(t.task());
       case ReplicaRequest.ObjectIo t -> {
@@ -456,6 +469,11 @@ final class PerFileRequestScheduler {
     replicaCommitScheduler.renewTombstone();
   }
 
+  private void startRead(ObjectReadPlan range, ObjectRequestWithPayload task) {
+    replicaRequestQueue.readBegins();
+    effects.read(range, task.responder());
+  }
+
   private void read(ObjectRequestWithPayload task) {
     ObjectRequest r = task.request();
     try {
@@ -465,8 +483,7 @@ final class PerFileRequestScheduler {
           && effects.tryRedirect(range, r.referral().get(), task.responder())) {
         return;
       }
-      replicaRequestQueue.readBegins();
-      effects.read(range, task.responder());
+      startRead(range, task);
     } catch (ObjectStoreException e) {
       task.responder().failed(e.errno(), e.detail());
     }
@@ -512,6 +529,7 @@ final class PerFileRequestScheduler {
    * @param failure the cause, or null on success
    */
   void commitDone(@Nullable Throwable failure) {
+    objectVersionHandler.changed();
     replicaCommitScheduler.onCommitDone(failure);
     if (replicaCommitScheduler.hasEnded()) {
       refuseAll(Errno.EBUSY, "the replica is restarting");

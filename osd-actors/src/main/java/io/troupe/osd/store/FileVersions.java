@@ -83,6 +83,17 @@ public final class FileVersions {
     return new ObjectReadPlan(objects, object, offset, length, lastRead.map());
   }
 
+  /** No object of the snapshot has this number or a higher one. Fails like {@link #locate}. */
+  long objectLimit(int snapshot) throws ObjectStoreException {
+    store.snapshotSets().requireReadable(file, snapshot);
+    requireNoPossibleLoss(snapshot);
+    long live = objects.content().objectLimit();
+    return after(live == 0 ? Optional.empty() : Optional.of(new VersionId(live - 1, 0)), 1)
+            .isEmpty()
+        ? live
+        : Long.MAX_VALUE;
+  }
+
   /** Starts from the committed map, since unsynced writes came after the snapshot. */
   private BlockMap compose(VersionId id) throws ObjectStoreException {
     BlockMap map =

@@ -239,4 +239,36 @@ final class CapabilityVerifierTest {
                 .map(read -> admits(LIMITED, read)))
         .containsExactly(true, false, false);
   }
+
+  @Test
+  void aCacheNeedsACapabilityForTheSameFileAndSnapshot() {
+    ObjectRequest cached = request(ObjectRequest.Kind.CACHE, FILE, 1).of(ObjectRequest.CACHE_SET);
+    byte[] forOtherOsd =
+        new FileCapabilityToken(
+                MRC,
+                1,
+                LIMITED.uuid(),
+                FILE,
+                PermissionBits.READ,
+                1,
+                now.plus(FileCapabilityToken.VALIDITY),
+                List.of(OsdId.ofSet(5)))
+            .signed(SECRET);
+    assertThat(admits(LIMITED, cached)).isFalse();
+
+    capabilityVerifier.admit(
+        request(ObjectRequest.Kind.SHOW, FILE, 0).of(ObjectRequest.CACHE_SET),
+        MemorySegment.ofArray(forOtherOsd),
+        new RecordingResponder(LIMITED));
+
+    assertThat(
+            Stream.of(
+                    cached,
+                    cached.inSnapshot(4),
+                    cached.of(0),
+                    request(ObjectRequest.Kind.CACHE, new FileId(FILE.volume(), 18), 1)
+                        .of(ObjectRequest.CACHE_SET))
+                .map(r -> admits(LIMITED, r)))
+        .containsExactly(true, false, false, false);
+  }
 }

@@ -2,6 +2,7 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.cache.CacheSafetyRule;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.gateway.data.DataWriteBackSafetyRule;
 import io.troupe.gateway.data.FlushSafetyRules;
@@ -55,6 +56,10 @@ record ClusterSimSafetyRules(String disabled) {
 
   Set<io.troupe.mrc.delegation.DelegationSafetyRule> ofMrc() {
     return enabled(io.troupe.mrc.delegation.DelegationSafetyRule.class);
+  }
+
+  Set<CacheSafetyRule> ofCaches() {
+    return enabled(CacheSafetyRule.class);
   }
 
   Set<SnapshotSafetyRule> ofSnapshots() {

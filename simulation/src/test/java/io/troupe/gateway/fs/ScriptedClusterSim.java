@@ -26,11 +26,20 @@ final class ScriptedClusterSim {
   private long requests;
 
   ScriptedClusterSim(long seed, boolean isNetworkReliable) throws IOException {
+    this(seed, isNetworkReliable, ClusterSimSafetyRules.ALL, ClusterSimSettings.DEFAULT);
+  }
+
+  ScriptedClusterSim(
+      long seed,
+      boolean isNetworkReliable,
+      ClusterSimSafetyRules rules,
+      ClusterSimSettings settings)
+      throws IOException {
     List<SimMount.Kind> mounts =
         List.of(SimMount.Kind.DEFERRING, SimMount.Kind.STRICT, SimMount.Kind.CLOSE_TO_OPEN);
     ClusterSimScenario quiet =
         ClusterSimScenario.quiet(MetadataDurability.INTERVAL, 1, 0, 1 << 20, mounts, false);
-    cluster = new ClusterSim(seed, ClusterSimSafetyRules.ALL, events -> quiet);
+    cluster = new ClusterSim(seed, rules, settings, events -> quiet);
     cluster.startServers();
     if (!isNetworkReliable) {
       cluster.setNetwork(SimNetworkLink.Profile.LOSSY);

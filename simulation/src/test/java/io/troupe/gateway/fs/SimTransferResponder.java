@@ -38,7 +38,9 @@ public record SimTransferResponder(
       memory.copyFrom(bytes);
     }
     int length =
-        request.kind() == ObjectRequest.Kind.BATCH ? (int) bytes.byteSize() : request.lengthBytes();
+        request.kind() == ObjectRequest.Kind.BATCH || request.kind() == ObjectRequest.Kind.CACHE
+            ? (int) bytes.byteSize()
+            : request.lengthBytes();
     reply.complete(Result.ok(new ObjectIoResult(length, incarnation, truncateEpoch, rank)));
   }
 

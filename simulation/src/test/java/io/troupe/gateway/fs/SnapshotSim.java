@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -105,14 +106,25 @@ final class SnapshotSim {
   private int names;
 
   SnapshotSim(long seed, ClusterSimSafetyRules rules, SnapshotSimFocus focus) throws IOException {
+    this(seed, rules, focus, ProtocolVersions.SNAPSHOTS, cluster -> {});
+  }
+
+  /** Starts a run on a cluster that the caller may extend first. */
+  SnapshotSim(
+      long seed,
+      ClusterSimSafetyRules rules,
+      SnapshotSimFocus focus,
+      int protocol,
+      Consumer<ClusterSim> extend)
+      throws IOException {
     this.focus = focus;
     cluster =
         new ClusterSim(
             seed,
             rules,
-            ClusterSimSettings.withProtocol(ProtocolVersions.SNAPSHOTS)
-                .withObjectBytes(OBJECT_BYTES),
+            ClusterSimSettings.withProtocol(protocol).withObjectBytes(OBJECT_BYTES),
             focus::draw);
+    extend.accept(cluster);
     events = cluster.events;
     history = new SnapshotHistoryChecker(events);
     workload = new SnapshotSimWorkload(cluster, history);

@@ -13,7 +13,7 @@ import picocli.CommandLine.TypeConversionException;
  * Reads the interval of a schedule. It has no unit {@code m}, which means months in a retention
  * policy.
  */
-final class IntervalConverter implements ITypeConverter<Duration> {
+public final class IntervalConverter implements ITypeConverter<Duration> {
   private static final Pattern INTERVAL = Pattern.compile("([0-9]{1,6})([a-z]+)");
 
   private record IntervalUnit(String suffix, long seconds) {}

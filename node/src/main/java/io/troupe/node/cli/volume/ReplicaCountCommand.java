@@ -7,12 +7,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** {@code troupe replicas}: changes the number of replicas of file data. */
+/**
+ * {@code troupe replicas}: changes the number of replicas of file data, and manages read-only
+ * replicas.
+ */
 @Command(
     name = "replicas",
-    description = "Change the number of replicas of file data.",
+    description = "Change the number of replicas of file data, and manage read-only replicas.",
     mixinStandardHelpOptions = true,
-    subcommands = {SetReplicaCountCommand.class})
+    subcommands = {
+      SetReplicaCountCommand.class,
+      FillReplicasCommand.class,
+      ListReplicasCommand.class,
+      UnpinReplicasCommand.class
+    })
 public final class ReplicaCountCommand implements Runnable {
   @ParentCommand private CommonOptions.@Nullable Provider parent;
   @Spec private CommandSpec spec = CommandSpec.create();

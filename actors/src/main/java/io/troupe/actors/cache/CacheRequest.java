@@ -1,0 +1,120 @@
+package io.troupe.actors.cache;
+
+import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectIoResult;
+import io.troupe.actors.stream.ObjectRequest;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The payload of an {@link ObjectRequest.Kind#CACHE} request, which names the file, the snapshot
+ * and an object. A request for a cache has the set {@link ObjectRequest#CACHE_SET}; any other is
+ * for the master of the file's store. {@link CacheRequestCodec} has the format. Since protocol 21.
+ */
+public sealed interface CacheRequest {
+  /** An object in one version. */
+  record Item(long object, ObjectVersion version) {}
+
+  /**
+   * Asks a master for a {@link VersionList} from the request's object on. A count of 0 asks only
+   * for the change counter.
+   */
+  record ListVersions(int count) implements CacheRequest {}
+
+  /**
+   * Reads the whole object from a master or from another cache, without waiting for a fetch. ESTALE
+   * if it lacks that version.
+   */
+  record Fetch(ObjectVersion version) implements CacheRequest {}
+
+  /**
+   * Reads from a cache, which fetches the object if necessary. ESTALE if the version no longer
+   * exists, ENOSPC if the cache has no room for it, and EAGAIN or EBUSY after other failures that
+   * concern only this read.
+   *
+   * @param store the OSD or replica set that stores the object
+   */
+  record Read(OsdId store, ObjectVersion version, int offset, int length) implements CacheRequest {}
+
+  /**
+   * Starts to fetch the objects that a cache lacks. Replies at once, with a {@link CacheEntryState}
+   * for each.
+   *
+   * @param pinnedUntilMillis the time since the epoch until which to pin them; 0 leaves their pins
+   *     unchanged
+   */
+  record Load(OsdId store, long pinnedUntilMillis, List<Item> items) implements CacheRequest {}
+
+  /** Asks a cache for the {@link CacheEntryState} of each object. */
+  record Query(List<Item> items) implements CacheRequest {}
+
+  /**
+   * Sent by a cache that is about to fetch the object. The reply is one {@link CacheEntryState},
+   * which is LOADING only if the sender should wait for the receiver.
+   */
+  record Probe(NodeId sender, ObjectVersion version) implements CacheRequest {}
+
+  /**
+   * Unpins one {@linkplain VersionList#PAGE_OBJECTS page} of objects, from the request's object on.
+   */
+  record Unpin() implements CacheRequest {}
+
+  /** Sends one object request. */
+  @FunctionalInterface
+  interface Transport {
+    CompletionStage<Result<ObjectIoResult>> transfer(ObjectRequest request, MemorySegment memory);
+  }
+
+  /** Returns the size of the longest reply. */
+  default int replyBytes() {
+    return switch (this) {
+      case ListVersions list -> VersionList.encodedBytes(list.count());
+      case Fetch fetch -> fetch.version().lengthBytes();
+      case Read read -> read.length();
+      case Load load -> load.items().size();
+      case Query query -> query.items().size();
+      case Probe _ -> 1;
+      case Unpin _ -> 0;
+    };
+  }
+
+  /**
+   * Sends this request, and returns the reply.
+   *
+   * @param about supplies the file, snapshot, object, truncate epoch, view version and set
+   */
+  default CompletionStage<Result<MemorySegment>> send(ObjectRequest about, Transport transport) {
+    return send(about, MemorySegment.NULL, transport);
+  }
+
+  /**
+   * Sends this request. The reply goes directly into the buffer if that can hold both the request
+   * and the reply.
+   */
+  default CompletionStage<Result<MemorySegment>> send(
+      ObjectRequest about, MemorySegment buffer, Transport transport) {
+    MemorySegment payload = CacheRequestCodec.encode(this);
+    int length = Math.max((int) payload.byteSize(), replyBytes());
+    MemorySegment memory =
+        buffer.byteSize() == length ? buffer : MemorySegment.ofArray(new byte[length]);
+    memory.copyFrom(payload);
+    ObjectRequest live =
+        new ObjectRequest(
+                ObjectRequest.Kind.CACHE,
+                about.file(),
+                about.object(),
+                0,
+                length,
+                about.truncateEpoch(),
+                about.viewVersion())
+            .of(about.set());
+    return AsyncResultCombinators.map(
+        transport.transfer(
+            about.snapshot() == 0 ? live : live.inSnapshot(about.snapshot()), memory),
+        reply -> memory.asSlice(0, reply.bytes()));
+  }
+}

@@ -1,0 +1,186 @@
+package io.troupe.gateway.cache;
+
+import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.cache.CacheLocator;
+import io.troupe.actors.cache.VersionList;
+import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.SiteTopology;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.gateway.io.RetryExecutor;
+import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.rpc.ClusterRpcClient;
+import io.troupe.gateway.rpc.UpgradeRequired;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
+
+/**
+ * Fills, inspects and unpins the read-only replicas of a volume's regular files, which may be in
+ * snapshots. A site is named as in {@code troupe.node.site}; the empty name stands for the OSDs
+ * without one. Thread-safe.
+ */
+public final class ReadOnlyReplicas {
+  /** The end of a pin that does not expire. Some file systems store it as the year 2038. */
+  public static final Instant FOR_EVER = Instant.parse("2200-01-01T00:00:00Z");
+
+  /**
+   * A file and the location of its data.
+   *
+   * @param snapshot 0 for a live file
+   */
+  public record LocatedFile(FileId id, int snapshot, AttributesAndLayout description) {}
+
+  private interface PageOperation
+      extends Function<ReplicaPage, CompletionStage<Result<ReplicaCompleteness>>> {}
+
+  private final ClusterRpcClient cluster;
+  private final StripedIo io;
+  private final RetryExecutor retry;
+  private final LongFunction<CompletionStage<Result<LocatedFile>>> locate;
+
+  /** Creates an instance whose dependencies all reply in the gateway actor. */
+  public ReadOnlyReplicas(
+      ClusterRpcClient cluster,
+      StripedIo io,
+      RetryExecutor retry,
+      LongFunction<CompletionStage<Result<LocatedFile>>> locate) {
+    this.cluster = cluster;
+    this.io = io;
+    this.retry = retry;
+    this.locate = locate;
+  }
+
+  /** Returns the sites in which an OSD with a cache is online, sorted. */
+  public CompletionStage<Result<List<String>>> sites() {
+    if (cluster.view().protocol() < ProtocolVersions.SITES) {
+      return UpgradeRequired.refusal();
+    }
+    return cluster
+        .mailbox()
+        .call(
+            () ->
+                AsyncResultCombinators.map(
+                    retry.whileUnanswered(
+                        () -> cluster.<SiteTopology>askDirectory(DirServiceCommand.GetSites::new)),
+                    topology -> CacheLocator.of(cluster.view(), topology).sites()));
+  }
+
+  /**
+   * Copies a file's current data into the caches of a site, and pins it there. After a failure,
+   * what has arrived stays pinned. Fails with ENOSPC if a cache is full, EBUSY if the file keeps
+   * changing, and EACCES for a restricted key.
+   *
+   * @param progress receives each change of the number of pinned bytes; must not block
+   */
+  public CompletionStage<Result<ReplicaCompleteness>> fill(
+      long inode, String site, Instant pinnedUntil, LongConsumer progress) {
+    long untilMillis = (pinnedUntil.isAfter(FOR_EVER) ? FOR_EVER : pinnedUntil).toEpochMilli();
+    return forEachPage(
+        inode, site, page -> new ReplicaPageFill(page, retry, untilMillis, progress).start());
+  }
+
+  /** Returns how much of a file's current data the readers in a site find in its caches. */
+  public CompletionStage<Result<ReplicaCompleteness>> completeness(long inode, String site) {
+    return forEachPage(
+        inode,
+        site,
+        page ->
+            AsyncResultCombinators.map(
+                retry.whileUnanswered(page::query), ReplicaPage.Status::completeness));
+  }
+
+  /**
+   * Lets the online caches of a site evict a file's data. Fails with EACCES for a restricted key.
+   */
+  public CompletionStage<Result<Done>> unpin(long inode, String site) {
+    return AsyncResultCombinators.map(
+        forEachPage(
+            inode,
+            site,
+            page ->
+                AsyncResultCombinators.map(
+                    retry.whileUnanswered(page::unpin), done -> ReplicaCompleteness.NOTHING)),
+        nothing -> Done.DONE);
+  }
+
+  private CompletionStage<Result<ReplicaCompleteness>> forEachPage(
+      long inode, String site, PageOperation operation) {
+    if (cluster.view().protocol() < ProtocolVersions.SITES) {
+      return UpgradeRequired.refusal();
+    }
+    return cluster
+        .mailbox()
+        .call(
+            () ->
+                AsyncResultCombinators.then(
+                    locate.apply(inode),
+                    file -> {
+                      if (file.description().xlocs().isEmpty()) {
+                        return AsyncResultCombinators.failed(Errno.EINVAL, "not a regular file");
+                      }
+                      CompletableFuture<Result<ReplicaCompleteness>> done =
+                          new CompletableFuture<>();
+                      continueAt(file, site, operation, 0, ReplicaCompleteness.NOTHING, done);
+                      return done;
+                    }));
+  }
+
+  /** Works on one page of all stripe columns at a time. */
+  private void continueAt(
+      LocatedFile file,
+      String site,
+      PageOperation operation,
+      long first,
+      ReplicaCompleteness before,
+      CompletableFuture<Result<ReplicaCompleteness>> done) {
+    ReplicaLocation location = file.description().xlocs().orElseThrow().first();
+    long objects =
+        Math.ceilDiv(
+            file.description().attributes().sizeBytes(), location.striping().objectSizeBytes());
+    if (first >= objects) {
+      done.complete(Result.ok(before));
+      return;
+    }
+    CompletionStage<Result<ReplicaCompleteness>> sum = AsyncResultCombinators.ok(before);
+    for (OsdId store : location.osds().stream().limit(objects).distinct().toList()) {
+      sum =
+          sum.thenCombine(
+              operation.apply(
+                  new ReplicaPage(
+                      cluster,
+                      io,
+                      site,
+                      new StripeColumn(file.id(), file.snapshot(), store),
+                      file.description(),
+                      first)),
+              (others, own) ->
+                  others instanceof Result.Ok<ReplicaCompleteness>(ReplicaCompleteness soFar)
+                      ? own.map(soFar::plus)
+                      : others);
+    }
+    var unused =
+        sum.whenCompleteAsync(
+            (result, failure) -> {
+              if (failure != null) {
+                done.completeExceptionally(failure);
+              } else if (result
+                  instanceof Result.Ok<ReplicaCompleteness>(ReplicaCompleteness soFar)) {
+                continueAt(file, site, operation, first + VersionList.PAGE_OBJECTS, soFar, done);
+              } else {
+                done.complete(result);
+              }
+            },
+            cluster.mailbox());
+  }
+}

@@ -1,0 +1,55 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.cache.CacheSafetyRule;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.gateway.cache.CachedReads;
+import io.troupe.gateway.data.FileWriteState;
+import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.delegation.DelegationClient;
+import io.troupe.gateway.opens.OpenFileTable;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.LongPredicate;
+
+/**
+ * Derives from a client's delegations and open files when it must stop trusting the versions of a
+ * file's objects.
+ */
+record CachedReadCoherence(DelegationClient holder, OpenFileTable files, LongPredicate isLocked)
+    implements CachedReads.Coherence {
+  /**
+   * What the client knows about a file.
+   *
+   * @param grant identifies the delegation; for a client without delegations, the last open
+   * @param changedAt makes a kernel that drops its pages for a new ctime read new data
+   */
+  private record Stamp(
+      OpenInode open, long grant, FileTime changedAt, FileWriteState.Target target) {}
+
+  @Override
+  public Optional<Object> stamp(long inode, Set<CacheSafetyRule> rules) {
+    OpenInode open = files.ofInode(inode);
+    if (open == null) {
+      return Optional.empty();
+    }
+    FileWriteState content = open.content();
+    boolean isWritten = content.writesDone() > 0 || !content.isClean();
+    if (isWritten && rules.contains(CacheSafetyRule.READ_OWN_WRITES_FROM_MASTER)) {
+      return Optional.empty();
+    }
+    boolean isDelegated = holder.areTaken();
+    if (!rules.contains(
+        isDelegated ? CacheSafetyRule.RELIST_AFTER_RECALL : CacheSafetyRule.RELIST_AFTER_OPEN)) {
+      return Optional.of(inode);
+    }
+    // Without a delegation, nothing announces the writes of a lock's previous holder.
+    OptionalLong grant =
+        isDelegated
+            ? holder.attributesStamp(inode)
+            : isLocked.test(inode) ? OptionalLong.empty() : OptionalLong.of(open.opens());
+    return grant.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new Stamp(open, grant.getAsLong(), content.changedAt(), content.target()));
+  }
+}
