@@ -40,6 +40,7 @@ public enum TestPrerequisite {
           Stream.of("cryptography", "zstandard")
               .allMatch(
                   module -> Files.isDirectory(Path.of("/usr/lib/python3/dist-packages", module)))),
+  SAMBA("samba samba-vfs-modules smbclient", () -> isInstalled("smbd") && isInstalled("smbclient")),
   SEAWEEDFS("", () -> isInstalled("weed")),
   SLAPD(
       "slapd", () -> Files.exists(Path.of("/etc/ldap/schema/nis.schema")) && isInstalled("slapd")),

@@ -27,6 +27,10 @@ final class FuseGetXattrHandler implements FuseOpcodeHandler {
           session.fs().describe(r.nodeId()),
           (request, text) ->
               FuseReplyWriter.xattr(request, text.getBytes(StandardCharsets.UTF_8), capacity));
+    } else if (name.equals(XattrNames.MOUNT)) {
+      MountProperties properties =
+          new MountProperties(session.kernel().isCoherent(), session.fs().isRestricted());
+      FuseReplyWriter.xattr(r, properties.encode(), capacity);
     } else if (name.equals(XattrNames.SERVER) || XattrNames.isRemount(name)) {
       session
           .handover()

@@ -22,6 +22,9 @@ final class XattrNames {
   /** See {@link MountProcessId}. */
   static final Name SERVER = Name.of("user." + MountProcessId.ATTRIBUTE);
 
+  /** See {@link MountProperties}. */
+  static final Name MOUNT = Name.of("user." + MountProperties.ATTRIBUTE);
+
   private static final String REMOUNT = "user." + RemountProtocol.ATTRIBUTE;
   private static final String TRUSTED = "trusted.";
   private static final List<String> NAMESPACES = List.of("user.", TRUSTED, "security.");
@@ -72,7 +75,7 @@ final class XattrNames {
    */
   static Name readForChange(FuseRequest r, int offset) {
     Name name = read(r, offset);
-    if (name.equals(INFO) || name.equals(SERVER) || isRemount(name)) {
+    if (name.equals(INFO) || name.equals(SERVER) || name.equals(MOUNT) || isRemount(name)) {
       throw new FsException(Errno.EPERM, "");
     }
     return name;

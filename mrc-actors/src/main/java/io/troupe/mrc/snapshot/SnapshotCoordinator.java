@@ -51,6 +51,7 @@ public final class SnapshotCoordinator {
   /** At up to 3 bytes each, this keeps the list of snapshots well within one message. */
   private static final int MAX_LISTED_LABEL_CHARS = 128 << 10;
 
+  /** Installed Samba configurations parse these names to list Previous Versions. */
   private static final DateTimeFormatter TIME_NAME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd_HH-mm-ss").withZone(ZoneOffset.UTC);
 

@@ -23,6 +23,7 @@ import io.troupe.node.cli.process.RunNodeCommand;
 import io.troupe.node.cli.process.SingleNodeUpCommand;
 import io.troupe.node.cli.process.TokenFileArgumentExpander;
 import io.troupe.node.cli.process.UnmountCommand;
+import io.troupe.node.cli.share.ShareCommand;
 import io.troupe.node.cli.snapshot.SnapshotCommand;
 import io.troupe.node.cli.volume.ChangeVolumeCommand;
 import io.troupe.node.cli.volume.CodeVolumeCommand;
@@ -73,6 +74,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       MountCommand.class,
       UnmountCommand.class,
       RemountCommand.class,
+      ShareCommand.class,
       WatchDirectoryCommand.class,
       BackupCommand.class,
       FileInfoCommand.class,

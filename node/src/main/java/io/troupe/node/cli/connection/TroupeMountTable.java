@@ -24,7 +24,18 @@ public record TroupeMountTable(List<Mount> mounts) {
   }
 
   public static TroupeMountTable read() throws IOException {
-    return parse(Files.readAllLines(Path.of("/proc/self/mounts"), StandardCharsets.ISO_8859_1));
+    return parse(lines());
+  }
+
+  /** Whether the kernel lists an option, such as {@code allow_other}, for a mount. */
+  public static boolean hasOption(Mount mount, String option) throws IOException {
+    return lines().stream()
+        .filter(line -> parse(List.of(line)).mounts().contains(mount))
+        .anyMatch(line -> List.of(line.split(" ", -1)[3].split(",", -1)).contains(option));
+  }
+
+  private static List<String> lines() throws IOException {
+    return Files.readAllLines(Path.of("/proc/self/mounts"), StandardCharsets.ISO_8859_1);
   }
 
   static TroupeMountTable parse(List<String> lines) {

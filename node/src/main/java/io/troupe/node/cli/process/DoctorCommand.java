@@ -11,12 +11,15 @@ import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.connection.TroupeMountTable;
+import io.troupe.node.cli.share.SambaConfigurationCheck;
+import io.troupe.node.cli.share.SambaProblem;
 import io.troupe.sharding.NodeAddresses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -57,6 +60,13 @@ public final class DoctorCommand implements Callable<Integer> {
       description = "also check the health of this node's cluster")
   private @Nullable String node;
 
+  @Option(
+      names = "--smb-conf",
+      paramLabel = "FILE",
+      description =
+          "Samba configuration whose shares of Troupe volumes to check (default: /etc/samba/smb.conf, if it exists)")
+  private @Nullable Path smbConf;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     Config config = CommonOptions.of(parent).load(ConfigFactory.empty());
@@ -73,6 +83,11 @@ public final class DoctorCommand implements Callable<Integer> {
     }
     for (String seed : seeds) {
       prerequisiteChecks.node(NodeAddresses.hostPort(seed));
+    }
+    if (smbConf != null) {
+      samba(prerequisiteChecks, smbConf, true);
+    } else if (SambaConfigurationCheck.hasDefaultServer()) {
+      samba(prerequisiteChecks, SambaConfigurationCheck.DEFAULT_FILE, false);
     }
     if (node != null) {
       cluster(prerequisiteChecks, node, config);
@@ -101,6 +116,31 @@ public final class DoctorCommand implements Callable<Integer> {
           "mount " + m.directory() + " (" + m.volume() + ")",
           "its process has exited: restart troupe up, or run umount -l " + m.directory());
     }
+  }
+
+  /** Unless the user has named the file, Samba may be installed for other purposes. */
+  private static void samba(HostPrerequisiteChecks checks, Path file, boolean isNamed)
+      throws InterruptedException {
+    String subject = "Samba configuration " + file;
+    Map<String, List<SambaProblem>> shares;
+    try {
+      shares = SambaConfigurationCheck.run(file);
+    } catch (IOException e) {
+      checks.report(isNamed, subject, String.valueOf(e.getMessage()));
+      return;
+    }
+    if (shares.isEmpty() && isNamed) {
+      checks.require(
+          false, subject, "no share is in a mounted Troupe volume; add one with troupe share smb");
+    }
+    shares.forEach(
+        (name, problems) -> {
+          if (problems.isEmpty()) {
+            checks.require(true, "SMB share " + name, "");
+          }
+          problems.forEach(
+              problem -> checks.report(problem.isSevere(), "SMB share " + name, problem.text()));
+        });
   }
 
   private static void cluster(HostPrerequisiteChecks prerequisiteChecks, String node, Config config)

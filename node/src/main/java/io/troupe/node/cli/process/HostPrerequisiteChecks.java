@@ -44,6 +44,15 @@ final class HostPrerequisiteChecks {
     print(good ? "ok" : "note", subject + (good ? "" : ": " + remedy));
   }
 
+  /** Reports a failed check. */
+  void report(boolean isRequired, String subject, String remedy) {
+    if (isRequired) {
+      require(false, subject, remedy);
+    } else {
+      recommend(false, subject, remedy);
+    }
+  }
+
   private static void print(String mark, String subject) {
     System.out.printf("%-8s %s%n", mark, subject);
   }
