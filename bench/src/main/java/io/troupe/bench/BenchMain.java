@@ -12,8 +12,10 @@ import io.troupe.bench.metadatareplication.MetadataReplicationBench;
 import io.troupe.bench.mount.FileCountScalingBench;
 import io.troupe.bench.mount.MountBench;
 import io.troupe.bench.objects.ObjectStoreBench;
+import io.troupe.bench.smb.SmbConformanceBench;
 import io.troupe.bench.snapshots.SnapshotBench;
 import io.troupe.bench.stream.ObjectStreamBench;
+import io.troupe.bench.wan.WanBench;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -39,6 +41,8 @@ import picocli.CommandLine.Command;
       DataReplicationBench.class,
       SnapshotBench.class,
       ErasureCodeBench.class,
+      WanBench.class,
+      SmbConformanceBench.class,
       FaultInjectionBench.class
     })
 public final class BenchMain implements Runnable {
