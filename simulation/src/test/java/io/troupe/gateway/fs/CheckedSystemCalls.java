@@ -476,7 +476,11 @@ final class CheckedSystemCalls {
                 }));
   }
 
-  void lookupSmall(ConsistencyModel.SmallFile file, Runnable then) {
+  /**
+   * After an error the program has no inode to open, and the create may still be buffered in
+   * another mount.
+   */
+  void lookupSmall(ConsistencyModel.SmallFile file, Runnable then, Runnable afterError) {
     long began = events.moment();
     call(
         "lookup " + file.name(),
@@ -488,6 +492,8 @@ final class CheckedSystemCalls {
             checkSmall(file, Optional.empty(), began);
           } else {
             checkFailure(result);
+            pause.accept(afterError);
+            return;
           }
           pause.accept(then);
         });
@@ -503,6 +509,10 @@ final class CheckedSystemCalls {
   }
 
   void listSmall(Runnable then) {
+    listSmall(then, then);
+  }
+
+  void listSmall(Runnable then, Runnable afterError) {
     long began = events.moment();
     call(
         "list",
@@ -516,7 +526,7 @@ final class CheckedSystemCalls {
               checkSmall(file, Optional.ofNullable(listed.get(file.name())), began);
             }
           }
-          pause.accept(then);
+          pause.accept(result instanceof Result.Ok<DirectoryPage> ? then : afterError);
         });
   }
 

@@ -201,11 +201,13 @@ final class ClusterSimWorkload implements ClusterFaultInjector.Workload {
       } else if (events.oneIn(2)) {
         int from = events.random.nextInt(known.size());
         List<Long> some = known.stream().skip(from).limit(3).map(f -> f.inode()).toList();
-        calls.listSmall(() -> readAll(calls, some, this::next));
+        calls.listSmall(() -> readAll(calls, some, this::next), this::next);
       } else {
         ConsistencyModel.SmallFile file = events.oneIn(3) ? known.getLast() : events.oneOf(known);
         calls.lookupSmall(
-            file, () -> calls.open(file.inode(), opened -> use(opened, SMALL_FILE_UNITS, 2)));
+            file,
+            () -> calls.open(file.inode(), opened -> use(opened, SMALL_FILE_UNITS, 2)),
+            this::next);
       }
     }
 
