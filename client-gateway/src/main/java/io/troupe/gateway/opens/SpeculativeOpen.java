@@ -53,7 +53,7 @@ final class SpeculativeOpen {
                     .map(now -> new AttributesAndLayout(now, d.xlocs(), d.pendingCut())));
   }
 
-  private static boolean isSameVersion(Attributes a, Attributes b) {
+  static boolean isSameVersion(Attributes a, Attributes b) {
     return a.truncateEpoch() == b.truncateEpoch()
         && a.sizeBytes() == b.sizeBytes()
         && a.mtime().equals(b.mtime())

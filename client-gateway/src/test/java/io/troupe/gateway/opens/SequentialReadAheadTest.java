@@ -1,0 +1,204 @@
+package io.troupe.gateway.opens;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.gateway.io.Timer;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SequentialReadAheadTest {
+  private static final int READ = 128 << 10;
+  private static final int SIZE = 12 * SequentialReadAhead.CHUNK_BYTES + 5000;
+
+  /** A file whose reads take a fixed time, on a clock that runs only when the test waits. */
+  private static final class DistantFile implements SequentialReadAhead.Files, Timer {
+    final byte[] content = new byte[SIZE];
+    final Deque<Runnable> replies = new ArrayDeque<>();
+    final Deque<Runnable> timers = new ArrayDeque<>();
+    Duration latency = Duration.ofMillis(50);
+    Optional<SequentialReadAhead.Version> version = Optional.of(versionAt(0));
+    boolean failsChunks;
+    long fetchedBytes;
+    int roundTrips;
+
+    @Override
+    public Optional<SequentialReadAhead.Version> version(long handle) {
+      return version;
+    }
+
+    @Override
+    public CompletionStage<Result<Integer>> read(
+        long handle, long offset, MemorySegment destination) {
+      int length = (int) Math.min(destination.byteSize(), SIZE - offset);
+      fetchedBytes += length;
+      boolean fails = failsChunks && length > READ;
+      if (!fails) {
+        MemorySegment.copy(MemorySegment.ofArray(content), offset, destination, 0, length);
+      }
+      CompletableFuture<Result<Integer>> reply = new CompletableFuture<>();
+      replies.add(
+          () -> reply.complete(fails ? Result.failed(Errno.EIO, "bad sector") : Result.ok(length)));
+      return reply;
+    }
+
+    void deliver() {
+      roundTrips++;
+      for (int n = replies.size(); n > 0; n--) {
+        replies.remove().run();
+      }
+    }
+
+    @Override
+    public long nanos() {
+      return roundTrips * latency.toNanos();
+    }
+
+    @Override
+    public void after(Duration delay, Runnable action) {
+      timers.add(action);
+    }
+  }
+
+  private final DistantFile file = new DistantFile();
+  private final SequentialReadAhead readAhead = new SequentialReadAhead(file, file);
+
+  SequentialReadAheadTest() {
+    new Random(1).nextBytes(file.content);
+  }
+
+  private static SequentialReadAhead.Version versionAt(long ownWrites) {
+    return new SequentialReadAhead.Version(
+        new Attributes(
+            2, 0100644, 1, 0, 0, 0, SIZE, 0, FileTime.EPOCH, FileTime.EPOCH, FileTime.EPOCH),
+        ownWrites);
+  }
+
+  private void assertReads(int from, int to) {
+    assertReads(1, from, to);
+  }
+
+  private void assertReads(long handle, int from, int to) {
+    for (int offset = from; offset < to; offset += READ) {
+      byte[] into = new byte[READ];
+      CompletableFuture<Result<Integer>> read =
+          readAhead.read(handle, offset, MemorySegment.ofArray(into)).toCompletableFuture();
+      for (int i = 0; i < 2 && !read.isDone(); i++) {
+        file.deliver();
+      }
+      int length = Math.min(READ, SIZE - offset);
+      assertThat(read.resultNow().orThrow()).isEqualTo(length);
+      assertThat(Arrays.mismatch(into, 0, length, file.content, offset, offset + length))
+          .isNegative();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 4096})
+  void aDistantFileTakesFewRoundTripsAndCrossesOnce(int start) {
+    assertReads(start, SIZE);
+
+    assertThat(file.roundTrips).isLessThan(SIZE / READ / 6);
+    assertThat(file.fetchedBytes).isBetween((long) SIZE - start, (long) SIZE + READ);
+  }
+
+  @Test
+  void aNearFileIsNotReadAhead() {
+    file.latency = Duration.ofMillis(1);
+
+    assertReads(0, 20 * READ);
+
+    assertThat(file.fetchedBytes).isEqualTo(20 * READ);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void dataFromBeforeAChangeIsNotServed(boolean keepsDelegation) {
+    assertReads(0, 20 * READ);
+
+    new Random(2).nextBytes(file.content);
+    file.version = keepsDelegation ? Optional.of(versionAt(1)) : Optional.empty();
+
+    assertReads(20 * READ, SIZE);
+  }
+
+  @Test
+  void aChangeWhileAReadWaitsForItsChunkIsSeen() {
+    assertReads(0, 17 * READ);
+    List<byte[]> buffers = new ArrayList<>();
+    List<CompletableFuture<Result<Integer>>> reads = new ArrayList<>();
+    for (int offset = 17 * READ; offset + READ <= SIZE; offset += READ) {
+      buffers.add(new byte[READ]);
+      reads.add(
+          readAhead
+              .read(1, offset, MemorySegment.ofArray(buffers.getLast()))
+              .toCompletableFuture());
+    }
+    assertThat(reads.getLast()).isNotDone();
+
+    Arrays.fill(file.content, (byte) 7);
+    file.version = Optional.of(versionAt(1));
+    file.deliver();
+    file.deliver();
+
+    assertThat(reads.getLast()).isCompleted();
+    assertThat(buffers.getLast()).containsOnly(7);
+  }
+
+  @Test
+  void aFailedFetchIsRepeatedByTheRead() {
+    file.failsChunks = true;
+
+    assertReads(0, SIZE);
+  }
+
+  private boolean isReadAheadFor(long handle) {
+    long before = file.fetchedBytes;
+    assertReads(handle, 0, 4 * READ);
+    return file.fetchedBytes - before > 4 * READ;
+  }
+
+  @Test
+  void nearReadersDoNotDisplaceADistantOne() {
+    file.latency = Duration.ofMillis(1);
+    for (int handle = 0; handle < SequentialReadAhead.MAX_READERS; handle++) {
+      assertThat(isReadAheadFor(handle)).isFalse();
+    }
+
+    file.latency = Duration.ofMillis(50);
+
+    assertThat(isReadAheadFor(100)).isTrue();
+  }
+
+  @Test
+  void furtherReadersWaitUntilOneClosesOrIsIdle() {
+    for (int handle = 0; handle < SequentialReadAhead.MAX_READERS; handle++) {
+      assertThat(isReadAheadFor(handle)).isTrue();
+    }
+    assertThat(isReadAheadFor(100)).isFalse();
+
+    readAhead.release(0);
+    assertThat(isReadAheadFor(101)).isTrue();
+    assertThat(isReadAheadFor(102)).isFalse();
+
+    file.timers.remove().run();
+    file.timers.remove().run();
+    assertThat(file.timers).isEmpty();
+    assertThat(isReadAheadFor(103)).isTrue();
+  }
+}
