@@ -132,6 +132,11 @@ final class AeronOsdLink implements OsdLink {
   }
 
   @Override
+  public long roundTripNanos() {
+    return protocol.roundTripNanos();
+  }
+
+  @Override
   public String endReason() {
     return protocol.endReason();
   }

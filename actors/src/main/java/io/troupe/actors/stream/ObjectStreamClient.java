@@ -105,6 +105,15 @@ public final class ObjectStreamClient implements AutoCloseable {
     return poller.isRunning() && link(osd).isOpen();
   }
 
+  /**
+   * Returns how long a ping to the OSD takes, including its wait behind data; zero if there is no
+   * connection yet.
+   */
+  public Duration roundTrip(StreamEndpoint osd) {
+    OsdLink link = connections.get(osd);
+    return link == null ? Duration.ZERO : Duration.ofNanos(link.roundTripNanos());
+  }
+
   public boolean isOnSameHost(StreamEndpoint osd) {
     return osd.hostId().equals(hostId);
   }

@@ -25,6 +25,11 @@ interface OsdLink {
   /** Whether the link is connected to the OSD. Thread-safe. */
   boolean isOpen();
 
+  /** Returns how long a ping takes, including its wait behind data. Thread-safe. */
+  default long roundTripNanos() {
+    return 0;
+  }
+
   String endReason();
 
   /** Whether the link has ended and a new connection may be attempted. */

@@ -89,9 +89,18 @@ record ReadRedirectFollower(
                         Duration.ofNanos(Math.max(1, remainingNanos)));
                   };
               return ReadRedirect.decode(detail, request.lengthBytes())
-                  .map(to -> follow(set, to, memory, fallback))
+                  .map(to -> follow(set, to, memory, timeout, fallback))
                   .orElseGet(() -> fallback.ask(ReadRedirectRequestFields.Step.MISSED, 0));
             });
+  }
+
+  /**
+   * Leaves the master a part of the read's timeout, because a ping that met a stall of the OSD
+   * looks like a great distance.
+   */
+  static Duration replicaTimeout(Duration roundTrip, Duration readTimeout) {
+    return REPLICA_TIMEOUT.plusNanos(
+        Math.min(roundTrip.toNanos() * REPLICA_ROUND_TRIPS, readTimeout.toNanos() / 2));
   }
 
   /** Asks the master again, within the remaining time. */
@@ -143,7 +152,7 @@ record ReadRedirectFollower(
   }
 
   private CompletionStage<Result<ObjectIoResult>> follow(
-      int set, ReadRedirect to, MemorySegment memory, MasterFallback fallback) {
+      int set, ReadRedirect to, MemorySegment memory, Duration timeout, MasterFallback fallback) {
     long member = ReadRedirectRequestFields.number(to.member());
     Optional<StreamEndpoint> replicaEndpoint = endpoint(to.member());
     if (replicaEndpoint.isEmpty()) {
@@ -171,10 +180,7 @@ record ReadRedirectFollower(
                             ReadRedirectRequestFields.Step.FETCHES,
                             to.load()),
                         into,
-                        REPLICA_TIMEOUT.plus(
-                            streams
-                                .roundTrip(replicaEndpoint.get())
-                                .multipliedBy(REPLICA_ROUND_TRIPS)))
+                        replicaTimeout(streams.roundTrip(replicaEndpoint.get()), timeout))
                     .thenApply(result -> result instanceof Result.Ok<ObjectIoResult>),
             memory)
         .thenCompose(

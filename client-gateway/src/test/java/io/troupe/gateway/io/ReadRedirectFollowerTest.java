@@ -200,4 +200,12 @@ final class ReadRedirectFollowerTest {
     assertThat(result).isEqualTo(Result.ok(new ObjectIoResult(LENGTH, 11, 12, 1)));
     return memory.mismatch(bytes((long) FIRST_BLOCK * ReadRedirect.BLOCK, LENGTH)) < 0;
   }
+
+  @Test
+  void aSlowPingLeavesTimeToAskTheMasterAgain() {
+    Duration read = Duration.ofSeconds(5);
+
+    assertThat(ReadRedirectFollower.replicaTimeout(Duration.ofMillis(50), read)).hasMillis(700);
+    assertThat(ReadRedirectFollower.replicaTimeout(Duration.ofSeconds(3), read)).hasMillis(2800);
+  }
 }
