@@ -318,7 +318,7 @@ final class ObjectStreamFrameHeaderTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0,0", "0,1", KIND + ",13", KIND + ",-1"})
+  @CsvSource({"0,0", "0,1", KIND + ",14", KIND + ",-1"})
   void refusesOtherVersionsAndKinds(int field, byte value) {
     UnsafeBuffer frame = encoded(write(), 0);
     frame.putByte(field, value);

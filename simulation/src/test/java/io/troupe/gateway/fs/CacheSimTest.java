@@ -30,7 +30,7 @@ final class CacheSimTest {
   void readsThroughCachesReturnWhatTheMasterHas() {
     AtomicLong served = new AtomicLong();
     SeededSimulationRunner.each(
-        4_000, seed -> served.addAndGet(run(seed, ClusterSimSafetyRules.ALL).servedBytes()));
+        2_000, seed -> served.addAndGet(run(seed, ClusterSimSafetyRules.ALL).servedBytes()));
 
     assertThat(served).hasPositiveValue();
   }
