@@ -85,6 +85,10 @@ final class ClusterCatalogBehavior
   private final TimerScheduler<DirServiceCommand> timers;
   private final MasterBalancer masterBalancer;
   private final SiteDistanceTable distances;
+
+  /** A silence of this length, several heartbeats, may have cost a node its leases. */
+  private final Duration shortestOutage;
+
   private final PartitionLifecycleRequester work;
   private boolean opened;
 
@@ -109,6 +113,7 @@ final class ClusterCatalogBehavior
         new PlacementEvaluator(PolicyRegistry.get(context.getSystem()), System::nanoTime));
     this.masterBalancer = new MasterBalancer(limits.balanceInterval(), clock.instant());
     this.distances = new SiteDistanceTable(ClusterViewCache.get(context.getSystem()).distances());
+    this.shortestOutage = limits.offlineAfter().dividedBy(2);
     this.leadership = leadership;
     this.clock = clock;
     this.time = new JumpFilteringClock(clock, limits.offlineAfter());
@@ -300,6 +305,7 @@ final class ClusterCatalogBehavior
     Result<Optional<ClusterCatalogState>> heartbeatResult =
         core.heartbeat(state, beat.service(), beat.report(), time.instant());
     distances.report(beat.service().node(), beat.roundTrips(), time.instant());
+    masterBalancer.recordHeartbeat(beat.service().node(), shortestOutage, time.instant());
     beat.clock().ifPresent(c -> core.recordClock(beat.service().node(), c, clock.instant()));
     beat.service()
         .build()

@@ -102,6 +102,11 @@ final class MasterBalancer {
   /** The start time of each node's process, if that start was a restart. */
   private final Map<NodeId, Instant> restarted = new HashMap<>();
 
+  private final Map<NodeId, Instant> heartbeats = new HashMap<>();
+
+  /** The nodes that have just returned from an outage, and until when that counts. */
+  private final Map<NodeId, Instant> recentOutages = new HashMap<>();
+
   private Instant nextAt;
 
   MasterBalancer(Duration interval, Instant now) {
@@ -157,11 +162,24 @@ final class MasterBalancer {
     reports.values().removeIf(r -> r.status().master().equals(node));
   }
 
+  /**
+   * Records a heartbeat. An outage can cost a node its leases, and end before it counts as offline.
+   *
+   * @param outage the shortest silence that counts as one
+   */
+  void recordHeartbeat(NodeId node, Duration outage, Instant now) {
+    Instant before = heartbeats.put(node, now);
+    if (before != null && now.isAfter(before.plus(outage))) {
+      recentOutages.put(node, now.plus(REPORT_TTL)); // its successors may not have reported yet
+    }
+  }
+
   /** Drops expired state and returns the recent reports. */
   List<PartitionStatus> currentReports(Instant now) {
     reports.values().removeIf(r -> r.isOlderThan(REPORT_RETENTION, now));
     manualMoves.values().removeIf(a -> now.isAfter(a.until()));
     nextReturns.values().removeIf(now::isAfter);
+    recentOutages.values().removeIf(now::isAfter);
     cooldowns.values().removeIf(now::isAfter);
     manualCooldowns.values().removeIf(now::isAfter);
     resignations.values().removeIf(now::isAfter);
@@ -211,7 +229,10 @@ final class MasterBalancer {
     // An outage of a site explains why its nodes lost their partitions.
     resignations
         .keySet()
-        .removeIf(r -> !online.test(r.master()) && !policies.sitesOf(r.partition()).isEmpty());
+        .removeIf(
+            r ->
+                (!online.test(r.master()) || recentOutages.containsKey(r.master()))
+                    && !policies.sitesOf(r.partition()).isEmpty());
     Instant until = now.plus(HANDOVER_TIMEOUT);
     for (PartitionStatus p : own) {
       if (!policies.sitesOf(p.partition()).isPrimary(policies.siteOf(master))

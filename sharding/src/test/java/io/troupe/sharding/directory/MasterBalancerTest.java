@@ -284,8 +284,7 @@ final class MasterBalancerTest {
     assertThat(masterAfter(3000, alone)).isEqualTo(node(0));
   }
 
-  @Test
-  void mastersReturnToTheFirstSiteAfterItsOutageAndStayThere() {
+  private static ClusterPolicies oneNodePerSite() {
     ClusterPolicies policies = ClusterPolicies.NONE;
     for (int i = 0; i < 3; i++) {
       policies =
@@ -295,6 +294,29 @@ final class MasterBalancerTest {
                   partition(i).volume(),
                   VolumePolicyNames.DEFAULT.withSites(SiteList.parse("a,b,c")));
     }
+    return policies;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 0", "6, 3"})
+  void mastersReturnToTheFirstSiteAtOnceOnlyIfASilenceExplainsTheirLoss(
+      int silentSeconds, int handovers) {
+    Duration outage = Duration.ofSeconds(3);
+    masterBalancer.recordHeartbeat(node(0), outage, now);
+    reportThreePartitions(node(0));
+
+    now = now.plusSeconds(silentSeconds);
+    masterBalancer.recordHeartbeat(node(0), outage, now);
+    now = now.plusSeconds(1);
+    reportThreePartitions(node(1));
+
+    assertThat(masterBalancer.handoversFor(oneNodePerSite(), node(1), Map.of(), n -> true, now))
+        .hasSize(handovers);
+  }
+
+  @Test
+  void mastersReturnToTheFirstSiteAfterItsOutageAndStayThere() {
+    ClusterPolicies policies = oneNodePerSite();
     reportThreePartitions(node(0));
     reportThreePartitions(node(1));
     assertThat(
