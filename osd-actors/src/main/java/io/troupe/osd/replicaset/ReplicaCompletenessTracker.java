@@ -164,8 +164,7 @@ final class ReplicaCompletenessTracker {
     MemberProgress member = members.get(node);
     if (member == null
         || member.report.health() == ReplicaDiskHealthMonitor.State.INDEX_DAMAGED
-        || (member.open.stream().anyMatch(sync -> sync.hasQuorum)
-            && !mayHaveSyncsInFlight(node, others))
+        || (hasSyncsInFlight(node) && !mayHaveSyncsInFlight(node, others))
         || (member.isSilent
             && others.stream().anyMatch(m -> m.isReachable() && m.node().equals(node)))) {
       return false;
@@ -174,6 +173,12 @@ final class ReplicaCompletenessTracker {
     return progress.examinedTo() >= member.missedBelow
         && !progress.awaited().contains(self)
         && others.stream().allMatch(m -> m.isLost() || !progress.awaited().contains(m.node()));
+  }
+
+  /** Whether a member has yet to answer a sync that has reached its quorum. */
+  synchronized boolean hasSyncsInFlight(NodeId node) {
+    MemberProgress member = members.get(node);
+    return member != null && member.open.stream().anyMatch(sync -> sync.hasQuorum);
   }
 
   private static boolean mayHaveSyncsInFlight(NodeId node, List<PeerSegmentClient.Member> others) {

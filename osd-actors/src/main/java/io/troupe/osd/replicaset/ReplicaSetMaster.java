@@ -369,10 +369,15 @@ final class ReplicaSetMaster {
     group.stepDown();
   }
 
-  /** Lets the next master fetch what it missed of the last writes. */
+  /**
+   * Lets the next master fetch what it missed of the last writes. One in another site counts as
+   * complete before it has answered the last syncs, so those are awaited first.
+   */
   private void awaitComplete(NodeId next) throws InterruptedException {
     Deadline deadline = Deadline.after(HANDOVER_TIMEOUT);
-    while (!monitor.isComplete(next) && !leadership.hasEnded() && !deadline.hasExpired()) {
+    while ((disk.completeness().hasSyncsInFlight(next) || !monitor.isComplete(next))
+        && !leadership.hasEnded()
+        && !deadline.hasExpired()) {
       if (!monitor.probe(next)) {
         return;
       }

@@ -166,7 +166,10 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
    */
   private void send(OutgoingWrite outgoingWrite, Consumer<NodeId> then) {
     UnsyncedSegmentWriteTracker unsyncedWriteTracker = outgoingWrite.unsyncedWriteTracker();
-    List<NodeId> ready = disk.flowControl().admit(outgoingWrite.members(), outgoingWrite.length());
+    List<NodeId> ready =
+        disk.flowControl()
+            .admit(
+                outgoingWrite.members(), outgoingWrite.length(), unsyncedWriteTracker::hasMissed);
     for (NodeId m : nodes(outgoingWrite.members())) {
       if (!ready.contains(m)) {
         unsyncedWriteTracker.onReply(m, null); // the member catches up later
@@ -295,11 +298,19 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
     try {
       var unused =
           Replies.await(taken.whenAcknowledged(LOCAL_NODE)); // resends read from the local disk
-      SyncQuorumTracker syncQuorumTracker =
-          new SyncQuorumTracker(disk.replicaSetClient().members());
+      List<PeerSegmentClient.Member> members = disk.replicaSetClient().members();
+      SyncQuorumTracker syncQuorumTracker = new SyncQuorumTracker(members);
       ReplicaCompletenessTracker.SegmentSync sync =
           disk.completeness().sync(taken.first(), taken.end(), syncQuorumTracker.others());
-      syncQuorumTracker.others().forEach(m -> syncMember(m, taken, syncQuorumTracker, sync));
+      for (PeerSegmentClient.Member m : members) {
+        if (ReplicationFlowControl.isLeftToHeal(m, members, taken::hasMissed)) {
+          // Until its writes in flight end, it would delay a resend and count as complete.
+          sync.answered(m.node(), false);
+          syncQuorumTracker.recordReply(m.node(), false);
+        } else {
+          syncMember(m.node(), taken, syncQuorumTracker, sync);
+        }
+      }
       forceLocal(sync);
       awaitMajority(taken, syncQuorumTracker);
       sync.reachedQuorum(); // before the voters are read again: none may leave while others lag

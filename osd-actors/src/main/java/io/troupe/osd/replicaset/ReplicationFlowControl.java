@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
 /**
  * Limits the writes in flight to each member. A slow member delays writers briefly; it is then
@@ -47,18 +48,18 @@ final class ReplicationFlowControl {
    * Returns the members to which a write may be sent. {@link #release} must follow for each.
    *
    * @param members all other members, the nearest first
+   * @param hasMissed whether a member already lacks a write of the next sync
    */
-  List<NodeId> admit(List<PeerSegmentClient.Member> members, long bytes) {
-    int voters = 1;
-    for (PeerSegmentClient.Member m : members) {
-      voters += m.isVoter() ? 1 : 0;
-    }
+  List<NodeId> admit(
+      List<PeerSegmentClient.Member> members, long bytes, Predicate<NodeId> hasMissed) {
+    int voters = voters(members);
     List<NodeId> admitted = new ArrayList<>(members.size());
     int votes = 1;
     for (PeerSegmentClient.Member m : members) {
       MemberWindow window = of(m.node());
       boolean counts = m.isVoter() && m.isReachable();
-      boolean isAwaited = !m.isRemote() || (counts && 2 * votes <= voters);
+      boolean isAwaited =
+          !m.isRemote() || (counts && 2 * votes <= voters && !isLeftToHeal(m, members, hasMissed));
       if (isAwaited
           ? acquire(window, m.isRemote() ? MAX_REMOTE_WAIT : MAX_WAIT)
           : window.bytes.get() < MAX_UNAWAITED_BYTES && window.free.tryAcquire()) {
@@ -68,6 +69,31 @@ final class ReplicationFlowControl {
       }
     }
     return admitted;
+  }
+
+  /**
+   * Whether a sync does without a remote member that has missed one of its writes. That member
+   * would need all of them again, and a resend within this site is faster.
+   */
+  static boolean isLeftToHeal(
+      PeerSegmentClient.Member member,
+      List<PeerSegmentClient.Member> members,
+      Predicate<NodeId> hasMissed) {
+    if (!member.isRemote() || !hasMissed.test(member.node())) {
+      return false;
+    }
+    long near =
+        1 + members.stream().filter(m -> m.isVoter() && m.isReachable() && !m.isRemote()).count();
+    return 2 * near > voters(members);
+  }
+
+  /** Counts the voters, including this node. */
+  private static int voters(List<PeerSegmentClient.Member> members) {
+    int voters = 1;
+    for (PeerSegmentClient.Member m : members) {
+      voters += m.isVoter() ? 1 : 0;
+    }
+    return voters;
   }
 
   private static boolean acquire(MemberWindow window, Duration maxWait) {

@@ -96,6 +96,12 @@ final class UnsyncedSegmentWriteTracker {
     return waits;
   }
 
+  /** Whether a member is known to lack a message, whatever its outstanding replies say. */
+  synchronized boolean hasMissed(NodeId member) {
+    MemberAcks s = acks.get(member);
+    return s == null ? messages > 0 : s.broken || s.begun < messages;
+  }
+
   /** Whether nothing was written. A write that was sent to no member still needs a sync. */
   synchronized boolean isEmpty() {
     return messages == 0 && acks.isEmpty();

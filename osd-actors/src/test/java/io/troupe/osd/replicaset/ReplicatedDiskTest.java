@@ -151,12 +151,12 @@ class ReplicatedDiskTest {
       file.write((long) i << 20, ByteBuffer.allocate(1 << 20));
     }
     file.force();
-    fakeMembers.writeReplyOfC.get().complete(1L);
 
     assertThat(fakeMembers.writes.get(B)).hasSize(8);
     assertThat(fakeMembers.writes.get(C))
         .hasSize((int) (ReplicationFlowControl.MAX_UNAWAITED_BYTES >> 20));
     assertThat(disk.completeness().isBehind(C)).isTrue();
+    assertThat(isComplete(C)).as("complete while its first writes are in flight").isFalse();
   }
 
   @Test
@@ -168,8 +168,20 @@ class ReplicatedDiskTest {
             new PeerSegmentClient.Member(C, true, true, true, false, true));
 
     for (int i = 0; i < ReplicationFlowControl.MAX_WRITES_IN_FLIGHT; i++) {
-      assertThat(flowControl.admit(members, 1 << 20)).contains(C);
+      assertThat(flowControl.admit(members, 1 << 20, m -> true)).contains(C);
     }
+  }
+
+  @Test
+  void aSlowNearMemberMakesWritersWaitOnlyForARemoteOneThatHasAllWrites() {
+    fakeMembers.isCRemote = true;
+    ReplicationFlowControl flowControl = new ReplicationFlowControl();
+    for (int i = 0; i < ReplicationFlowControl.MAX_WRITES_IN_FLIGHT; i++) {
+      assertThat(flowControl.admit(fakeMembers.members(), 1 << 20, m -> false)).contains(B);
+    }
+
+    assertThat(flowControl.admit(fakeMembers.members(), 1 << 20, C::equals)).isEmpty();
+    assertThat(flowControl.admit(fakeMembers.members(), 1 << 20, m -> false)).containsExactly(C);
   }
 
   @Test
@@ -180,6 +192,7 @@ class ReplicatedDiskTest {
     file.write(0, ByteBuffer.allocate(BLOCK));
     file.force();
 
+    assertThat(disk.completeness().hasSyncsInFlight(C)).isTrue();
     assertThat(isComplete(C)).isTrue();
     fakeMembers.left = true;
     assertThat(isComplete(C)).isFalse();

@@ -39,7 +39,9 @@ class SyncQuorumTrackerTest {
     ReplicationFlowControl flowControl = new ReplicationFlowControl();
     assertThat(
             flowControl.admit(
-                List.of(new PeerSegmentClient.Member(hung, true, true, true, false)), 1))
+                List.of(new PeerSegmentClient.Member(hung, true, true, true, false)),
+                1,
+                n -> false))
         .containsExactly(hung);
 
     assertThat(quorum.lacking(flowControl::writesInFlight)).containsExactly(ONLINE, hung);
