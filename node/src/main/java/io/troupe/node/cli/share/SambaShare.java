@@ -32,10 +32,10 @@ public record SambaShare(String name, Path path, boolean isExclusive) {
   static final String SNAPSHOT_FORMAT = "%Y-%m-%d_%H-%M-%S";
 
   /**
-   * Samba expands %, joins lines at a backslash, and drops repeated and outer spaces. U+FFFD stands
-   * for bytes that are not UTF-8.
+   * Samba expands %, joins lines at a backslash, and drops repeated and outer spaces, and a final
+   * quotation mark. U+FFFD stands for bytes that are not UTF-8.
    */
-  private static final Pattern NOT_LITERAL = Pattern.compile("[\\p{Cc}%\\\\\\uFFFD]|  |^ | $");
+  private static final Pattern NOT_LITERAL = Pattern.compile("[\\p{Cc}%\\\\\\uFFFD]|  |^ |[ \"]$");
 
   private static final String NOT_IN_NAMES = "[]/:|<>+=;,*?\"";
   private static final int MAX_NAME_LENGTH = 80;
@@ -47,7 +47,7 @@ public record SambaShare(String name, Path path, boolean isExclusive) {
       throw new CommandFailedException(
           "Samba cannot share '"
               + FileNameTextEncoding.escape(path.toString())
-              + "', because its configuration cannot quote %, backslashes, control characters, repeated or final spaces, or names that are not UTF-8; rename the directory, or bind-mount it on a plain path");
+              + "', because its configuration cannot quote %, backslashes, control characters, repeated or final spaces, a final quotation mark, or names that are not UTF-8; rename the directory, or bind-mount it on a plain path");
     }
     if (!isValidName(name)) {
       throw new CommandFailedException(

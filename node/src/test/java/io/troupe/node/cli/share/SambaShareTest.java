@@ -21,6 +21,7 @@ final class SambaShareTest {
             "/mnt/a\nguest ok = yes",
             "/mnt/a\rb",
             "/mnt/%U",
+            "/mnt/a/..\"",
             "/mnt/a\\",
             "/mnt/a  b",
             "/mnt/a\tb",
