@@ -34,36 +34,34 @@ public final class SambaConfigurationCheck {
   }
 
   /**
-   * Returns the problems of each share that lies in a mount, or that {@code troupe share smb} has
-   * printed.
+   * Returns the problems of each enabled share that lies in a mount, or that {@code troupe share
+   * smb} has printed.
    *
    * @throws IOException if Samba is not installed or cannot load the file
    */
   public static Map<String, List<SambaProblem>> run(Path file)
       throws IOException, InterruptedException {
-    TroupeMountTable mounts = TroupeMountTable.read();
+    return run(
+        SambaInstallation.shares(file),
+        TroupeMountTable.read(),
+        SambaInstallation.missingModules());
+  }
+
+  static Map<String, List<SambaProblem>> run(
+      Map<String, Map<String, String>> shares, TroupeMountTable mounts, List<String> missingModules)
+      throws IOException {
     Map<String, List<SambaProblem>> found = new LinkedHashMap<>();
-    for (Map.Entry<String, Map<String, String>> share : SambaInstallation.shares(file).entrySet()) {
+    for (Map.Entry<String, Map<String, String>> share : shares.entrySet()) {
       SambaConfigurationCheck check = new SambaConfigurationCheck(share.getValue());
+      if (!check.isOn("available")) {
+        continue;
+      }
       Optional<TroupeMountTable.Mount> mount = mounts.containing(check.directory());
       if (mount.isPresent() || share.getValue().containsKey(SambaShare.EXCLUSIVE)) {
         check.checkDirectory(mount);
         check.checkSettings();
+        check.checkModules(missingModules);
         found.put(share.getKey(), check.problems);
-      }
-    }
-    if (!found.isEmpty()) {
-      for (String module : SambaInstallation.missingModules()) {
-        found
-            .values()
-            .forEach(
-                problems ->
-                    problems.add(
-                        new SambaProblem(
-                            true,
-                            "Samba lacks the module "
-                                + module
-                                + "; install the package samba-vfs-modules")));
       }
     }
     return found;
@@ -73,7 +71,9 @@ public final class SambaConfigurationCheck {
    * Of a path with variables, such as /mnt/home/%U, this is the part that all users have in common.
    */
   private Path directory() {
-    Path path = Path.of(value("path").replaceFirst("[^/]*%.*", ""));
+    // Samba removes enclosing quotation marks, but testparm prints them.
+    String unquoted = value("path").replaceAll("^\"|\"$", "");
+    Path path = Path.of(unquoted.replaceFirst("[^/]*%.*", ""));
     try {
       return path.isAbsolute() ? path.toRealPath() : path;
     } catch (IOException e) {
@@ -112,8 +112,16 @@ public final class SambaConfigurationCheck {
     require(
         isOn("strict sync"),
         "Samba ignores flushes, so a crash can lose saved files; set strict sync = yes");
+  }
+
+  private void checkModules(List<String> missingModules) {
 
     List<String> modules = List.of(value("vfs objects").split("[\\s,]+", -1));
+    for (String module : missingModules) {
+      require(
+          !modules.contains(module),
+          "Samba lacks the module " + module + "; install the package samba-vfs-modules");
+    }
     recommend(
         modules.contains("fruit") && modules.indexOf("fruit") < modules.indexOf("streams_xattr"),
         "macOS metadata and alternate data streams are not stored; list fruit and then streams_xattr in vfs objects");

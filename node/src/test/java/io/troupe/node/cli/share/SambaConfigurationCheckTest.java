@@ -1,0 +1,43 @@
+package io.troupe.node.cli.share;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.node.cli.connection.TroupeMountTable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class SambaConfigurationCheckTest {
+  @TempDir Path dir;
+
+  private Map<String, List<SambaProblem>> check(String sections, String... missingModules)
+      throws IOException {
+    return SambaConfigurationCheck.run(
+        SambaInstallation.parse(
+            "[global]\navailable = Yes\n" + sections.replace("DIR", dir.toString())),
+        new TroupeMountTable(List.of(new TroupeMountTable.Mount("troupe:home", dir.toRealPath()))),
+        List.of(missingModules));
+  }
+
+  @Test
+  void findsAShareWithAQuotedPath() throws IOException {
+    assertThat(check("[a]\npath = \"DIR\"\noplocks = Yes").get("a"))
+        .anyMatch(problem -> problem.text().contains("set oplocks = no"))
+        .noneMatch(problem -> problem.text().contains("correct the path"));
+  }
+
+  @Test
+  void skipsADisabledShare() throws IOException {
+    assertThat(check("[a]\npath = DIR\n[b]\npath = DIR\navailable = No")).containsOnlyKeys("a");
+  }
+
+  @Test
+  void requiresOnlyTheModulesThatAShareLoads() throws IOException {
+    assertThat(check("[a]\npath = DIR\nvfs objects = fruit", "fruit", "shadow_copy2").get("a"))
+        .anyMatch(problem -> problem.text().contains("lacks the module fruit"))
+        .noneMatch(problem -> problem.text().contains("lacks the module shadow_copy2"));
+  }
+}
