@@ -589,6 +589,23 @@ class MountedOperationsTest {
   }
 
   @Test
+  void reportsMountPropertiesWithoutHidingAStoredAttribute() throws IOException {
+    UserDefinedFileAttributeView view =
+        Files.getFileAttributeView(d, UserDefinedFileAttributeView.class);
+    ByteBuffer value = ByteBuffer.allocate(64);
+
+    view.write("troupe.mount", StandardCharsets.UTF_8.encode("mine"));
+    view.read("troupe.mount", value);
+    assertThat(StandardCharsets.UTF_8.decode(value.flip()).toString()).isEqualTo("mine");
+
+    view.delete("troupe.mount");
+    view.read("troupe.mount", value.clear());
+    assertThat(StandardCharsets.UTF_8.decode(value.flip()).toString())
+        .isEqualTo("strict=false restricted=false");
+    assertThat(view.list()).isEmpty();
+  }
+
+  @Test
   void createsInParallel() throws Exception {
     List<Future<?>> all = new ArrayList<>();
     for (int t = 0; t < 4; t++) {

@@ -28,9 +28,7 @@ final class FuseGetXattrHandler implements FuseOpcodeHandler {
           (request, text) ->
               FuseReplyWriter.xattr(request, text.getBytes(StandardCharsets.UTF_8), capacity));
     } else if (name.equals(XattrNames.MOUNT)) {
-      MountProperties properties =
-          new MountProperties(session.kernel().isCoherent(), session.fs().isRestricted());
-      FuseReplyWriter.xattr(r, properties.encode(), capacity);
+      mountProperties(r, capacity);
     } else if (name.equals(XattrNames.SERVER) || XattrNames.isRemount(name)) {
       session
           .handover()
@@ -57,6 +55,21 @@ final class FuseGetXattrHandler implements FuseOpcodeHandler {
                               inode, found, removedInode -> Result.failed(Errno.ENODATA))),
           (request, value) -> FuseReplyWriter.xattr(request, value, capacity));
     }
+  }
+
+  private void mountProperties(FuseRequest r, int capacity) {
+    MountProperties properties =
+        new MountProperties(session.kernel().isCoherent(), session.fs().isRestricted());
+    r.replyWhenDone(
+        session
+            .fs()
+            .getXattr(r.nodeId(), XattrNames.MOUNT)
+            .thenApply(
+                stored ->
+                    stored instanceof Result.Failed<byte[]> f && f.errno() == Errno.ENODATA
+                        ? Result.ok(properties.encode())
+                        : stored),
+        (request, value) -> FuseReplyWriter.xattr(request, value, capacity));
   }
 
   private void acl(FuseRequest r, int capacity) {

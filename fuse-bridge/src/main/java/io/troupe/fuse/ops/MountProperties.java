@@ -11,7 +11,8 @@ import java.util.List;
 
 /**
  * What the mount table does not show of a mount. Every inode has it as an extended attribute of
- * space-separated words.
+ * space-separated words, which is not listed. Earlier releases did not reserve its name, so a
+ * stored attribute of that name takes precedence.
  *
  * @param isStrict whether the mount sees every completed change of other strict mounts
  * @param isRestricted whether its access key has restrictions

@@ -75,7 +75,7 @@ final class XattrNames {
    */
   static Name readForChange(FuseRequest r, int offset) {
     Name name = read(r, offset);
-    if (name.equals(INFO) || name.equals(SERVER) || name.equals(MOUNT) || isRemount(name)) {
+    if (name.equals(INFO) || name.equals(SERVER) || isRemount(name)) {
       throw new FsException(Errno.EPERM, "");
     }
     return name;
