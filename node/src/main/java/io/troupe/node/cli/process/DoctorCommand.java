@@ -64,7 +64,7 @@ public final class DoctorCommand implements Callable<Integer> {
       names = "--smb-conf",
       paramLabel = "FILE",
       description =
-          "Samba configuration whose shares of Troupe volumes to check (default: /etc/samba/smb.conf, if it exists)")
+          "require that the shares of Troupe volumes in this Samba configuration are safe (default: only print notes about /etc/samba/smb.conf, if it exists)")
   private @Nullable Path smbConf;
 
   @Override
@@ -118,8 +118,11 @@ public final class DoctorCommand implements Callable<Integer> {
     }
   }
 
-  /** Unless the user has named the file, Samba may be installed for other purposes. */
-  private static void samba(HostPrerequisiteChecks checks, Path file, boolean isNamed)
+  /**
+   * Problems affect the exit status only if the user has named the file. Scripts may run doctor
+   * before they start a node, when no shared volume is mounted yet.
+   */
+  static void samba(HostPrerequisiteChecks checks, Path file, boolean isNamed)
       throws InterruptedException {
     String subject = "Samba configuration " + file;
     Map<String, List<SambaProblem>> shares;
@@ -139,7 +142,9 @@ public final class DoctorCommand implements Callable<Integer> {
             checks.require(true, "SMB share " + name, "");
           }
           problems.forEach(
-              problem -> checks.report(problem.isSevere(), "SMB share " + name, problem.text()));
+              problem ->
+                  checks.report(
+                      isNamed && problem.isSevere(), "SMB share " + name, problem.text()));
         });
   }
 
