@@ -109,7 +109,8 @@ final class RemoteUntarWorkload {
 
   /** Syncs every file and directory, and returns the seconds that this took. */
   private static double syncAll(Path root, int files) throws IOException, InterruptedException {
-    List<Callable<Path>> syncs =
+    long start = System.nanoTime();
+    inParallel(
         Stream.concat(
                 IntStream.range(0, files)
                     .boxed()
@@ -117,15 +118,18 @@ final class RemoteUntarWorkload {
                 Stream.of(root))
             .distinct()
             .<Callable<Path>>map(path -> () -> sync(path))
-            .toList();
-    long start = System.nanoTime();
+            .toList());
+    return (System.nanoTime() - start) / 1e9;
+  }
+
+  private static void inParallel(List<Callable<Path>> tasks)
+      throws IOException, InterruptedException {
     try (ExecutorService threads = Executors.newFixedThreadPool(SYNC_THREADS)) {
-      for (Future<Path> sync : threads.invokeAll(syncs)) {
-        sync.get();
+      for (Future<Path> task : threads.invokeAll(tasks)) {
+        task.get();
       }
-      return (System.nanoTime() - start) / 1e9;
     } catch (ExecutionException e) {
-      throw new IOException("cannot sync " + root + ": " + e.getCause(), e);
+      throw new IOException(String.valueOf(e.getCause()), e);
     }
   }
 
@@ -136,11 +140,19 @@ final class RemoteUntarWorkload {
     return path;
   }
 
-  private static void verify(Path root, int files) throws IOException {
-    for (int i = 0; i < files; i++) {
-      DataMismatchException.throwUnless(
-          Arrays.equals(Files.readAllBytes(file(root, i)), content(i)), file(root, i) + " differs");
-    }
+  /** In parallel, because each file is first recalled from the mount that wrote it. */
+  private static void verify(Path root, int files) throws IOException, InterruptedException {
+    inParallel(
+        IntStream.range(0, files)
+            .<Callable<Path>>mapToObj(
+                i ->
+                    () -> {
+                      DataMismatchException.throwUnless(
+                          Arrays.equals(Files.readAllBytes(file(root, i)), content(i)),
+                          file(root, i) + " differs");
+                      return file(root, i);
+                    })
+            .toList());
   }
 
   /** Names sort by number, so that an interrupted tar has written the first files. */
