@@ -4,8 +4,10 @@ import com.typesafe.config.Config;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.policy.NodeLabels;
 import io.troupe.sharding.SiteRoundTripMeter;
 import java.time.Duration;
@@ -34,6 +36,9 @@ public final class ClientSiteLocator {
   private volatile SiteTopology topology = SiteTopology.NONE;
   private long dueAt;
   private boolean isFetching;
+
+  /** The online nodes at the last fetch. A node that joins may bring a site or a cache. */
+  private List<NodeId> fetchedFor = List.of();
 
   /**
    * The first rounds of probes follow each other quickly, because a starting JVM measures badly.
@@ -72,7 +77,7 @@ public final class ClientSiteLocator {
 
   /** Called with each refreshed view, about every second. */
   void onView(DirectoryView view, Supplier<CompletionStage<Result<SiteTopology>>> fetch) {
-    if (view.protocol() >= ProtocolVersions.SITES && beginFetch()) {
+    if (view.protocol() >= ProtocolVersions.SITES && beginFetch(view)) {
       var unused =
           fetch
               .get()
@@ -86,8 +91,12 @@ public final class ClientSiteLocator {
     }
   }
 
-  private synchronized boolean beginFetch() {
-    boolean isDue = !isFetching && nanoClock.getAsLong() - dueAt >= 0;
+  private synchronized boolean beginFetch(DirectoryView view) {
+    List<NodeId> online =
+        view.services().stream().filter(ServiceStatus::online).map(s -> s.record().node()).toList();
+    boolean isDue =
+        !isFetching && (nanoClock.getAsLong() - dueAt >= 0 || !online.equals(fetchedFor));
+    fetchedFor = isDue ? online : fetchedFor;
     isFetching |= isDue;
     return isDue;
   }

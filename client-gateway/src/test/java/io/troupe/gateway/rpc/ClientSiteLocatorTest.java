@@ -47,10 +47,17 @@ final class ClientSiteLocatorTest {
   }
 
   private String siteAfterAWhile(ClientSiteLocator locator) {
+    for (int second = 0; second < 100; second++) {
+      afterASecond(locator, SITES);
+    }
+    return locator.topology().ownSite();
+  }
+
+  private void afterASecond(ClientSiteLocator locator, List<String> sites) {
     DirectoryView view =
         new DirectoryView(
             ViewVersion.NONE,
-            SITES.stream()
+            sites.stream()
                 .map(
                     site ->
                         new ServiceStatus(
@@ -70,19 +77,26 @@ final class ClientSiteLocatorTest {
             ProtocolVersions.SITES);
     ClusterPolicies policies =
         ClusterPolicies.NONE.withNodes(
-            SITES.stream()
+            sites.stream()
                 .map(
                     site -> new NodePolicies(node(site), List.of("troupe.site=" + site), List.of()))
                 .toList());
-    for (int second = 0; second < 100; second++) {
-      nanos += 1_000_000_000L;
-      locator.onView(
-          view,
-          () ->
-              CompletableFuture.completedFuture(
-                  Result.ok(new SiteTopology("", policies, SiteDistances.NONE))));
-    }
-    return locator.topology().ownSite();
+    nanos += 1_000_000_000L;
+    locator.onView(
+        view,
+        () ->
+            CompletableFuture.completedFuture(
+                Result.ok(new SiteTopology("", policies, SiteDistances.NONE))));
+  }
+
+  @Test
+  void learnsOfItsSiteWithTheFirstViewThatHasANodeThere() {
+    ClientSiteLocator locator = locator("b");
+    afterASecond(locator, List.of("a"));
+
+    afterASecond(locator, SITES);
+
+    assertThat(locator.topology().ownSite()).isEqualTo("b");
   }
 
   @Test
