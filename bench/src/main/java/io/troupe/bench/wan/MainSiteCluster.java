@@ -1,9 +1,7 @@
 package io.troupe.bench.wan;
 
-import io.troupe.bench.cluster.BenchCluster;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -50,17 +48,20 @@ final class MainSiteCluster {
   /** Gives each of these sites one OSD with a cache. That of site b is an MRC too. */
   void startNodesIn(List<String> names) throws IOException, InterruptedException {
     startMainSite();
-    List<BenchCluster.NodePlan> plans = new ArrayList<>();
+
     for (String site : names) {
       if (sitesWithNodes.add(site)) {
-        plans.add(
-            sites.node(
-                site,
-                1,
-                site.equals("b") ? "mrc,osd" : "osd",
-                "-Dtroupe.osd.cache-size=" + cacheMib + "MiB"));
+        // One at a time: on a small machine, many starting JVMs miss each other's handshakes.
+        sites
+            .cluster()
+            .addNodes(
+                List.of(
+                    sites.node(
+                        site,
+                        1,
+                        site.equals("b") ? "mrc,osd" : "osd",
+                        "-Dtroupe.osd.cache-size=" + cacheMib + "MiB")));
       }
     }
-    sites.cluster().addNodes(plans);
   }
 }
