@@ -5,6 +5,7 @@ import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.gateway.journal.ProcessFileTag;
 import io.troupe.lsm.tool.Entry;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -47,16 +48,6 @@ public record WriteBackQueueFileStore(Path directory, VolumeId volume, KryoSeria
   private static final String PREFIX = "troupe-backlog-";
   private static final Pattern NAME =
       Pattern.compile(PREFIX + "(.{36})-([0-9]{1,4})-.*-([0-9a-f]+)");
-
-  /**
-   * Marks this process's files. It must not probe them, because closing any descriptor of a file
-   * releases the process's locks on it.
-   */
-  private static final String PROCESS_TAG =
-      "-%d-%d-"
-          .formatted(
-              ProcessHandle.current().pid(),
-              ProcessHandle.current().info().startInstant().map(Instant::toEpochMilli).orElse(0L));
 
   private record LockedEntry(Path path, FileChannel channel, int partition, BacklogFile file)
       implements Entry {
@@ -103,7 +94,7 @@ public record WriteBackQueueFileStore(Path directory, VolumeId volume, KryoSeria
   public Optional<Entry> begin(int partition, long holder) {
     Path path =
         directory.resolve(
-            PREFIX + volume + "-" + partition + PROCESS_TAG + Long.toHexString(holder));
+            PREFIX + volume + "-" + partition + ProcessFileTag.OWN + Long.toHexString(holder));
     try {
       Files.createDirectories(directory);
       return Optional.of(createFile(path, partition, holder));
@@ -161,7 +152,9 @@ public record WriteBackQueueFileStore(Path directory, VolumeId volume, KryoSeria
   private Optional<Entry> tryAdopt(Path path, OptionalLong dead) {
     Matcher name = NAME.matcher(String.valueOf(path.getFileName()));
     try {
-      if (!name.matches() || name.group().contains(PROCESS_TAG) || !isOwnedByCurrentUser(path)) {
+      if (!name.matches()
+          || name.group().contains(ProcessFileTag.OWN)
+          || !isOwnedByCurrentUser(path)) {
         return Optional.empty();
       }
       FileChannel channel =

@@ -12,7 +12,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,13 +29,6 @@ public record WriteJournalDirectory(Path directory, VolumeId volume, long reserv
     implements JournalStore {
   private static final Logger LOG = LoggerFactory.getLogger(WriteJournalDirectory.class);
 
-  /** Marks this process's files: closing any descriptor of a file releases its POSIX locks. */
-  private static final String PROCESS_TAG =
-      "-%d-%d-"
-          .formatted(
-              ProcessHandle.current().pid(),
-              ProcessHandle.current().info().startInstant().map(Instant::toEpochMilli).orElse(0L));
-
   private static final String PREFIX = "troupe-writes-";
 
   /**
@@ -51,7 +43,7 @@ public record WriteJournalDirectory(Path directory, VolumeId volume, long reserv
 
   @Override
   public Optional<JournalFile> create(long holder) {
-    Path path = directory.resolve(PREFIX + volume + PROCESS_TAG + Long.toHexString(holder));
+    Path path = directory.resolve(PREFIX + volume + ProcessFileTag.OWN + Long.toHexString(holder));
     try {
       Files.createDirectories(directory);
       Files.createFile(
@@ -105,7 +97,7 @@ public record WriteJournalDirectory(Path directory, VolumeId volume, long reserv
         deadHolder.isPresent() && name.endsWith("-" + Long.toHexString(deadHolder.getAsLong()));
     try {
       // The owner of a shorter file may be about to lock it.
-      if (name.contains(PROCESS_TAG)
+      if (name.contains(ProcessFileTag.OWN)
           || !isOwnedByCurrentUser(path)
           || Files.size(path) < MappedJournalFile.HEADER_BYTES) {
         return Optional.empty();

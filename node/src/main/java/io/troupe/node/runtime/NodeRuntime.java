@@ -120,6 +120,7 @@ public final class NodeRuntime implements AutoCloseable {
   private final ServerSideCopier copier;
   private final Deque<FuseMount> mounts = new ArrayDeque<>();
   private final CompletableFuture<Optional<String>> ended;
+  private final MountBufferFiles bufferFiles;
   private Optional<MetricsServer> metrics = Optional.empty();
 
   private NodeRuntime(
@@ -145,6 +146,7 @@ public final class NodeRuntime implements AutoCloseable {
     this.requests = requests;
     this.client = client;
     this.copier = copier;
+    this.bufferFiles = new MountBufferFiles(options.data().resolve("backlogs"));
     system
         .getWhenTerminated()
         .thenRun(
@@ -215,6 +217,9 @@ public final class NodeRuntime implements AutoCloseable {
     } catch (IOException | InterruptedException | RuntimeException e) {
       system.ifPresent(ActorSystem::terminate);
       keys.close();
+      if (system.isPresent() && e instanceof RuntimeException) {
+        StartupWaiter.failIfBeingEvicted(system.get(), data.node(), STOP_TIMEOUT);
+      }
       throw e;
     }
   }
@@ -613,10 +618,10 @@ public final class NodeRuntime implements AutoCloseable {
       throws IOException, InterruptedException {
     VolumeFileSystem fs = await(client().openFileSystem(volume, consistency));
     fs.keepBacklogsIn(
-        client().shelf(fs.volume(), options.data().resolve("backlogs")),
+        bufferFiles.trackQueues(client().shelf(fs.volume(), bufferFiles.directory())),
         options.config().getBoolean("troupe.fuse.metadata-write-back"));
     fs.keepWritesIn(
-        new WriteJournalDirectory(options.data().resolve("backlogs"), fs.volume()),
+        bufferFiles.trackJournals(new WriteJournalDirectory(bufferFiles.directory(), fs.volume())),
         options.config().getBoolean("troupe.fuse.write-back"));
     FuseSettings settings = FuseSettings.parse(options.config().getConfig("troupe.fuse"), volume);
     FuseMount mount;
@@ -687,6 +692,17 @@ public final class NodeRuntime implements AutoCloseable {
       LsmStores.get(system).store().close();
     } catch (IOException | UncheckedIOException e) {
       LOG.warn("node={} event=close-failed", data.node(), e);
+    }
+    if (wasEvicted()) {
+      try {
+        bufferFiles.abandon();
+      } catch (IOException e) {
+        throw new UncheckedIOException(
+            "cannot hand over the buffered changes in "
+                + bufferFiles.directory()
+                + "; restart this node",
+            e);
+      }
     }
     LOG.info("node={} event=stopped", data.node());
   }

@@ -9,11 +9,13 @@ import io.troupe.sharding.joining.FencedNodes;
 import io.troupe.sharding.joining.NodeEvictedException;
 import io.troupe.sharding.joining.StartupWaitReason;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -37,6 +39,25 @@ final class StartupWaiter {
           ? new IllegalStateException(FencedNodes.refusal(node))
           : new NodeEvictedException();
     }
+  }
+
+  /**
+   * If an eviction is stopping the system, waits for its end and throws the eviction. Any step of
+   * the start may fail meanwhile, with an error that does not name this cause.
+   */
+  static void failIfBeingEvicted(ActorSystem<?> system, NodeId node, Duration limit)
+      throws InterruptedException {
+    if (!CoordinatedShutdown.get(system)
+        .getShutdownReason()
+        .equals(Optional.of(CoordinatedShutdown.clusterDowningReason()))) {
+      return;
+    }
+    try {
+      system.getWhenTerminated().toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException | ExecutionException e) {
+      return; // the system may still use the data directory, so the process has to exit
+    }
+    requireMember(system, node);
   }
 
   static void await(ActorSystem<?> system, NodeId node, CompletionStage<?> stage)

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,18 @@ final class StartupWaiterTest {
     assertThatThrownBy(() -> StartupWaiter.awaitRegistered(system, NODE, Duration.ofDays(1)))
         .isInstanceOf(NodeEvictedException.class);
     assertThatThrownBy(() -> StartupWaiter.await(system, NODE, new CompletableFuture<>()))
+        .isInstanceOf(NodeEvictedException.class);
+  }
+
+  @Test
+  void aStartThatFailsDuringAnEvictionReportsTheEviction() throws InterruptedException {
+    ActorSystem<Void> system =
+        ActorSystem.create(Behaviors.empty(), "starting", ConfigFactory.defaultReference());
+    StartupWaiter.failIfBeingEvicted(system, NODE, Duration.ofDays(1));
+
+    var unused = CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.clusterDowningReason());
+
+    assertThatThrownBy(() -> StartupWaiter.failIfBeingEvicted(system, NODE, Duration.ofDays(1)))
         .isInstanceOf(NodeEvictedException.class);
   }
 }

@@ -74,12 +74,15 @@ final class ForegroundNode implements AutoCloseable {
   private static boolean runOnce(NodeOptions options, StartAction afterStart, boolean rejoins)
       throws IOException, InterruptedException {
     ForegroundNode node = of(NodeRuntime.start(options), rejoins);
+    // A failure to close ends the process, because the node may still hold files and ports.
     try (node) {
-      afterStart.run(node.runtime);
-      node.awaitEnd();
-    } catch (IOException | RuntimeException e) {
-      if (!node.mustRejoin()) {
-        throw e;
+      try {
+        afterStart.run(node.runtime);
+        node.awaitEnd();
+      } catch (IOException | RuntimeException e) {
+        if (!node.mustRejoin()) {
+          throw e;
+        }
       }
     }
     return node.mustRejoin() && !node.isStopRequested;
