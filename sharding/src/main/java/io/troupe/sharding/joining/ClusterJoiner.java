@@ -7,11 +7,13 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.cluster.Cluster;
@@ -93,7 +95,7 @@ public final class ClusterJoiner {
     do {
       clusterJoiner.requireUnfenced();
       if (system.getWhenTerminated().toCompletableFuture().isDone()) {
-        throw new NodeEvictedException();
+        throw terminationError(system);
       }
       if (clusterJoiner.isAdmitted()) {
         clusterJoiner.contactMembers();
@@ -105,6 +107,18 @@ public final class ClusterJoiner {
       }
     } while (!awaitUp(up));
     clusterJoiner.startupWaitReason.set("");
+  }
+
+  /**
+   * Returns why the system has terminated during the join. Only an eviction is worth another start.
+   */
+  static IllegalStateException terminationError(ActorSystem<?> system) {
+    return CoordinatedShutdown.get(system)
+            .getShutdownReason()
+            .equals(Optional.of(CoordinatedShutdown.incompatibleConfigurationDetectedReason()))
+        ? new IllegalStateException(
+            "cannot join the cluster: this node's Pekko settings differ from the members'; the log names the settings to change")
+        : new NodeEvictedException();
   }
 
   private static boolean awaitUp(CompletableFuture<Boolean> up) throws InterruptedException {
