@@ -36,8 +36,13 @@ public record EvictionQuery(UUID cluster, long process) {
     byte[] reply =
         ClientRequestConnection.exchangeGreeting(
             node, tlsContext, greeting, Thread::startVirtualThread);
-    int verdictAt = NodeHandshakeInfo.decode(reply).encode().length;
-    return verdictAt < reply.length && reply[verdictAt] == 1;
+    return saysEvicted(reply);
+  }
+
+  /** Reads the last byte, because later releases may append fields to the handshake. */
+  static boolean saysEvicted(byte[] reply) throws IOException {
+    return reply.length > NodeHandshakeInfo.decode(reply).encode().length
+        && reply[reply.length - 1] == 1;
   }
 
   /**
