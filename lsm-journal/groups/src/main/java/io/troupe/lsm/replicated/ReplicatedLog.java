@@ -84,6 +84,10 @@ public final class ReplicatedLog {
    * Retransmissions and timeouts wait that much longer, and the window grows.
    */
   public void setDelayAllowance(long nanos) {
+    if (nanos < 0) {
+      throw new IllegalArgumentException(
+          "the delay allowance must not be negative: " + nanos + " ns");
+    }
     state.setDelayAllowance(nanos);
   }
 
