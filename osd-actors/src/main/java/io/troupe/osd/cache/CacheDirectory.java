@@ -18,7 +18,6 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -70,40 +69,59 @@ final class CacheDirectory implements CacheDisk {
 
   private Path path(CachedObject entry) {
     String name = CachedObjectFormat.name(entry);
-    return root.resolve(Integer.toHexString(Math.floorMod(name.hashCode(), SUBDIRECTORIES)))
-        .resolve(name);
+    return subdirectory(Math.floorMod(name.hashCode(), SUBDIRECTORIES)).resolve(name);
   }
 
-  /** Lists the complete objects, oldest first, and deletes all other files. Blocks. */
+  private Path subdirectory(int number) {
+    return root.resolve(Integer.toHexString(number));
+  }
+
+  /**
+   * Lists the complete objects, oldest first, and deletes all other files in the subdirectories. It
+   * continues after an error, because a file that it misses would take space for ever. Blocks.
+   */
   List<CachedObject> scan() {
     List<StoredFile> found = new ArrayList<>();
-    long now = System.currentTimeMillis();
-    try (Stream<Path> all = Files.walk(Files.createDirectories(root), 2)) {
-      for (Iterator<Path> paths = all.iterator(); paths.hasNext(); ) {
-        Path path = paths.next();
-        BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
-        Optional<CachedObject> entry =
-            CachedObjectFormat.parse(path.getFileName().toString())
-                .filter(
-                    e ->
-                        path(e).equals(path)
-                            && attributes.size() == CachedObjectFormat.fileBytes(e.version()));
-        long modified = attributes.lastModifiedTime().toMillis();
-        if (entry.isPresent()) {
-          found.add(
-              new StoredFile(entry.get().pinnedUntil(modified > now ? modified : 0), modified));
-          usedBytes.addAndGet(entry.get().diskBytes());
-        } else if (attributes.isRegularFile()) {
-          Files.delete(path);
+    for (int i = 0; i < SUBDIRECTORIES; i++) {
+      Path directory = subdirectory(i);
+      if (Files.isDirectory(directory)) {
+        try (Stream<Path> paths = Files.list(directory)) {
+          paths.forEach(path -> adoptOrDelete(path).ifPresent(found::add));
+        } catch (IOException | UncheckedIOException e) {
+          logFailure(e);
         }
       }
-    } catch (IOException | UncheckedIOException e) {
-      logFailure(e);
     }
     return found.stream()
         .sorted(Comparator.comparingLong(StoredFile::modifiedMillis))
         .map(StoredFile::entry)
         .toList();
+  }
+
+  private Optional<StoredFile> adoptOrDelete(Path path) {
+    try {
+      BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);
+      Optional<CachedObject> entry =
+          CachedObjectFormat.parse(path.getFileName().toString())
+              .filter(
+                  e ->
+                      path(e).equals(path)
+                          && attributes.size() == CachedObjectFormat.fileBytes(e.version()));
+      if (entry.isPresent()) {
+        long modified = attributes.lastModifiedTime().toMillis();
+        usedBytes.addAndGet(entry.get().diskBytes());
+        return Optional.of(
+            new StoredFile(
+                entry.get().pinnedUntil(modified > System.currentTimeMillis() ? modified : 0),
+                modified));
+      }
+      if (attributes.isRegularFile()) {
+        Files.delete(path);
+      }
+    } catch (IOException e) {
+      logFailure(e);
+    }
+    return Optional.empty();
   }
 
   @Override
