@@ -71,6 +71,11 @@ public final class FileWriteState {
   /** The latest ctime that the MRC has returned. Later writes get a newer time. */
   private FileTime changedAt;
 
+  /** The ctime in the MRC's last reply. It falls if a writer's clock was ahead. */
+  private FileTime lastSeenCtime;
+
+  private long observedChanges;
+
   /** Whether the MRC's last reply had the set-user-id or set-group-id bit. */
   private boolean privileged;
 
@@ -128,6 +133,7 @@ public final class FileWriteState {
     this.readLimitBytes = readLimitOf(d);
     this.mtime = d.attributes().mtime();
     this.changedAt = d.attributes().ctime();
+    this.lastSeenCtime = changedAt;
     this.privileged = isPrivileged(d.attributes());
     this.target = newTarget();
   }
@@ -365,6 +371,14 @@ public final class FileWriteState {
     return changedAt;
   }
 
+  /**
+   * Counts the MRC's replies with another ctime or a greater size. A file can grow without a new
+   * ctime.
+   */
+  public synchronized long observedChanges() {
+    return observedChanges;
+  }
+
   public synchronized long writesDone() {
     return writesDone;
   }
@@ -411,6 +425,10 @@ public final class FileWriteState {
   }
 
   private void applyTruncate(Attributes a) {
+    if (!a.ctime().equals(lastSeenCtime) || a.sizeBytes() > sizeBytes) {
+      lastSeenCtime = a.ctime();
+      observedChanges++;
+    }
     privileged = isPrivileged(a);
     changedAt = a.ctime().compareTo(changedAt) > 0 ? a.ctime() : changedAt;
     if (a.truncateEpoch() > truncateEpoch) {

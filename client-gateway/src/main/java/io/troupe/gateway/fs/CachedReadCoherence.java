@@ -1,7 +1,6 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.cache.CacheSafetyRule;
-import io.troupe.actors.fs.FileTime;
 import io.troupe.gateway.cache.CachedReads;
 import io.troupe.gateway.data.FileWriteState;
 import io.troupe.gateway.data.OpenInode;
@@ -22,10 +21,11 @@ record CachedReadCoherence(DelegationClient holder, OpenFileTable files, LongPre
    * What the client knows about a file.
    *
    * @param grant identifies the delegation; for a client without delegations, the last open
-   * @param changedAt makes a kernel that drops its pages for a new ctime read new data
+   * @param observedChanges makes a kernel read new data when it drops its pages for another ctime,
+   *     or sees the file grow
    */
   private record Stamp(
-      OpenInode open, long grant, FileTime changedAt, FileWriteState.Target target) {}
+      OpenInode open, long grant, long observedChanges, FileWriteState.Target target) {}
 
   @Override
   public Optional<Object> stamp(long inode, Set<CacheSafetyRule> rules) {
@@ -50,6 +50,7 @@ record CachedReadCoherence(DelegationClient holder, OpenFileTable files, LongPre
             : isLocked.test(inode) ? OptionalLong.empty() : OptionalLong.of(open.opens());
     return grant.isEmpty()
         ? Optional.empty()
-        : Optional.of(new Stamp(open, grant.getAsLong(), content.changedAt(), content.target()));
+        : Optional.of(
+            new Stamp(open, grant.getAsLong(), content.observedChanges(), content.target()));
   }
 }

@@ -117,4 +117,15 @@ final class FileWriteStateTest {
 
     assertThat(known.takeUnsynced()).containsEntry(OSD, UnsyncedWriteSummary.acknowledgedBy(5));
   }
+
+  @Test
+  void growthWithoutANewCtimeCountsAsAChange() {
+    known.applyAttributes(stored(100, 3));
+    assertThat(known.observedChanges()).isZero();
+
+    known.applyAttributes(stored(200, 3));
+    known.applyAttributes(stored(200, 3));
+
+    assertThat(known.observedChanges()).isEqualTo(1);
+  }
 }
