@@ -85,7 +85,11 @@ public final class ReadOnlyReplicas {
    */
   public CompletionStage<Result<ReplicaCompleteness>> fill(
       long inode, String site, Instant pinnedUntil, LongConsumer progress) {
-    long untilMillis = (pinnedUntil.isAfter(FOR_EVER) ? FOR_EVER : pinnedUntil).toEpochMilli();
+    // At least 1, because 0 would pin nothing, and the fill would never end.
+    long untilMillis =
+        pinnedUntil.isAfter(Instant.ofEpochMilli(1))
+            ? (pinnedUntil.isAfter(FOR_EVER) ? FOR_EVER : pinnedUntil).toEpochMilli()
+            : 1;
     return forEachPage(
         inode, site, page -> new ReplicaPageFill(page, retry, untilMillis, progress).start());
   }

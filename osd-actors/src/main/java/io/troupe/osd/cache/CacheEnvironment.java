@@ -21,6 +21,9 @@ interface CacheEnvironment {
   /** Returns the node of an OSD, or the master of a replica set if it is known. */
   Optional<NodeId> masterOf(OsdId store);
 
+  /** Whether an OSD has left the cluster for good. */
+  boolean isDecommissioned(OsdId store);
+
   /** Sends an object request; ETIMEDOUT if there is no reply. */
   CompletionStage<Result<ObjectIoResult>> transfer(
       NodeId node, ObjectRequest request, MemorySegment memory);

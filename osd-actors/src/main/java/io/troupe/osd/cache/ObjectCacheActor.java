@@ -222,6 +222,11 @@ public final class ObjectCacheActor {
     }
 
     @Override
+    public boolean isDecommissioned(OsdId store) {
+      return cluster.view().service(store.node()).filter(s -> s.record().isGivenUp()).isPresent();
+    }
+
+    @Override
     public CompletionStage<Result<ObjectIoResult>> transfer(
         NodeId node, ObjectRequest request, MemorySegment memory) {
       return cluster

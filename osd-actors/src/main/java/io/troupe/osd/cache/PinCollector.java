@@ -43,7 +43,11 @@ final class PinCollector {
     }
     for (int free = MAX_IN_FLIGHT - inFlight; free > 0 && pass.hasNext(); free--) {
       CachedObject entry = pass.next();
-      environment.masterOf(entry.store()).ifPresent(master -> check(entry, master));
+      if (environment.isDecommissioned(entry.store())) { // it would never answer
+        discard(entry);
+      } else {
+        environment.masterOf(entry.store()).ifPresent(master -> check(entry, master));
+      }
     }
   }
 
@@ -62,9 +66,13 @@ final class PinCollector {
                         case Result.Failed<MemorySegment> f -> f.errno() == Errno.ESTALE;
                       };
                   if (isObsolete) {
-                    index.get(entry.key(), entry.version()).ifPresent(index::discard);
+                    discard(entry);
                   }
                 });
+  }
+
+  private void discard(CachedObject entry) {
+    index.get(entry.key(), entry.version()).ifPresent(index::discard);
   }
 
   private static boolean isReplaced(CachedObject entry, ObjectVersion current) {

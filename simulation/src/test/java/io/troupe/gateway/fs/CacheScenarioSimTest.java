@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.cache.ReadOnlyReplicas;
 import io.troupe.gateway.cache.ReplicaCompleteness;
 import io.troupe.osd.cache.SimCaches;
@@ -240,5 +243,54 @@ final class CacheScenarioSimTest {
         .orThrow();
 
     assertThat(s.read(reader)).isEqualTo(expected);
+  }
+
+  /** A chmod takes the ctime back from the future, where a writer with a fast clock has left it. */
+  @Test
+  void aReaderThatSeesAnEarlierCtimeReadsNewData() throws IOException {
+    Scenario s = new Scenario(1, "", 1, 1);
+    ScriptedClusterSim.File writer = s.sim.open(s.sim.second);
+    writer.store(1);
+    FileTime future = FileTime.of(s.sim.cluster.events.instant().plusSeconds(3_600));
+    s.sim
+        .call(
+            writer.mount,
+            fs -> fs.setAttributes(s.sim.inode, AttributeChange.NONE.withCtime(future)))
+        .orThrow();
+    ScriptedClusterSim.File reader = s.sim.open(s.javaClient());
+    assertThat(s.read(reader)).isEqualTo(1);
+
+    s.sim
+        .call(
+            writer.mount, fs -> fs.setAttributes(s.sim.inode, AttributeChange.NONE.withMode(0666)))
+        .orThrow();
+    writer.store(2);
+    Attributes seen = s.sim.call(reader.mount, fs -> fs.getAttributes(s.sim.inode)).orThrow();
+
+    assertThat(seen.ctime()).isLessThan(future);
+    assertThat(s.read(reader)).isEqualTo(2);
+  }
+
+  @Test
+  void aPinEndsWhenItsOsdIsDecommissioned() throws IOException {
+    Scenario s = new Scenario(1, "", 1, 1);
+    s.sim.open(s.sim.second).store(1);
+    assertThat(s.fill().orThrow().pinnedBytes()).isPositive();
+
+    s.caches.decommissionStores();
+    s.sim.pass(1_810);
+
+    assertThat(s.caches.storedBytes()).isZero();
+  }
+
+  @Test
+  void aFillWithAPinThatHasExpiredCachesTheFile() throws IOException {
+    Scenario s = new Scenario(1, "", 1, 1);
+    s.sim.open(s.sim.second).store(1);
+
+    long totalBytes = s.sim.await(s.fill(0, Instant.EPOCH)).orThrow().totalBytes();
+    s.sim.pass(1);
+
+    assertThat(s.completeness()).isEqualTo(new ReplicaCompleteness(totalBytes, totalBytes, 0));
   }
 }

@@ -68,6 +68,7 @@ public final class SimCaches {
   private final ClusterPolicies policies;
   private final Map<OsdId, Machine> machines = new LinkedHashMap<>();
   private final Map<VersionKey, byte[]> contents = new HashMap<>();
+  private boolean areStoresDecommissioned;
 
   /** The sums over all caches. */
   public final CacheCounters counters = new CacheCounters();
@@ -145,6 +146,11 @@ public final class SimCaches {
   /** Sets the space that each cache may take. */
   public void limit(long bytes) {
     machines.values().forEach(m -> m.limitBytes = bytes);
+  }
+
+  /** Makes the caches believe that all OSDs with data have left the cluster. */
+  public void decommissionStores() {
+    areStoresDecommissioned = true;
   }
 
   public void restartAll(Duration outage) {
@@ -300,6 +306,11 @@ public final class SimCaches {
     @Override
     public Optional<NodeId> masterOf(OsdId store) {
       return Optional.of(store.node());
+    }
+
+    @Override
+    public boolean isDecommissioned(OsdId store) {
+      return areStoresDecommissioned;
     }
 
     @Override
