@@ -320,7 +320,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
    * As {@link #mayBeOpen}, without one session and the silent ones, which may be dead for hours.
    */
   boolean mayBeInUse(long inode, Optional<ActorRef<SessionEvent>> except) {
-    return !grace.isOver()
+    return !grace.isOverFor(inode)
         || creating.contains(inode)
         || pendingEntityFlags.contains(inode)
         || clientSessionTable.isReservedForActive(inode, except)

@@ -81,6 +81,20 @@ final class PartitionOpenFileTrackerTest {
     volume.probes().file.expectNoMessage(Duration.ZERO);
   }
 
+  /** Otherwise the file's writes would be synchronous for the whole grace period. */
+  @Test
+  void aFileCreatedInTheGracePeriodIsKnownToHaveNoOtherOpener() {
+    TestProbe<SessionEvent> own = node.probe();
+    long a = clients.createAndOpen("a", own);
+    volume.<DelegationLease>askOk(
+        r ->
+            new VolumeCommand.RenewTerm(HOLDER, 1, own.ref(), 100, List.of(), List.of(), false, r));
+
+    assertThat(describedToHolder(a).hasNoOtherOpener()).isTrue();
+    clients.open(a, node.probe());
+    assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
+  }
+
   @Test
   void aHolderLearnsWhetherAnotherClientHasTheFileOpen() {
     TestProbe<SessionEvent> own = node.probe();
