@@ -40,6 +40,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -227,7 +228,8 @@ final class ReleasedDataTest {
         "protocol-11/three",
         "5c46062e/three",
         "protocol-18/three",
-        "protocol-20/three"
+        "protocol-20/three",
+        "protocol-21/three"
       })
   @LongTest
   void threeNodesServeAllData(String archive) throws Exception {
@@ -237,7 +239,16 @@ final class ReleasedDataTest {
       // A mount of release 0.1 is still registered, and delays the protocol upgrade for this long.
       startThree(
           dir,
-          Map.of("troupe.osd.replace-after", "10s", "troupe.node.labels", "disk=ssd"),
+          number ->
+              Map.of(
+                  "troupe.osd.replace-after",
+                  "10s",
+                  "troupe.node.labels",
+                  "disk=ssd",
+                  "troupe.node.site",
+                  "s" + number,
+                  "troupe.osd.cache-size",
+                  "64MiB"),
           running);
       assertIntact(running.getFirst());
       for (NodeRuntime node : running) {
@@ -257,6 +268,12 @@ final class ReleasedDataTest {
   /** Starts three nodes. Adds each to {@code running} as it comes up, even if a later one fails. */
   static void startThree(Path dir, Map<String, String> more, List<NodeRuntime> running)
       throws Exception {
+    startThree(dir, number -> more, running);
+  }
+
+  private static void startThree(
+      Path dir, IntFunction<Map<String, String>> settingsOfNode, List<NodeRuntime> running)
+      throws Exception {
     List<Integer> ports =
         List.of(FreePortFinder.find(), FreePortFinder.find(), FreePortFinder.find());
     List<String> seeds = ports.stream().map(p -> "127.0.0.1:" + p).toList();
@@ -267,6 +284,7 @@ final class ReleasedDataTest {
         // The recorded peers had other ports.
         Files.delete(data.resolve("peers"));
         int port = ports.get(i);
+        Map<String, String> more = settingsOfNode.apply(i + 1);
         nodes.add(starting.submit(() -> start(data, port, seeds, more)));
       }
       for (Future<NodeRuntime> node : nodes) {
