@@ -334,6 +334,10 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   Result<CreateFileReply> create(VolumeCommand.CreateFile c, NamespaceWriter n) {
     Result<CreateFileReply> result =
         n.createFile(c.parent(), c.name(), c.mode(), c.caller(), c.exclusive());
+    // Not when the create completes: the reply to a retry may be that of an earlier MRC.
+    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply reply) && reply.created()) {
+      grace.fileCreated(reply.file().attributes().inode());
+    }
     if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply created)
         && c.opener().isPresent()) {
       creating.add(created.file().attributes().inode());
@@ -348,10 +352,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
       Result<CreateFileReply> result,
       Executor recalled) {
     Optional<OperationId> id = attempt.map(RequestAttemptContext::operation);
-    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply newlyCreated)
-        && newlyCreated.created()) {
-      grace.fileCreated(newlyCreated.file().attributes().inode());
-    }
+
     if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply created)
         && created.file().xlocs().isPresent()
         && c.opener().isPresent()

@@ -15,6 +15,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.VolumeUsage;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
@@ -22,14 +23,17 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -93,6 +97,42 @@ final class PartitionOpenFileTrackerTest {
     assertThat(describedToHolder(a).hasNoOtherOpener()).isTrue();
     clients.open(a, node.probe());
     assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
+  }
+
+  @Test
+  void aCreateThatIsRepeatedAfterARestartDoesNotRuleOutOtherOpeners() {
+    TestProbe<SessionEvent> own = node.probe();
+    long a = createOnce(false, own);
+    clients.open(a, node.probe());
+    volume.restart();
+
+    assertThat(createOnce(true, own)).isEqualTo(a);
+
+    volume.<DelegationLease>askOk(
+        r ->
+            new VolumeCommand.RenewTerm(HOLDER, 1, own.ref(), 100, List.of(), List.of(), false, r));
+    assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
+  }
+
+  private long createOnce(boolean isRetry, TestProbe<SessionEvent> session) {
+    RequestAttemptContext attempt =
+        new RequestAttemptContext(new OperationId(new UUID(9, 9), 0, 1), isRetry, 0, 0);
+    return volume
+        .<CreateFileReply>askOk(
+            r ->
+                new VolumeCommand.Once(
+                    attempt,
+                    new VolumeCommand.CreateFile(
+                        FileId.ROOT_INODE,
+                        Name.of("a"),
+                        0644,
+                        Caller.ROOT,
+                        true,
+                        Optional.of(session.ref()),
+                        r)))
+        .file()
+        .attributes()
+        .inode();
   }
 
   @Test

@@ -233,6 +233,7 @@ final class ReleasedDataTest {
       })
   @LongTest
   void threeNodesServeAllData(String archive) throws Exception {
+    boolean hasSites = archive.startsWith("protocol-21");
     unpack(archive, dir);
     List<NodeRuntime> running = new ArrayList<>();
     try {
@@ -246,9 +247,9 @@ final class ReleasedDataTest {
                   "troupe.node.labels",
                   "disk=ssd",
                   "troupe.node.site",
-                  "s" + number,
+                  hasSites ? "s" + number : "",
                   "troupe.osd.cache-size",
-                  "64MiB"),
+                  hasSites ? "64MiB" : "0"),
           running);
       assertIntact(running.getFirst());
       for (NodeRuntime node : running) {
