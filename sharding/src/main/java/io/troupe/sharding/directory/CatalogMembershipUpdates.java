@@ -91,11 +91,11 @@ final class CatalogMembershipUpdates {
     if (nodes.isEmpty()) {
       return Result.failed(Errno.EINVAL, "cannot remove the last member of " + groupName);
     }
-    if (nodes.size() > DirServiceStateMachine.MAX_METADATA_REPLICAS) {
+    if (nodes.size() > PartitionPlacement.MAX_METADATA_REPLICAS) {
       return Result.failed(
           Errno.EINVAL,
           "at most %d nodes can be members of %s"
-              .formatted(DirServiceStateMachine.MAX_METADATA_REPLICAS, groupName));
+              .formatted(PartitionPlacement.MAX_METADATA_REPLICAS, groupName));
     }
     long onlineCount = nodes.stream().filter(online).count();
     return 2 * onlineCount > nodes.stream().filter(isVacancy.negate()).count()

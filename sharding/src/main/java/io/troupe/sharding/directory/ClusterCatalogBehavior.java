@@ -109,7 +109,7 @@ final class ClusterCatalogBehavior
             : new DirServiceStateMachine(
                 limits, clock.instant(), ClusterViewCache.get(context.getSystem()).view());
     // Not the node's evaluator, whose cache follows another view.
-    core.usePlacement(
+    core.sets.usePlacement(
         new PlacementEvaluator(PolicyRegistry.get(context.getSystem()), System::nanoTime));
     this.masterBalancer = new MasterBalancer(limits.balanceInterval(), clock.instant());
     this.distances = new SiteDistanceTable(ClusterViewCache.get(context.getSystem()).distances());
@@ -171,7 +171,7 @@ final class ClusterCatalogBehavior
         .onCommand(DirServiceCommand.RemoveVolume.class, this::remove)
         .onCommand(
             DirServiceCommand.GetPolicies.class,
-            (state, c) -> Effect().reply(c.replyTo(), Result.ok(core.policies(state))))
+            (state, c) -> Effect().reply(c.replyTo(), Result.ok(core.services.policies(state))))
         .onCommand(
             DirServiceCommand.ChangeDurability.class,
             (state, c) -> persistAndReply(state.changed(c.volume(), c.durability()), c.replyTo()))
@@ -193,10 +193,12 @@ final class ClusterCatalogBehavior
                                 distances.published(state.policies())))))
         .onCommand(
             DirServiceCommand.ChangeSites.class,
-            (state, c) -> persistAndReply(core.changeSites(state, c, time.instant()), c.replyTo()))
+            (state, c) ->
+                persistAndReply(core.volumes.changeSites(state, c, time.instant()), c.replyTo()))
         .onCommand(
             DirServiceCommand.ChangePolicy.class,
-            (state, c) -> persistAndReply(core.changePolicy(state, c, time.instant()), c.replyTo()))
+            (state, c) ->
+                persistAndReply(core.volumes.changePolicy(state, c, time.instant()), c.replyTo()))
         .onCommand(DirServiceCommand.ChangePartition.class, this::change)
         .onCommand(DirServiceCommand.ReportPartitions.class, this::onMasterReport)
         .onCommand(
@@ -208,12 +210,13 @@ final class ClusterCatalogBehavior
         .onCommand(
             DirServiceCommand.GiveUpNode.class,
             (state, c) ->
-                persistAndReply(core.decommission(state, c.node(), time.instant()), c.replyTo()))
+                persistAndReply(
+                    core.services.decommission(state, c.node(), time.instant()), c.replyTo()))
         .onCommand(
             DirServiceCommand.DrainOsd.class,
             (state, c) ->
                 persistAndReply(
-                    core.drain(state, c.node(), c.drains(), time.instant()), c.replyTo()))
+                    core.drains.drain(state, c.node(), c.drains(), time.instant()), c.replyTo()))
         .onCommand(
             DirServiceCommand.GetKeepers.class,
             (state, c) -> Effect().reply(c.replyTo(), dirStatus(state)))
@@ -272,7 +275,7 @@ final class ClusterCatalogBehavior
       return Effect().persist(withNewMembers.get()).thenRun(this::publish);
     }
     for (NodeId fenced : FencedNodes.get(context.getSystem()).nodes()) {
-      if (core.decommission(state, fenced, time.instant())
+      if (core.services.decommission(state, fenced, time.instant())
               instanceof
               Result.Ok<Optional<ClusterCatalogState>>(Optional<ClusterCatalogState> next)
           && next.isPresent()) {
@@ -280,12 +283,13 @@ final class ClusterCatalogBehavior
       }
     }
     Optional<ClusterCatalogState> otherSets =
-        core.repairSets(state, masterBalancer::bytes, time.instant())
-            .or(() -> core.addSets(state, masterBalancer::bytes, time.instant()));
+        core.maintenance
+            .repairSets(state, masterBalancer::bytes, time.instant())
+            .or(() -> core.maintenance.addSets(state, masterBalancer::bytes, time.instant()));
     if (otherSets.isPresent()) {
       return Effect().persist(otherSets.get()).thenRun(this::publish);
     }
-    Optional<ClusterCatalogState> fewer = core.dropSilentServices(state, time.instant());
+    Optional<ClusterCatalogState> fewer = core.services.dropSilentServices(state, time.instant());
     if (fewer.isEmpty()) {
       return Effect().none();
     }
@@ -303,10 +307,11 @@ final class ClusterCatalogBehavior
       return Effect().none(); // a view would make it delete its replicas
     }
     Result<Optional<ClusterCatalogState>> heartbeatResult =
-        core.heartbeat(state, beat.service(), beat.report(), time.instant());
+        core.services.heartbeat(state, beat.service(), beat.report(), time.instant());
     distances.report(beat.service().node(), beat.roundTrips(), time.instant());
     masterBalancer.recordHeartbeat(beat.service().node(), shortestOutage, time.instant());
-    beat.clock().ifPresent(c -> core.recordClock(beat.service().node(), c, clock.instant()));
+    beat.clock()
+        .ifPresent(c -> core.liveness.recordClock(beat.service().node(), c, clock.instant()));
     beat.service()
         .build()
         .ifPresent(b -> masterBalancer.recordStart(beat.service().node(), b.started()));
@@ -365,12 +370,12 @@ final class ClusterCatalogBehavior
       return Effect().reply(command.replyTo(), ((Result.Failed<VolumePolicyNames>) checked).as());
     }
     Result<ClusterCatalogState> sets =
-        core.withSets(state, names, command.policy(), time.instant());
+        core.sets.withSets(state, names, command.policy(), time.instant());
     if (!(sets instanceof Result.Ok<ClusterCatalogState>(ClusterCatalogState withSets))) {
       return Effect().reply(command.replyTo(), ((Result.Failed<ClusterCatalogState>) sets).as());
     }
     Result<VolumeRecord> plan =
-        core.planVolume(
+        core.volumes.planVolume(
             names.sites(),
             withSets,
             command.name(),
@@ -419,7 +424,8 @@ final class ClusterCatalogBehavior
     VolumePolicyNames names =
         command.volume().map(state.policies()::volume).orElse(VolumePolicyNames.DEFAULT);
     return persistAndReply(
-        core.withSets(state, names.placement(), command.replicas(), command.width(), time.instant())
+        core.sets
+            .withSets(state, names.placement(), command.replicas(), command.width(), time.instant())
             .map(next -> Optional.of(next).filter(n -> !n.equals(state))),
         command.replyTo());
   }
@@ -455,7 +461,7 @@ final class ClusterCatalogBehavior
     }
     VolumeRecord removing = volume.get().in(VolumeRecord.State.REMOVING);
     boolean alreadyRemoving = removing.equals(volume.get());
-    if (removers.isFull(removing.id()) || (!alreadyRemoving && core.isBusy(state))) {
+    if (removers.isFull(removing.id()) || (!alreadyRemoving && VolumePlanner.isBusy(state))) {
       return Effect()
           .reply(
               command.replyTo(),
@@ -489,7 +495,7 @@ final class ClusterCatalogBehavior
             command.volume(),
             command.partition(),
             command.change(),
-            core.confirmedOnline(state, Role.MRC, time.instant())::contains);
+            core.liveness.confirmedOnline(state, Role.MRC, time.instant())::contains);
     if (changed instanceof Result.Ok
         && command.change() instanceof PartitionChange.MoveMaster(NodeId to)) {
       state
@@ -506,7 +512,7 @@ final class ClusterCatalogBehavior
         CatalogMembershipUpdates.changeDirMembers(
             state,
             command.change(),
-            core.confirmedOnline(state, Role.DIR, time.instant())::contains);
+            core.liveness.confirmedOnline(state, Role.DIR, time.instant())::contains);
     if (changed instanceof Result.Ok
         && command.change() instanceof PartitionChange.MoveMaster(NodeId to)) {
       leadership.group().moveTo(to, () -> {});
@@ -549,7 +555,7 @@ final class ClusterCatalogBehavior
       ClusterCatalogState state, DirServiceCommand.ReportPartitions report) {
     Instant now = time.instant();
     masterBalancer.reported(report.partitions(), now);
-    Set<NodeId> online = core.masterCandidates(state, now);
+    Set<NodeId> online = core.liveness.masterCandidates(state, now);
     PendingLeadershipTransfers answer =
         new PendingLeadershipTransfers(
             masterBalancer.handoversFor(
@@ -574,7 +580,7 @@ final class ClusterCatalogBehavior
    */
   private void publish(ClusterCatalogState state) {
     ClusterViewCache.get(context.getSystem())
-        .publish(core.view(state, time.instant()), core.policies(state));
+        .publish(core.view(state, time.instant()), core.services.policies(state));
   }
 
   /**
@@ -638,7 +644,7 @@ final class ClusterCatalogBehavior
     if (!work.acknowledge(answer)) {
       return Effect().none();
     }
-    Optional<ClusterCatalogState> changed = core.completeTransition(state, asked);
+    Optional<ClusterCatalogState> changed = VolumePlanner.completeTransition(state, asked);
     if (changed.isEmpty()) {
       return Effect().none();
     }

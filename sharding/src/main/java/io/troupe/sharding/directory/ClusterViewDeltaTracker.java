@@ -153,7 +153,7 @@ final class ClusterViewDeltaTracker {
         && published.clockAheadSeconds() == now.clockAheadSeconds()
         && published.drains() == now.drains()
         && published.gone() == now.gone()
-        && DirServiceStateMachine.sameService(before, after)
+        && ServiceRegistrar.sameService(before, after)
         && before.filesOnlyHere().equals(after.filesOnlyHere())
         && before.stays().equals(after.stays())
         && Math.abs(before.loadMibPerSecond() - after.loadMibPerSecond())

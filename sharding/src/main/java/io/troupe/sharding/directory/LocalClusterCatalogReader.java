@@ -39,7 +39,7 @@ public final class LocalClusterCatalogReader {
                           .formatted(members.nodes())
                       + " with the troupe.directory.replicas of the others, 3 if there are none");
     }
-    return read(system).filter(DirServiceStateMachine::isTooLargeToReplicate).isPresent()
+    return read(system).filter(CatalogSizeLimit::isTooLargeToReplicate).isPresent()
         ? Optional.of(
             "this node's DIR catalog is too large to replicate: start it with"
                 + " troupe.directory.replicas = 1")

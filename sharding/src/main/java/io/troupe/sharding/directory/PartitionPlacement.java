@@ -17,6 +17,12 @@ import java.util.Optional;
 
 /** Chooses the MRCs for the partitions of a new volume, or of one whose sites change. Pure. */
 final class PartitionPlacement {
+  /** Limited because a majority must acknowledge each change. */
+  static final int MAX_METADATA_REPLICAS = 7;
+
+  /** Limited because each replicated partition is a group, and each statfs asks all partitions. */
+  private static final int MAX_PARTITIONS = 64;
+
   private PartitionPlacement() {}
 
   /** Places each partition on the MRCs with the fewest partitions, to balance their load. */
@@ -26,10 +32,9 @@ final class PartitionPlacement {
       int metadataReplicas,
       int count,
       List<NodeId> online) {
-    if (count < 1 || count > DirServiceStateMachine.MAX_PARTITIONS) {
+    if (count < 1 || count > MAX_PARTITIONS) {
       return Result.failed(
-          Errno.EINVAL,
-          "partitions must be 1 to " + DirServiceStateMachine.MAX_PARTITIONS + ", not " + count);
+          Errno.EINVAL, "partitions must be 1 to " + MAX_PARTITIONS + ", not " + count);
     }
     Map<NodeId, Integer> load = load(state);
     List<PartitionRecord> planned = new ArrayList<>();
@@ -96,13 +101,10 @@ final class PartitionPlacement {
       int metadataReplicas,
       List<NodeId> online,
       List<NodeId> current) {
-    if (metadataReplicas < 1 || metadataReplicas > DirServiceStateMachine.MAX_METADATA_REPLICAS) {
+    if (metadataReplicas < 1 || metadataReplicas > MAX_METADATA_REPLICAS) {
       return Result.failed(
           Errno.EINVAL,
-          "metadata replicas must be 1 to "
-              + DirServiceStateMachine.MAX_METADATA_REPLICAS
-              + ", not "
-              + metadataReplicas);
+          "metadata replicas must be 1 to " + MAX_METADATA_REPLICAS + ", not " + metadataReplicas);
     }
     List<ServiceRecord> left =
         new ArrayList<>(ReplicaSetPlacement.records(state.services(), online));

@@ -57,11 +57,11 @@ final class DirServiceStateMachineTest {
   }
 
   private void beat(ServiceRecord s) {
-    core.heartbeat(state, s, NOW).orThrow().ifPresent(next -> state = next);
+    core.services.heartbeat(state, s, NOW).orThrow().ifPresent(next -> state = next);
   }
 
   private Result<VolumeRecord> plan(String name, int width) {
-    return core.planVolume(
+    return core.volumes.planVolume(
         SiteList.NONE,
         state,
         name,
@@ -74,7 +74,7 @@ final class DirServiceStateMachineTest {
 
   private Result<VolumeRecord> replicated(int metadataReplicas) {
     VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
-    return core.planVolume(
+    return core.volumes.planVolume(
         SiteList.NONE, state, "r", policy, metadataReplicas, 1, new VolumeId(new UUID(9, 11)), NOW);
   }
 
@@ -86,8 +86,9 @@ final class DirServiceStateMachineTest {
   void loadChangeIsNotPersisted() {
     beat(service(1, 10, Role.OSD));
 
-    assertThat(core.heartbeat(state, service(1, 5, Role.OSD), NOW).orThrow()).isEmpty();
-    assertThat(core.heartbeat(state, service(1, 5, Role.OSD, Role.MRC), NOW).orThrow()).isPresent();
+    assertThat(core.services.heartbeat(state, service(1, 5, Role.OSD), NOW).orThrow()).isEmpty();
+    assertThat(core.services.heartbeat(state, service(1, 5, Role.OSD, Role.MRC), NOW).orThrow())
+        .isPresent();
   }
 
   private static ServiceRecord withProtocol(int n, int protocol) {
@@ -115,10 +116,11 @@ final class DirServiceStateMachineTest {
     assertThat(core.changesSince(state, ViewVersion.NONE, NOW).protocol()).isEqualTo(3);
 
     // A node with an older protocol is refused, so it gets no messages that it cannot parse.
-    assertThat(core.heartbeat(state, withProtocol(4, 2), NOW))
+    assertThat(core.services.heartbeat(state, withProtocol(4, 2), NOW))
         .isInstanceOfSatisfying(
             Result.Failed.class, f -> assertThat(f.detail()).contains("install the version"));
-    assertThat(core.heartbeat(state, withProtocol(1, 1), NOW)).isInstanceOf(Result.Failed.class);
+    assertThat(core.services.heartbeat(state, withProtocol(1, 1), NOW))
+        .isInstanceOf(Result.Failed.class);
     assertThat(core.view(state, NOW).protocol()).isEqualTo(3);
   }
 
@@ -128,8 +130,11 @@ final class DirServiceStateMachineTest {
     beat(withProtocol(2, 3));
     Instant later = NOW.plusSeconds(60);
 
-    state = core.decommission(state, service(1, 10).node(), later).orThrow().orElseThrow();
-    core.heartbeat(state, withProtocol(2, 3), later).orThrow().ifPresent(next -> state = next);
+    state = core.services.decommission(state, service(1, 10).node(), later).orThrow().orElseThrow();
+    core.services
+        .heartbeat(state, withProtocol(2, 3), later)
+        .orThrow()
+        .ifPresent(next -> state = next);
 
     assertThat(core.view(state, later).protocol()).isEqualTo(3);
   }
@@ -141,8 +146,8 @@ final class DirServiceStateMachineTest {
     beat(withProtocol(3, 3));
     Instant later = NOW.plus(LIMITS.replaceAfter());
 
-    assertThat(core.heartbeat(state, withProtocol(3, 3), later).orThrow()).isEmpty();
-    assertThat(core.heartbeat(state, withProtocol(3, 3), later.plusSeconds(1)).orThrow())
+    assertThat(core.services.heartbeat(state, withProtocol(3, 3), later).orThrow()).isEmpty();
+    assertThat(core.services.heartbeat(state, withProtocol(3, 3), later.plusSeconds(1)).orThrow())
         .hasValueSatisfying(next -> assertThat(next.protocol()).isEqualTo(2));
   }
 
@@ -164,17 +169,17 @@ final class DirServiceStateMachineTest {
     NodeId first = service(1, 0).node();
     NodeId second = service(2, 0).node();
 
-    state = core.drain(state, first, true, NOW).orThrow().orElseThrow();
-    assertThat(core.drain(state, first, true, NOW).orThrow()).isEmpty();
-    assertThat(core.drain(state, second, true, NOW))
+    state = core.drains.drain(state, first, true, NOW).orThrow().orElseThrow();
+    assertThat(core.drains.drain(state, first, true, NOW).orThrow()).isEmpty();
+    assertThat(core.drains.drain(state, second, true, NOW))
         .isInstanceOfSatisfying(
             Result.Failed.class,
             f -> assertThat(f.detail()).contains("volume wide need 2 OSDs, and only 1 others"));
     assertThat(errno(plan("wider", 3))).isEqualTo(Errno.EAGAIN);
     assertThat(core.view(state, NOW).service(first).orElseThrow().drains()).isTrue();
 
-    state = core.drain(state, first, false, NOW).orThrow().orElseThrow();
-    assertThat(core.drain(state, second, true, NOW).orThrow()).isPresent();
+    state = core.drains.drain(state, first, false, NOW).orThrow().orElseThrow();
+    assertThat(core.drains.drain(state, second, true, NOW).orThrow()).isPresent();
   }
 
   /** It would soon have to hand over again, and each hand-over pauses the set. */
@@ -184,29 +189,30 @@ final class DirServiceStateMachineTest {
     beat(withProtocol(2, 3));
     NodeId first = withProtocol(1, 3).node();
 
-    state = core.drain(state, first, true, NOW).orThrow().orElseThrow();
+    state = core.drains.drain(state, first, true, NOW).orThrow().orElseThrow();
 
-    assertThat(core.masterCandidates(state, NOW)).containsExactly(withProtocol(2, 3).node());
+    assertThat(core.liveness.masterCandidates(state, NOW))
+        .containsExactly(withProtocol(2, 3).node());
   }
 
   @Test
   void reportsClockSkew() {
     ServiceRecord s = service(1, 10, Role.OSD);
     beat(s);
-    core.recordClock(s.node(), NOW.minusSeconds(90), NOW);
+    core.liveness.recordClock(s.node(), NOW.minusSeconds(90), NOW);
     assertThat(clockAheadSeconds()).isEqualTo(-90);
 
     // A delayed heartbeat must not be taken for clock skew.
-    core.recordClock(s.node(), NOW.minusMillis(5), NOW);
-    core.recordClock(s.node(), NOW.minusSeconds(4), NOW);
+    core.liveness.recordClock(s.node(), NOW.minusMillis(5), NOW);
+    core.liveness.recordClock(s.node(), NOW.minusSeconds(4), NOW);
     assertThat(clockAheadSeconds()).isZero();
 
-    core.recordClock(s.node(), NOW.plusSeconds(7), NOW);
+    core.liveness.recordClock(s.node(), NOW.plusSeconds(7), NOW);
     assertThat(clockAheadSeconds()).isEqualTo(7);
 
     // After the clock is corrected, the skew disappears with the old samples.
     for (int beat = 0; beat < 10; beat++) {
-      core.recordClock(s.node(), NOW, NOW);
+      core.liveness.recordClock(s.node(), NOW, NOW);
     }
     assertThat(clockAheadSeconds()).isZero();
   }
@@ -227,7 +233,8 @@ final class DirServiceStateMachineTest {
   @Test
   void newMasterInheritsServiceStatusUntilTimeout() {
     beat(service(1, 10, Role.OSD, Role.MRC));
-    core.heartbeat(state, service(2, 10, Role.OSD), NOW.minusSeconds(60))
+    core.services
+        .heartbeat(state, service(2, 10, Role.OSD), NOW.minusSeconds(60))
         .orThrow()
         .ifPresent(next -> state = next);
     DirectoryView before = core.view(state, NOW);
@@ -242,11 +249,14 @@ final class DirServiceStateMachineTest {
     ClusterCatalogState more = state.with(service(3, 10, Role.OSD));
     assertThat(next.view(more, later).online(Role.OSD)).hasSize(2);
     // No volume is placed on a node that may be the failed master.
-    assertThat(errno(next.planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, ID, later)))
+    assertThat(errno(next.volumes.planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, ID, later)))
         .isEqualTo(Errno.EAGAIN);
-    next.heartbeat(state, service(1, 10, Role.OSD, Role.MRC), later).orThrow();
+    next.services.heartbeat(state, service(1, 10, Role.OSD, Role.MRC), later).orThrow();
     assertThat(
-            next.planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, ID, later).orThrow().members())
+            next.volumes
+                .planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, ID, later)
+                .orThrow()
+                .members())
         .hasSize(1);
   }
 
@@ -258,7 +268,8 @@ final class DirServiceStateMachineTest {
     state = state.with(first);
 
     VolumeRecord second =
-        core.planVolume(
+        core.volumes
+            .planVolume(
                 SiteList.NONE, state, "b", first.policy(), 1, 1, new VolumeId(new UUID(9, 10)), NOW)
             .orThrow();
 
@@ -281,7 +292,7 @@ final class DirServiceStateMachineTest {
   }
 
   private Result<VolumeRecord> spread(int metadataReplicas, int partitions) {
-    return core.planVolume(
+    return core.volumes.planVolume(
         SiteList.NONE,
         state,
         "s",
@@ -321,7 +332,8 @@ final class DirServiceStateMachineTest {
     assertThat(errno(replicated(3))).isEqualTo(Errno.EINVAL);
     assertThat(errno(replicated(0))).isEqualTo(Errno.EINVAL);
     assertThat(errno(replicated(8))).isEqualTo(Errno.EINVAL);
-    core.heartbeat(state, service(3, 10, Role.MRC), NOW.minusSeconds(60))
+    core.services
+        .heartbeat(state, service(3, 10, Role.MRC), NOW.minusSeconds(60))
         .orThrow()
         .ifPresent(next -> state = next);
     assertThat(errno(replicated(3))).isEqualTo(Errno.EAGAIN);
@@ -343,7 +355,8 @@ final class DirServiceStateMachineTest {
   @Test
   void onlyOsdsThatAreOnlineCountTowardsAVolumesWidth() {
     beat(service(1, 10, Role.OSD, Role.MRC));
-    core.heartbeat(state, service(2, 10, Role.OSD), NOW.minusSeconds(60))
+    core.services
+        .heartbeat(state, service(2, 10, Role.OSD), NOW.minusSeconds(60))
         .orThrow()
         .ifPresent(next -> state = next);
 
@@ -373,16 +386,17 @@ final class DirServiceStateMachineTest {
     state = state.with(plan("a", 1).orThrow());
     beat(service(4, 10, Role.MRC));
 
-    assertThat(core.dropSilentServices(state, NOW.plus(Duration.ofDays(30)))).isEmpty();
+    assertThat(core.services.dropSilentServices(state, NOW.plus(Duration.ofDays(30)))).isEmpty();
     ClusterCatalogState left =
-        core.dropSilentServices(state, NOW.plus(Duration.ofDays(31))).orElseThrow();
+        core.services.dropSilentServices(state, NOW.plus(Duration.ofDays(31))).orElseThrow();
 
     assertThat(left.services()).extracting(s -> s.address()).containsExactly("h:1", "h:2");
     assertThat(left.volumes()).hasSize(1);
     // After a restart, silence is counted from the DIR's start.
     DirServiceStateMachine restarted =
         new DirServiceStateMachine(LIMITS, NOW.plus(Duration.ofDays(31)));
-    assertThat(restarted.dropSilentServices(state, NOW.plus(Duration.ofDays(32)))).isEmpty();
+    assertThat(restarted.services.dropSilentServices(state, NOW.plus(Duration.ofDays(32))))
+        .isEmpty();
   }
 
   @Test
@@ -391,8 +405,10 @@ final class DirServiceStateMachineTest {
     beat(before);
     Instant later = NOW.plusSeconds(6);
 
-    assertThat(core.heartbeat(state, starting(1, Role.OSD), later).orThrow()).isEmpty();
-    assertThat(core.heartbeat(state, starting(1), later).orThrow()).as("from 0.2").isEmpty();
+    assertThat(core.services.heartbeat(state, starting(1, Role.OSD), later).orThrow()).isEmpty();
+    assertThat(core.services.heartbeat(state, starting(1), later).orThrow())
+        .as("from 0.2")
+        .isEmpty();
 
     assertThat(core.view(state, later).service(before.node()))
         .hasValueSatisfying(
@@ -401,7 +417,7 @@ final class DirServiceStateMachineTest {
               assertThat(s.online()).isFalse();
               assertThat(s.gone()).isFalse();
             });
-    assertThat(core.heartbeat(state, before, later).orThrow()).isEmpty();
+    assertThat(core.services.heartbeat(state, before, later).orThrow()).isEmpty();
     assertThat(core.view(state, later).online(Role.OSD)).hasSize(1);
   }
 
@@ -426,8 +442,8 @@ final class DirServiceStateMachineTest {
     beat(withRequestPort(service(1, 10, Role.MRC, Role.OSD), 4000));
     ServiceRecord withoutRole = starting(1, Role.MRC);
 
-    assertThat(core.heartbeat(state, withoutRole, NOW).orThrow()).isEmpty();
-    assertThat(core.heartbeat(state, withRequestPort(withoutRole, 4000), NOW).orThrow())
+    assertThat(core.services.heartbeat(state, withoutRole, NOW).orThrow()).isEmpty();
+    assertThat(core.services.heartbeat(state, withRequestPort(withoutRole, 4000), NOW).orThrow())
         .as("the operator has removed the role")
         .isPresent();
   }
@@ -438,7 +454,8 @@ final class DirServiceStateMachineTest {
     beat(before);
     Instant later = NOW.plus(LIMITS.replaceAfter()).plusSeconds(1);
 
-    assertThat(core.heartbeat(state, starting(1, Role.MRC, Role.OSD), later).orThrow()).isEmpty();
+    assertThat(core.services.heartbeat(state, starting(1, Role.MRC, Role.OSD), later).orThrow())
+        .isEmpty();
 
     assertThat(core.view(state, later).service(before.node()))
         .hasValueSatisfying(s -> assertThat(s.gone()).isTrue());
@@ -448,17 +465,17 @@ final class DirServiceStateMachineTest {
   void nodeStaysDecommissionedUntilItReturns() {
     beat(service(1, 10, Role.OSD));
     NodeId lost = new NodeId(new UUID(0, 1));
-    assertThat(errno(core.decommission(state, lost, NOW))).isEqualTo(Errno.EBUSY);
-    assertThat(errno(core.decommission(state, new NodeId(new UUID(0, 7)), NOW)))
+    assertThat(errno(core.services.decommission(state, lost, NOW))).isEqualTo(Errno.EBUSY);
+    assertThat(errno(core.services.decommission(state, new NodeId(new UUID(0, 7)), NOW)))
         .isEqualTo(Errno.ENOENT);
 
     Instant later = NOW.plusSeconds(6);
-    state = core.decommission(state, lost, later).orThrow().orElseThrow();
+    state = core.services.decommission(state, lost, later).orThrow().orElseThrow();
 
-    assertThat(core.decommission(state, lost, later).orThrow()).isEmpty();
+    assertThat(core.services.decommission(state, lost, later).orThrow()).isEmpty();
     assertThat(core.view(state, later).service(lost))
         .hasValueSatisfying(s -> assertThat(s.record().isGivenUp()).isTrue());
-    assertThat(core.dropSilentServices(state, NOW.plus(Duration.ofDays(99)))).isEmpty();
+    assertThat(core.services.dropSilentServices(state, NOW.plus(Duration.ofDays(99)))).isEmpty();
     beat(service(1, 10, Role.OSD));
     assertThat(core.view(state, NOW).online(Role.OSD)).hasSize(1);
   }
@@ -472,7 +489,8 @@ final class DirServiceStateMachineTest {
     state = state.with(old.in(VolumeRecord.State.REMOVING));
 
     VolumeRecord next =
-        core.planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, new VolumeId(new UUID(9, 10)), NOW)
+        core.volumes
+            .planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, new VolumeId(new UUID(9, 10)), NOW)
             .orThrow();
     state = state.with(next);
 
@@ -487,9 +505,9 @@ final class DirServiceStateMachineTest {
       beat(service(n, 10, Role.GATEWAY));
     }
 
-    assertThat(errno(core.heartbeat(state, service(5, 10, Role.GATEWAY), NOW)))
+    assertThat(errno(core.services.heartbeat(state, service(5, 10, Role.GATEWAY), NOW)))
         .isEqualTo(Errno.EAGAIN);
-    assertThat(core.heartbeat(state, service(4, 10, Role.OSD), NOW).orThrow()).isPresent();
+    assertThat(core.services.heartbeat(state, service(4, 10, Role.OSD), NOW).orThrow()).isPresent();
   }
 
   @Test

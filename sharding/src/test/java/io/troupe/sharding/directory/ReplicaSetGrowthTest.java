@@ -26,7 +26,7 @@ final class ReplicaSetGrowthTest {
   private static final DirServiceSettings LIMITS =
       new DirServiceSettings(
           Duration.ofSeconds(5), Duration.ofDays(30), 99, Duration.ZERO, Duration.ofMinutes(10));
-  private static final long STEADY = DirServiceStateMachine.MIN_STABLE_UPTIME.toSeconds();
+  private static final long STEADY = ReplicaSetMaintainer.MIN_STABLE_UPTIME.toSeconds();
 
   private Instant now = Instant.EPOCH;
   private DirServiceStateMachine core = new DirServiceStateMachine(LIMITS, now);
@@ -51,16 +51,16 @@ final class ReplicaSetGrowthTest {
                 1_000,
                 900,
                 build);
-        core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
+        core.services.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
       }
-      core.addSets(state, set -> 0, now).ifPresent(next -> state = next);
+      core.maintenance.addSets(state, set -> 0, now).ifPresent(next -> state = next);
     }
   }
 
   private void createSetsOnThreeOsds(int... copies) {
     run(3, 2 * STEADY);
     for (int replicas : copies) {
-      state = core.withSets(state, "", replicas, 1, now).orThrow();
+      state = core.sets.withSets(state, "", replicas, 1, now).orThrow();
     }
   }
 
@@ -113,9 +113,9 @@ final class ReplicaSetGrowthTest {
             0,
             Optional.of("its data disk fails"));
 
-    state = core.heartbeat(state, failing, now).orThrow().orElseThrow();
+    state = core.services.heartbeat(state, failing, now).orThrow().orElseThrow();
 
-    assertThat(core.repairSets(state, set -> 1, now).orElseThrow().sets())
+    assertThat(core.maintenance.repairSets(state, set -> 1, now).orElseThrow().sets())
         .filteredOn(set -> !set.keepers().isSettled())
         .singleElement()
         .satisfies(
@@ -139,7 +139,7 @@ final class ReplicaSetGrowthTest {
   @Test
   void createsNoSetForReplacementOfDrainingOsd() {
     createSetsOnThreeOsds(3);
-    state = core.drain(state, node(1), true, now).orThrow().orElseThrow();
+    state = core.drains.drain(state, node(1), true, now).orThrow().orElseThrow();
     PartitionRecord drained = PartitionRecord.first(List.of(node(2), node(3), node(4)));
     state = state.with(state.sets().stream().map(s -> s.keptBy(drained)).toList());
 
@@ -168,7 +168,7 @@ final class ReplicaSetGrowthTest {
   void flappingOsdDoesNotBlockGrowth() {
     createSetsOnThreeOsds(3);
 
-    for (long s = 0; s <= DirServiceStateMachine.MAX_GROWTH_DELAY.toSeconds(); s += 6) {
+    for (long s = 0; s <= ReplicaSetMaintainer.MAX_GROWTH_DELAY.toSeconds(); s += 6) {
       run(5, 1);
       // too short for the fifth OSD to be seen offline, but long enough to reset its uptime
       run(4, 5);
@@ -216,11 +216,11 @@ final class ReplicaSetGrowthTest {
     run(3, 1);
     run(2, 10);
 
-    assertThat(core.planSets(state, "", 4, 1, now))
+    assertThat(core.sets.planSets(state, "", 4, 1, now))
         .isEqualTo(
             Result.failed(
                 Errno.EINVAL, "4 replicas need as many OSDs, but only 2 of 3 are online"));
-    assertThat(core.planSets(state, "", 3, 1, now))
+    assertThat(core.sets.planSets(state, "", 3, 1, now))
         .isEqualTo(
             Result.failed(
                 Errno.EAGAIN, "3 replicas need as many OSDs, but only 2 of 3 are online"));

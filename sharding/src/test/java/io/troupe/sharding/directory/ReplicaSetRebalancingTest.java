@@ -66,7 +66,7 @@ final class ReplicaSetRebalancingTest {
             CAPACITY_BYTES,
             CAPACITY_BYTES - usedBytes(n),
             Optional.of(new Build("v", ProtocolVersions.NEWEST, Instant.EPOCH)));
-    core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
+    core.services.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
   }
 
   /** Keeps a range of OSDs online for the given time. */
@@ -74,8 +74,9 @@ final class ReplicaSetRebalancingTest {
     for (int s = 0; s < seconds; s++) {
       now = now.plusSeconds(1);
       IntStream.rangeClosed(first, last).forEach(this::heartbeat);
-      core.repairSets(state, ReplicaSetRebalancingTest::bytes, now)
-          .or(() -> core.addSets(state, ReplicaSetRebalancingTest::bytes, now))
+      core.maintenance
+          .repairSets(state, ReplicaSetRebalancingTest::bytes, now)
+          .or(() -> core.maintenance.addSets(state, ReplicaSetRebalancingTest::bytes, now))
           .ifPresent(next -> state = next);
       state.sets().stream().filter(x -> !x.keepers().isSettled()).findFirst().ifPresent(this::copy);
     }
@@ -91,7 +92,7 @@ final class ReplicaSetRebalancingTest {
 
   private void fillThreeOsds() {
     run(1, 3, 1);
-    state = core.withSets(state, "", 3, 1, now).orThrow();
+    state = core.sets.withSets(state, "", 3, 1, now).orThrow();
   }
 
   private void assertBalancedWithMinimalMoves() {
@@ -137,7 +138,7 @@ final class ReplicaSetRebalancingTest {
     core = core(Duration.ZERO);
     fillThreeOsds();
 
-    run(1, 6, (int) DirServiceStateMachine.MIN_STABLE_UPTIME.toSeconds() + 1);
+    run(1, 6, (int) ReplicaSetMaintainer.MIN_STABLE_UPTIME.toSeconds() + 1);
 
     assertThat(state.sets()).hasSize(6).allMatch(s -> s.keepers().isSettled());
     assertThat(usedBytes(1)).isEqualTo(3 * SET_BYTES);

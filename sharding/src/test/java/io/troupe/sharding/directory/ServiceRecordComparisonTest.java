@@ -74,7 +74,7 @@ final class ServiceRecordComparisonTest {
       ServiceRecord now = constructor.newInstance(values);
 
       assertThat(now).isNotEqualTo(ONE);
-      assertThat(DirServiceStateMachine.sameService(ONE, now))
+      assertThat(ServiceRegistrar.sameService(ONE, now))
           .as(changed.getName())
           .isEqualTo(LOAD.contains(changed.getName()));
     }
@@ -84,8 +84,7 @@ final class ServiceRecordComparisonTest {
   @Test
   void distinguishesShardsFromSmallFiles() {
     assertThat(
-            DirServiceStateMachine.sameService(
-                withOnlyHere(ServiceRecord.ONLY_SHARDS), withOnlyHere(1)))
+            ServiceRegistrar.sameService(withOnlyHere(ServiceRecord.ONLY_SHARDS), withOnlyHere(1)))
         .isFalse();
   }
 

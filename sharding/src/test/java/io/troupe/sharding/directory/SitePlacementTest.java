@@ -72,7 +72,8 @@ final class SitePlacementTest {
       now = now.plusSeconds(1);
       nodes.forEach(
           (n, labels) ->
-              core.heartbeat(
+              core.services
+                  .heartbeat(
                       state,
                       new ServiceRecord(
                           node(n),
@@ -86,8 +87,9 @@ final class SitePlacementTest {
                       now)
                   .orThrow()
                   .ifPresent(next -> state = next));
-      core.repairSets(state, set -> 0, now)
-          .or(() -> core.addSets(state, set -> 0, now))
+      core.maintenance
+          .repairSets(state, set -> 0, now)
+          .or(() -> core.maintenance.addSets(state, set -> 0, now))
           .ifPresent(next -> state = next);
       state =
           state.with(
@@ -107,9 +109,9 @@ final class SitePlacementTest {
             .orThrow();
     VolumePolicy policy =
         new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0).withReplicas(replicas);
-    ClusterCatalogState next = core.withSets(state, names, policy, now).orThrow();
+    ClusterCatalogState next = core.sets.withSets(state, names, policy, now).orThrow();
     VolumeRecord volume =
-        core.planVolume(names.sites(), next, "v", policy, 3, 2, VOLUME, now).orThrow();
+        core.volumes.planVolume(names.sites(), next, "v", policy, 3, 2, VOLUME, now).orThrow();
     state =
         next.with(volume.in(VolumeRecord.State.ACTIVE)).with(next.policies().with(VOLUME, names));
   }
@@ -183,7 +185,7 @@ final class SitePlacementTest {
     run(30);
     assertThat(dataSites()).containsOnly("aab");
 
-    state = core.decommission(state, node(4), now).orThrow().orElseThrow();
+    state = core.services.decommission(state, node(4), now).orThrow().orElseThrow();
     run(10);
     assertThat(dataSites()).containsOnly("aaa");
   }
@@ -193,11 +195,11 @@ final class SitePlacementTest {
     start("a", 1, 2, 3);
     start("b", 4);
     create("a,a,b", 3);
-    assertThatThrownBy(() -> core.drain(state, node(4), true, now).orThrow())
+    assertThatThrownBy(() -> core.drains.drain(state, node(4), true, now).orThrow())
         .hasMessageContaining("needs 1 of the OSDs of site b");
 
     start("b", 5);
-    state = core.drain(state, node(4), true, now).orThrow().orElseThrow();
+    state = core.drains.drain(state, node(4), true, now).orThrow().orElseThrow();
     run(20);
 
     assertThat(dataSites()).containsOnly("aab");
@@ -225,7 +227,8 @@ final class SitePlacementTest {
     create("a,a,b", 3);
 
     state =
-        core.changePolicy(
+        core.volumes
+            .changePolicy(
                 state,
                 new DirServiceCommand.ChangePolicy(
                     "v", PolicyKind.PLACEMENT, "label:disk=ssd", 0, nobody()),
@@ -234,7 +237,8 @@ final class SitePlacementTest {
             .orElseThrow();
     assertThat(dataSites()).containsOnly("aab");
     state =
-        core.changeSites(
+        core.volumes
+            .changeSites(
                 state,
                 new DirServiceCommand.ChangeSites("v", List.of("b", "b", "a"), 0, 3, nobody()),
                 now)

@@ -73,7 +73,8 @@ final class VolumePoliciesTest {
       now = now.plusSeconds(1);
       osds.forEach(
           (n, report) ->
-              core.heartbeat(
+              core.services
+                  .heartbeat(
                       state,
                       new ServiceRecord(
                           node(n),
@@ -87,8 +88,9 @@ final class VolumePoliciesTest {
                       now)
                   .orThrow()
                   .ifPresent(next -> state = next));
-      core.repairSets(state, set -> 0, now)
-          .or(() -> core.addSets(state, set -> 0, now))
+      core.maintenance
+          .repairSets(state, set -> 0, now)
+          .or(() -> core.maintenance.addSets(state, set -> 0, now))
           .ifPresent(next -> state = next);
       state =
           state.with(
@@ -112,7 +114,7 @@ final class VolumePoliciesTest {
                 List.of(PartitionRecord.first(List.of(node(1)))),
                 VolumeRecord.State.ACTIVE));
     Result<Optional<ClusterCatalogState>> changed =
-        core.changePolicy(
+        core.volumes.changePolicy(
             state,
             new DirServiceCommand.ChangePolicy(
                 "v", kind, policy, rootRedundancy, TestInbox.<Result<Done>>create().getRef()),
@@ -147,8 +149,8 @@ final class VolumePoliciesTest {
   @Test
   void setsAreCreatedGrownAndRebalancedWithinTheirLabel() {
     placeOnThreeOfSixOsds();
-    state = core.withSets(state, "", 3, 1, now).orThrow();
-    assertThat(core.planSets(state, SSD, 3, 1, now).orThrow())
+    state = core.sets.withSets(state, "", 3, 1, now).orThrow();
+    assertThat(core.sets.planSets(state, SSD, 3, 1, now).orThrow())
         .as("another volume shares them")
         .isEmpty();
 
@@ -188,11 +190,11 @@ final class VolumePoliciesTest {
   @Test
   void theLastOsdsOfALabelDrainOnlyOnceNoVolumeNeedsIt() {
     placeOnThreeOfSixOsds();
-    assertThat(refusal(core.drain(state, node(1), true, now)))
+    assertThat(refusal(core.drains.drain(state, node(1), true, now)))
         .contains("needs 3 OSDs, and allows only 2 others");
 
     var unused = change(PolicyKind.PLACEMENT, "free-space", 0).orThrow();
-    state = core.drain(state, node(1), true, now).orThrow().orElseThrow();
+    state = core.drains.drain(state, node(1), true, now).orThrow().orElseThrow();
     run(30);
 
     assertThat(replicas(SSD)).doesNotContain(node(1));
@@ -208,7 +210,7 @@ final class VolumePoliciesTest {
                 change(PolicyKind.PLACEMENT, SSD, Redundancy.of(new ErasureCode(4, 1)).number())))
         .startsWith(
             "EINVAL code 4+1 needs 5 OSDs, but placement policy label:disk=ssd allows only 3");
-    assertThat(refusal(core.planSets(state, "label:disk=tape", 1, 1, now)))
+    assertThat(refusal(core.sets.planSets(state, "label:disk=tape", 1, 1, now)))
         .startsWith("EINVAL a file needs 1 OSD");
     assertThat(refusal(change(PolicyKind.PLACEMENT, "label:ssd", 0))).contains("like disk=ssd");
   }
@@ -266,6 +268,6 @@ final class VolumePoliciesTest {
 
     core = new DirServiceStateMachine(LIMITS, now);
 
-    assertThat(core.policies(state).node(node(1)).labels()).containsExactly("disk=ssd");
+    assertThat(core.services.policies(state).node(node(1)).labels()).containsExactly("disk=ssd");
   }
 }

@@ -66,10 +66,10 @@ final class WitnessPlacementTest {
                 0,
                 0,
                 n == faulty ? Optional.of("its index is damaged") : Optional.empty());
-        core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
+        core.services.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
       }
       List<OsdSet> before = state.sets();
-      core.repairSets(state, set -> 1, now).ifPresent(next -> state = next);
+      core.maintenance.repairSets(state, set -> 1, now).ifPresent(next -> state = next);
       state =
           state.with(
               state.sets().stream()
@@ -81,7 +81,7 @@ final class WitnessPlacementTest {
 
   private void createOn(int... online) {
     run(online);
-    state = core.withSets(state, "", 2, 1, now).orThrow();
+    state = core.sets.withSets(state, "", 2, 1, now).orThrow();
   }
 
   private void assertVoters(int... nodes) {
@@ -109,11 +109,11 @@ final class WitnessPlacementTest {
 
     state.sets().forEach(s -> assertThreeHosts(s.keepers()));
     PartitionPlacement.partitions(
-            SiteRule.NONE, state, 3, 4, core.confirmedOnline(state, Role.MRC, now))
+            SiteRule.NONE, state, 3, 4, core.liveness.confirmedOnline(state, Role.MRC, now))
         .orThrow()
         .forEach(WitnessPlacementTest::assertThreeHosts);
-    assertThat(core.planSets(state, "", 2, 1, now).orThrow()).isEmpty();
-    assertThat(core.planSets(state, "", 3, 1, now).orThrow()).hasSize(5);
+    assertThat(core.sets.planSets(state, "", 2, 1, now).orThrow()).isEmpty();
+    assertThat(core.sets.planSets(state, "", 3, 1, now).orThrow()).hasSize(5);
   }
 
   @Test
@@ -185,8 +185,8 @@ final class WitnessPlacementTest {
     PartitionRecord group = PartitionRecord.first(List.of(node(10), node(20), node(30)));
     Instant later = now.plus(Duration.ofDays(31));
 
-    assertThat(core.dropSilentServices(listed, later)).isPresent();
-    assertThat(core.dropSilentServices(listed.withDirGroup(group), later)).isEmpty();
+    assertThat(core.services.dropSilentServices(listed, later)).isPresent();
+    assertThat(core.services.dropSilentServices(listed.withDirGroup(group), later)).isEmpty();
   }
 
   @Test
@@ -197,7 +197,7 @@ final class WitnessPlacementTest {
     OsdSet before = new OsdSet(1, PartitionRecord.first(all));
     OsdSet recovered = before.keptBy(new PartitionRecord(9, List.of(node(10)), all));
 
-    state = core.decommission(state, node(30), now).orThrow().orElseThrow();
+    state = core.services.decommission(state, node(30), now).orThrow().orElseThrow();
 
     assertThat(core.view(state, now).hasLeftForGood(recovered, node(30))).isTrue();
     assertThat(core.view(state, now).hasLeftForGood(recovered, node(20))).isFalse();
@@ -210,7 +210,7 @@ final class WitnessPlacementTest {
     run(10, 20);
 
     assertThat(core.view(state, now).isLost(1, node(30))).isFalse();
-    state = core.decommission(state, node(30), now).orThrow().orElseThrow();
+    state = core.services.decommission(state, node(30), now).orThrow().orElseThrow();
     assertThat(core.view(state, now).isLost(1, node(30))).isTrue();
   }
 }

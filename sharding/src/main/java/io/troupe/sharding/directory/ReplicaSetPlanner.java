@@ -1,0 +1,217 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.SiteList;
+import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumePolicyNames;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Redundancy;
+import io.troupe.actors.policy.PolicyRegistry;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.PlacementEvaluator;
+import io.troupe.sharding.PlacementWeights;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Plans the replica sets that a volume or a redundancy needs, on the OSDs that its placement policy
+ * allows. Pure.
+ */
+final class ReplicaSetPlanner {
+
+  private final ServiceLiveness liveness;
+
+  private PlacementEvaluator placement =
+      new PlacementEvaluator(PolicyRegistry.withBuiltIn(List.of()), () -> 0);
+
+  ReplicaSetPlanner(ServiceLiveness liveness) {
+    this.liveness = liveness;
+  }
+
+  /** Replaces the evaluator that knows only the built-in placement policies. */
+  void usePlacement(PlacementEvaluator evaluator) {
+    placement = evaluator;
+  }
+
+  /** Adds the replica sets that a new volume needs, or returns the error that prevents them. */
+  Result<ClusterCatalogState> withSets(
+      ClusterCatalogState state, VolumePolicyNames names, VolumePolicy volume, Instant now) {
+    return volume.replicas() > Redundancy.MAX_COPIES
+        ? invalidReplicas(volume.replicas())
+        : withSets(
+            state,
+            names.placement(),
+            names.defaultRedundancy(volume.replicas()),
+            volume.striping().width(),
+            now);
+  }
+
+  /** Adds the sets that {@link #planSets} finds missing. */
+  Result<ClusterCatalogState> withSets(
+      ClusterCatalogState state, String policy, int replicas, int width, Instant now) {
+    return planSets(state, policy, replicas, width, now)
+        .map(missing -> state.withNewSets(missing, policy));
+  }
+
+  /**
+   * Adds the sets for a volume's default redundancy and for that of its root directory, if that is
+   * not 0.
+   */
+  Result<ClusterCatalogState> withSetsOf(
+      ClusterCatalogState state, VolumeRecord volume, int rootRedundancy, Instant now) {
+    VolumePolicyNames names = state.policies().volume(volume.id());
+    int byDefault = names.defaultRedundancy(volume.policy().replicas());
+    int width = volume.policy().striping().width();
+    Result<ClusterCatalogState> forRoot =
+        withSets(
+            state, names.placement(), rootRedundancy > 0 ? rootRedundancy : byDefault, width, now);
+    return forRoot instanceof Result.Ok<ClusterCatalogState>(ClusterCatalogState next)
+        ? withSets(next, names.placement(), byDefault, width, now)
+        : forRoot;
+  }
+
+  /**
+   * Plans the additional replica sets for a placement policy, a {@link Redundancy#number} and a
+   * stripe width.
+   */
+  Result<List<OsdSet>> planSets(
+      ClusterCatalogState state, String policy, int replicas, int width, Instant now) {
+    if (replicas == 1) {
+      return policy.isEmpty()
+          ? Result.ok(List.of())
+          : this.<List<OsdSet>>shortage(
+                  state,
+                  policy,
+                  new Redundancy(1),
+                  width,
+                  width == 1
+                      ? "a file needs 1 OSD"
+                      : "stripe width " + width + " needs as many OSDs",
+                  now)
+              .orElse(Result.ok(List.of()));
+    }
+    if (!Redundancy.isValid(replicas)) {
+      return invalidReplicas(replicas);
+    }
+    Redundancy redundancy = new Redundancy(replicas);
+    if (redundancy.code().isPresent() && state.protocol() < ProtocolVersions.CODES) {
+      return Result.failed(
+          Errno.EAGAIN,
+          "erasure codes need a newer version of Troupe than some of the registered nodes run");
+    }
+    if (state.protocol() < ProtocolVersions.SETS) {
+      return Result.failed(
+          Errno.EAGAIN,
+          "replicas need a newer version of Troupe than some of the registered nodes run");
+    }
+    List<ServiceRecord> online = liveness.eligibleOsds(state, now);
+    SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);
+    return this.<List<OsdSet>>shortage(
+            state, policy, redundancy, width, requirement(redundancy), now)
+        .orElseGet(
+            () ->
+                Result.ok(
+                    WitnessPlacement.forNew(
+                        sites,
+                        state,
+                        ReplicaSetPlacement.missing(
+                            sites,
+                            state.sets(),
+                            rules(state, now).hasPlacement(policy),
+                            redundancy,
+                            allowed(state, policy, online, now),
+                            width),
+                        online)));
+  }
+
+  /**
+   * Returns the error if a placement policy allows fewer OSDs than a file needs, in all or in one
+   * site.
+   */
+  private <T> Optional<Result<T>> shortage(
+      ClusterCatalogState state,
+      String policy,
+      Redundancy redundancy,
+      int width,
+      String requirement,
+      Instant now) {
+    List<ServiceRecord> eligible = allowed(state, policy, liveness.eligibleOsds(state, now), now);
+    List<ServiceRecord> osds = state.services().stream().filter(s -> s.has(Role.OSD)).toList();
+    SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);
+    if (!sites.sites().isEmpty()) {
+      String name = SiteList.policyInPlacement(policy);
+      return sites.shortage(
+          sites.osdSlots(redundancy, width),
+          "data with " + redundancy + (name.isEmpty() ? "" : " and placement policy " + name),
+          Role.OSD,
+          allowed(state, policy, osds, now),
+          eligible);
+    }
+    int needed = redundancy.number() == 1 ? width : redundancy.minOsds();
+    int online = eligible.size();
+    if (online >= needed) {
+      return Optional.empty();
+    }
+    int registered = allowed(state, policy, osds, now).size();
+    String message =
+        policy.isEmpty()
+            ? "%s, but only %d of %d are online".formatted(requirement, online, registered)
+            : "%s, but placement policy %s allows only %d (%d online); see the labels in troupe osd list"
+                .formatted(requirement, policy, registered, online);
+    return Optional.of(Result.failed(registered < needed ? Errno.EINVAL : Errno.EAGAIN, message));
+  }
+
+  private static String requirement(Redundancy redundancy) {
+    return redundancy.code().isPresent()
+        ? "%s needs %d OSDs".formatted(redundancy, redundancy.minOsds())
+        : redundancy.copies() + " replicas need as many OSDs";
+  }
+
+  private static <T> Result<T> invalidReplicas(int replicas) {
+    return Result.failed(
+        Errno.EINVAL, "replicas must be 1 to " + Redundancy.MAX_COPIES + ", not " + replicas);
+  }
+
+  SetPlacementRules rules(ClusterCatalogState state, Instant now) {
+    if (state.policies().sets().isEmpty()) {
+      return SetPlacementRules.DEFAULT;
+    }
+    DirectoryView osds = osdView(state, now);
+    ClusterPolicies policies = state.policies();
+    return new SetPlacementRules(
+        policies,
+        set ->
+            policies.placementOfSet(set.number()).isEmpty()
+                ? Optional.empty()
+                : Optional.of(placement.weightsOfSet(osds, policies, set.number())));
+  }
+
+  /** Returns the OSDs among these that a placement policy allows. */
+  List<ServiceRecord> allowed(
+      ClusterCatalogState state, String policy, List<ServiceRecord> osds, Instant now) {
+    if (policy.isEmpty()) {
+      return osds;
+    }
+    PlacementWeights weights = placement.weights(osdView(state, now), state.policies(), policy);
+    return osds.stream().filter(s -> weights.allows(s.node())).toList();
+  }
+
+  /**
+   * The current services. Unlike {@link DirServiceStateMachine#view}, it may be called for a state
+   * that is not stored yet.
+   */
+  private DirectoryView osdView(ClusterCatalogState state, Instant now) {
+    return new DirectoryView(
+        ViewVersion.NONE,
+        state.services().stream().map(s -> liveness.status(s, now)).toList(),
+        List.of());
+  }
+}

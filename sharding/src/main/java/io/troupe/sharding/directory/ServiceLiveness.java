@@ -1,0 +1,198 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.id.NodeId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Tracks heartbeats, and tells which services are online, silent or lost. Pure, and in memory only.
+ */
+final class ServiceLiveness {
+  /**
+   * Skew from this size on is reported, since it shifts leases and file times. Less may be
+   * heartbeat latency.
+   */
+  private static final long CLOCK_SKEW_THRESHOLD_MILLIS = 2_000;
+
+  /** A clock's offset is taken from the fastest of this many heartbeats. */
+  private static final int CLOCK_SAMPLES = 10;
+
+  /**
+   * The last heartbeat of a service.
+   *
+   * @param since since when this DIR has seen the service continuously online
+   */
+  private record LastHeartbeat(ServiceRecord record, Instant at, Instant since) {}
+
+  private final DirServiceSettings limits;
+  private final Instant started;
+
+  /** The previous master's view. If empty, services without a heartbeat are offline. */
+  private final Optional<DirectoryView> inheritedView;
+
+  /** The last heartbeat of each service; not durable. */
+  private final Map<NodeId, LastHeartbeat> heartbeats = new HashMap<>();
+
+  /** Recent samples of how far each service's clock is ahead of the local one. */
+  private final Map<NodeId, Deque<Long>> aheadMillis = new HashMap<>();
+
+  ServiceLiveness(
+      DirServiceSettings limits, Instant started, Optional<DirectoryView> inheritedView) {
+    this.limits = limits;
+    this.started = started;
+    this.inheritedView = inheritedView;
+  }
+
+  void recordHeartbeat(ServiceRecord service, Instant now) {
+    LastHeartbeat last = heartbeats.get(service.node());
+    Instant since =
+        last != null && silentMillis(last.at(), now) <= limits.offlineAfter().toMillis()
+            ? last.since()
+            : now;
+    heartbeats.put(service.node(), new LastHeartbeat(service, now, since));
+  }
+
+  boolean hasHeartbeat(NodeId node) {
+    return heartbeats.containsKey(node);
+  }
+
+  void forget(NodeId node) {
+    heartbeats.remove(node);
+    aheadMillis.remove(node);
+  }
+
+  /** Forgets all nodes but these. */
+  void retainOnly(List<NodeId> nodes) {
+    heartbeats.keySet().retainAll(nodes);
+    aheadMillis.keySet().retainAll(heartbeats.keySet());
+  }
+
+  /**
+   * Records a sample of a service's clock. Latency makes a clock look slow, so the fastest recent
+   * heartbeat counts.
+   */
+  void recordClock(NodeId node, Instant shown, Instant now) {
+    if (heartbeats.containsKey(node)) {
+      Deque<Long> seen = aheadMillis.computeIfAbsent(node, n -> new ArrayDeque<>());
+      seen.add(Duration.between(now, shown).toMillis());
+      if (seen.size() > CLOCK_SAMPLES) {
+        seen.remove();
+      }
+    }
+  }
+
+  ServiceStatus status(ServiceRecord stored, Instant now) {
+    LastHeartbeat h = heartbeats.get(stored.node());
+    if (h == null) {
+      return inheritedStatus(stored, now);
+    }
+    long silent = silentMillis(h.at(), now);
+    long ahead =
+        aheadMillis.getOrDefault(stored.node(), new ArrayDeque<>()).stream()
+            .mapToLong(a -> a)
+            .max()
+            .orElse(0);
+    return new ServiceStatus(
+        h.record(),
+        silent <= limits.offlineAfter().toMillis(),
+        silent,
+        Math.abs(ahead) < CLOCK_SKEW_THRESHOLD_MILLIS ? 0 : ahead / 1000);
+  }
+
+  /**
+   * The status of a service without a heartbeat yet. One that the inherited view lacks registered
+   * later, and counts as online.
+   */
+  private ServiceStatus inheritedStatus(ServiceRecord stored, Instant now) {
+    ServiceStatus offline = new ServiceStatus(stored, false, Long.MAX_VALUE);
+    long since = silentMillis(started, now);
+    if (inheritedView.isEmpty() || since > limits.offlineAfter().toMillis()) {
+      return offline;
+    }
+    ServiceStatus inherited =
+        inheritedView.get().service(stored.node()).orElse(new ServiceStatus(stored, true, 0));
+    return inherited.online()
+        ? new ServiceStatus(inherited.record(), true, inherited.silentMillis() + since)
+        : offline;
+  }
+
+  /**
+   * The time since the last heartbeat, or since this DIR started, because heartbeats are not
+   * durable.
+   */
+  Duration silence(NodeId node, Instant now) {
+    LastHeartbeat h = heartbeats.get(node);
+    return Duration.between(h == null ? started : h.at(), now);
+  }
+
+  private static long silentMillis(Instant since, Instant now) {
+    return Math.max(0, Duration.between(since, now).toMillis());
+  }
+
+  boolean isOnlineFor(ServiceRecord online, Duration minDuration, Instant now) {
+    return !now.isBefore(
+        Objects.requireNonNull(heartbeats.get(online.node())).since().plus(minDuration));
+  }
+
+  boolean needsReplacement(ClusterCatalogState state, NodeId node, Instant now) {
+    Optional<ServiceRecord> known =
+        state.services().stream().filter(s -> s.node().equals(node)).findFirst();
+    return known.isEmpty() || !known.get().has(Role.OSD) || needsReplacement(known.get(), now);
+  }
+
+  /**
+   * Whether the service is decommissioned, or an OSD that has been silent for the replacement time.
+   */
+  boolean needsReplacement(ServiceRecord service, Instant now) {
+    return service.isGivenUp()
+        || (service.has(Role.OSD)
+            && silence(service.node(), now).compareTo(limits.replaceAfter()) > 0);
+  }
+
+  /**
+   * The nodes with a role that are online by their own heartbeats. An inherited status may be that
+   * of the master that just failed.
+   */
+  List<NodeId> confirmedOnline(ClusterCatalogState state, Role role, Instant now) {
+    return state.services().stream()
+        .filter(s -> heartbeats.containsKey(s.node()))
+        .map(s -> status(s, now))
+        .filter(s -> s.online() && s.record().has(role))
+        .map(s -> s.record().node())
+        .toList();
+  }
+
+  /** The online OSDs, with the free space from their last heartbeats. */
+  List<ServiceRecord> onlineOsds(ClusterCatalogState state, Instant now) {
+    return confirmedOnline(state, Role.OSD, now).stream()
+        .map(n -> Objects.requireNonNull(heartbeats.get(n)).record())
+        .toList();
+  }
+
+  /** The OSDs that are online, not draining and without a storage fault. */
+  List<ServiceRecord> eligibleOsds(ClusterCatalogState state, Instant now) {
+    return onlineOsds(state, now).stream()
+        .filter(s -> !state.draining().contains(s.node()) && s.storageFault().isEmpty())
+        .toList();
+  }
+
+  /** The nodes that may become master of a partition or set. */
+  Set<NodeId> masterCandidates(ClusterCatalogState state, Instant now) {
+    Set<NodeId> nodes = new HashSet<>(confirmedOnline(state, Role.MRC, now));
+    eligibleOsds(state, now).forEach(s -> nodes.add(s.node()));
+    return nodes;
+  }
+}
