@@ -26,6 +26,9 @@ public final class ClusterViewCache implements Extension {
   private volatile List<NodeId> lastKnownDirMembers = List.of();
   private volatile @Nullable NodeId self;
 
+  /** The last result of {@link #topology}, which every replication group needs at each tick. */
+  private volatile SiteTopology topology = SiteTopology.NONE;
+
   private volatile Supplier<CompletionStage<ClusterUpdate>> refresher =
       () ->
           CompletableFuture.failedFuture(
@@ -55,10 +58,20 @@ public final class ClusterViewCache implements Extension {
   }
 
   /** This node's site, the sites of all nodes, and the round trips between them. */
+  @SuppressWarnings("ReferenceEquality") // comparing the contents would scan all nodes
   public SiteTopology topology() {
     NodeId node = self;
     ClusterPolicies policies = policies();
-    return new SiteTopology(node == null ? "" : policies.siteOf(node), policies, distances());
+    SiteDistances distances = distances();
+    if (node == null) {
+      return new SiteTopology("", policies, distances);
+    }
+    SiteTopology known = topology;
+    if (known.policies() != policies || known.distances() != distances) {
+      known = new SiteTopology(policies.siteOf(node), policies, distances);
+      topology = known;
+    }
+    return known;
   }
 
   /** How far the farthest of these nodes is from this one. */

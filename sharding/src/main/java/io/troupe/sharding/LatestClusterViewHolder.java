@@ -89,7 +89,11 @@ public final class LatestClusterViewHolder {
       confirmedAt = nanoClock.getAsLong();
       view = DirectoryView.EMPTY;
     }
-    update.distances().ifPresent(published -> distances = published);
+    // Every reply repeats the table. Keeping the instance keeps what was derived from it valid.
+    update
+        .distances()
+        .filter(published -> !published.equals(distances))
+        .ifPresent(published -> distances = published);
     DirectoryView next = view.with(delta);
     if (!next.version().equals(view.version())) {
       // A full view without policies comes from a DIR that has none, such as a restored one.

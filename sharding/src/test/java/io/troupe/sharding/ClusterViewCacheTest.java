@@ -2,12 +2,18 @@ package io.troupe.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.SiteDistances;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.id.NodeId;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
@@ -47,5 +53,34 @@ final class ClusterViewCacheTest {
         });
 
     assertThat(dirViewCache.refresh().toCompletableFuture().join()).isEqualTo(view(1, 2));
+  }
+
+  @Test
+  void topologyIsRebuiltOnlyAfterAChange() {
+    NodeId self = new NodeId(new UUID(0, 1));
+    dirViewCache.setSelf(self);
+    assertThat(dirViewCache.topology().ownSite()).isEmpty();
+
+    dirViewCache.publish(
+        view(1, 1),
+        ClusterPolicies.NONE.with(new NodePolicies(self, List.of("troupe.site=a"), List.of())));
+    assertThat(dirViewCache.topology().ownSite()).isEqualTo("a");
+
+    receiveRoundTrip(50);
+    SiteTopology first = dirViewCache.topology();
+    receiveRoundTrip(50);
+    assertThat(dirViewCache.topology()).isSameAs(first);
+
+    receiveRoundTrip(70);
+    assertThat(dirViewCache.topology().distances().longest()).hasMillis(70);
+  }
+
+  private void receiveRoundTrip(long millis) {
+    dirViewCache.apply(
+        new ClusterUpdate(
+            DirectoryNews.none(new ViewVersion(1, 1)),
+            Optional.empty(),
+            Optional.of(
+                new SiteDistances(List.of(new SiteDistances.Pair("a", "b", millis * 1_000))))));
   }
 }

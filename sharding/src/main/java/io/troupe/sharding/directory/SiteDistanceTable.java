@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns the round trips that nodes report into the published {@link SiteDistances}. Pure, and in
@@ -33,6 +34,9 @@ final class SiteDistanceTable {
   private final Map<NodeId, Report> reports = new HashMap<>();
   private SiteDistances published;
 
+  /** The policies whose sites {@link #published} was last restricted to; null after a change. */
+  private @Nullable ClusterPolicies restrictedTo;
+
   SiteDistanceTable(SiteDistances inherited) {
     this.published = inherited;
   }
@@ -41,8 +45,10 @@ final class SiteDistanceTable {
    * Returns the table. A site that is cut off keeps its last figures, because time-outs depend on
    * them.
    */
+  @SuppressWarnings("ReferenceEquality") // comparing the contents would scan all nodes
   SiteDistances published(ClusterPolicies policies) {
-    if (!published.pairs().isEmpty()) {
+    if (policies != restrictedTo) {
+      restrictedTo = policies;
       List<String> sites = policies.siteNames();
       published =
           new SiteDistances(
@@ -74,6 +80,7 @@ final class SiteDistanceTable {
     long before =
         TimeUnit.MICROSECONDS.convert(published.roundTrip(reported.from(), reported.to()));
     if (micros > before + before / RISE_DIVISOR || micros < before - before / FALL_DIVISOR) {
+      restrictedTo = null;
       published =
           new SiteDistances(
               Stream.concat(

@@ -56,4 +56,13 @@ final class SiteDistanceTableTest {
 
     assertThat(table.published(ONLY_A)).isEqualTo(SiteDistances.NONE);
   }
+
+  @Test
+  void aReportAboutAnUnknownSiteIsNotPublished() {
+    assertThat(table.published(ONLY_A)).isEqualTo(SiteDistances.NONE);
+
+    table.report(A, List.of(new SiteDistances.Pair("a", "b", 1_000)), now);
+
+    assertThat(table.published(ONLY_A)).isEqualTo(SiteDistances.NONE);
+  }
 }
