@@ -56,13 +56,25 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
   }
 
   /**
-   * Returns the counts for a list of several sites: one copy for each entry. The metadata gets an
-   * odd number if there is an MRC for it. A single site only says where the usual copies go.
+   * Returns the counts for a list of several sites: one copy for each entry. A single site only
+   * says where the usual copies go.
    */
   DefaultReplicaCounts forSites(SiteList sites, DirectoryView view, SiteTopology topology) {
     int entries = sites.names().size();
+    return entries < 2
+        ? this
+        : new DefaultReplicaCounts(
+            OptionalInt.of(entries), OptionalInt.of(minMetadataReplicas(sites, view, topology)));
+  }
+
+  /**
+   * Returns the metadata replicas that a list of sites needs: one for each entry, rounded up to an
+   * odd number if there is an MRC for it.
+   */
+  static int minMetadataReplicas(SiteList sites, DirectoryView view, SiteTopology topology) {
+    int entries = sites.names().size();
     if (entries < 2) {
-      return this;
+      return 1;
     }
     List<String> mrcs =
         view.services().stream()
@@ -71,8 +83,7 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
             .map(s -> topology.siteOf(s.node()))
             .toList();
     boolean addsOne = entries % 2 == 0 && sites.vacancies(mrcs, entries + 1).isEmpty();
-    return new DefaultReplicaCounts(
-        OptionalInt.of(entries), OptionalInt.of(addsOne ? entries + 1 : entries));
+    return addsOne ? entries + 1 : entries;
   }
 
   int dataReplicas(VolumePolicy policy, DirectoryView view) {

@@ -281,11 +281,8 @@ public final class TroupeAdmin implements AutoCloseable {
                                   askSites(view),
                                   topology -> {
                                     int metadata =
-                                        new DefaultReplicaCounts(
-                                                OptionalInt.empty(), OptionalInt.empty())
-                                            .forSites(sites, view, topology)
-                                            .metadata()
-                                            .orElse(1);
+                                        DefaultReplicaCounts.minMetadataReplicas(
+                                            sites, view, topology);
                                     return cluster.<Done>askDirectory(
                                         r ->
                                             new DirServiceCommand.ChangeSites(
