@@ -1,6 +1,7 @@
 package io.troupe.gateway.rpc;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ProtocolVersions;
@@ -30,15 +31,25 @@ public final class ClientSiteLocator {
   /** Sites rarely change, and a laptop that moves is slow for at most a minute. */
   private static final long INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
+  /**
+   * Without sites, the interval doubles up to this limit. A node gets a site or a cache only when
+   * it starts, which the view shows; but its labels may reach the DIR a few heartbeats later.
+   */
+  private static final long MAX_INTERVAL_NANOS = Duration.ofMinutes(10).toNanos();
+
+  /** A node since its last start, whose time is part of the build. */
+  private record RunningNode(NodeId node, Optional<Build> build) {}
+
   private final String toldSite;
   private final SiteRoundTripMeter meter;
   private final LongSupplier nanoClock;
   private volatile SiteTopology topology = SiteTopology.NONE;
   private long dueAt;
+  private long intervalWithoutSitesNanos = INTERVAL_NANOS;
   private boolean isFetching;
 
-  /** The online nodes at the last fetch. A node that joins may bring a site or a cache. */
-  private List<NodeId> fetchedFor = List.of();
+  /** The online nodes at the last fetch. A node that starts may bring a site or a cache. */
+  private List<RunningNode> fetchedFor = List.of();
 
   /**
    * The first rounds of probes follow each other quickly, because a starting JVM measures badly.
@@ -92,13 +103,21 @@ public final class ClientSiteLocator {
   }
 
   private synchronized boolean beginFetch(DirectoryView view) {
-    List<NodeId> online =
-        view.services().stream().filter(ServiceStatus::online).map(s -> s.record().node()).toList();
-    boolean isDue =
-        !isFetching && (nanoClock.getAsLong() - dueAt >= 0 || !online.equals(fetchedFor));
-    fetchedFor = isDue ? online : fetchedFor;
-    isFetching |= isDue;
-    return isDue;
+    if (isFetching) {
+      return false;
+    }
+    List<RunningNode> online =
+        view.services().stream()
+            .filter(ServiceStatus::online)
+            .map(s -> new RunningNode(s.record().node(), s.record().build()))
+            .toList();
+    if (!online.equals(fetchedFor)) {
+      fetchedFor = online;
+      dueAt = nanoClock.getAsLong();
+      intervalWithoutSitesNanos = INTERVAL_NANOS;
+    }
+    isFetching = nanoClock.getAsLong() - dueAt >= 0;
+    return isFetching;
   }
 
   private synchronized void fetched(DirectoryView view, Optional<SiteTopology> answer) {
@@ -125,8 +144,13 @@ public final class ClientSiteLocator {
     boolean measures = !isTold && sites.size() > 1;
     meter.measure(
         measures ? SiteRoundTripMeter.onlineBySite(view, policies) : Map.of(), this::chooseFastest);
-    boolean isStarting = measures && ++rounds < SiteRoundTripMeter.SAMPLES;
-    dueAt = nanoClock.getAsLong() + (isStarting ? 0 : INTERVAL_NANOS);
+    if (sites.isEmpty()) {
+      dueAt = nanoClock.getAsLong() + intervalWithoutSitesNanos;
+      intervalWithoutSitesNanos = Math.min(2 * intervalWithoutSitesNanos, MAX_INTERVAL_NANOS);
+    } else {
+      boolean isStarting = measures && ++rounds < SiteRoundTripMeter.SAMPLES;
+      dueAt = nanoClock.getAsLong() + (isStarting ? 0 : INTERVAL_NANOS);
+    }
   }
 
   /**

@@ -2,6 +2,7 @@ package io.troupe.gateway.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.NodePolicies;
@@ -16,6 +17,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.SiteRoundTripMeter;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,9 @@ final class ClientSiteLocatorTest {
   private final Map<String, Integer> millis = new HashMap<>(Map.of("a", 50, "b", 40));
 
   private long nanos;
+  private int fetches;
+  private boolean areSitesReported = true;
+  private Instant nodesStarted = Instant.EPOCH;
 
   private static NodeId node(String site) {
     return new NodeId(new UUID(0, site.charAt(0)));
@@ -47,9 +52,7 @@ final class ClientSiteLocatorTest {
   }
 
   private String siteAfterAWhile(ClientSiteLocator locator) {
-    for (int second = 0; second < 100; second++) {
-      afterASecond(locator, SITES);
-    }
+    afterSeconds(locator, 100);
     return locator.topology().ownSite();
   }
 
@@ -68,7 +71,7 @@ final class ClientSiteLocatorTest {
                                 Optional.empty(),
                                 1,
                                 1,
-                                Optional.empty()),
+                                Optional.of(Build.ofNodeStartedAt(nodesStarted))),
                             true,
                             0))
                 .toList(),
@@ -78,15 +81,64 @@ final class ClientSiteLocatorTest {
     ClusterPolicies policies =
         ClusterPolicies.NONE.withNodes(
             sites.stream()
+                .filter(site -> areSitesReported)
                 .map(
                     site -> new NodePolicies(node(site), List.of("troupe.site=" + site), List.of()))
                 .toList());
     nanos += 1_000_000_000L;
     locator.onView(
         view,
-        () ->
-            CompletableFuture.completedFuture(
-                Result.ok(new SiteTopology("", policies, SiteDistances.NONE))));
+        () -> {
+          fetches++;
+          return CompletableFuture.completedFuture(
+              Result.ok(new SiteTopology("", policies, SiteDistances.NONE)));
+        });
+  }
+
+  private void afterSeconds(ClientSiteLocator locator, int seconds) {
+    for (int second = 0; second < seconds; second++) {
+      afterASecond(locator, SITES);
+    }
+  }
+
+  private ClientSiteLocator afterAnHourWithoutSites() {
+    ClientSiteLocator locator = locator("b");
+    areSitesReported = false;
+    afterSeconds(locator, 3_600);
+    return locator;
+  }
+
+  @Test
+  void asksRarelyInAClusterWithoutSites() {
+    ClientSiteLocator locator = afterAnHourWithoutSites();
+    fetches = 0;
+
+    afterSeconds(locator, 3_600);
+
+    assertThat(fetches).isEqualTo(6);
+  }
+
+  @Test
+  void learnsOfTheFirstSiteWhenANodeRestartsWithoutBeingSeenOffline() {
+    ClientSiteLocator locator = afterAnHourWithoutSites();
+
+    nodesStarted = nodesStarted.plusSeconds(3_600);
+    areSitesReported = true;
+    afterSeconds(locator, 1);
+
+    assertThat(locator.topology().ownSite()).isEqualTo("b");
+  }
+
+  @Test
+  void learnsOfASiteThatARestartedNodeReportsLate() {
+    ClientSiteLocator locator = afterAnHourWithoutSites();
+    nodesStarted = nodesStarted.plusSeconds(3_600);
+    afterSeconds(locator, 1);
+
+    areSitesReported = true;
+    afterSeconds(locator, 10);
+
+    assertThat(locator.topology().ownSite()).isEqualTo("b");
   }
 
   @Test
