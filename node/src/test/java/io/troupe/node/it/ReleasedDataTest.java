@@ -11,6 +11,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
@@ -258,11 +259,32 @@ final class ReleasedDataTest {
             Duration.ofSeconds(LIMIT_SECONDS),
             () -> await(node.client().status()).protocol() == ProtocolVersions.NEWEST);
       }
+      if (hasSites) {
+        assertSitesAndPinsIntact(running.getFirst());
+      }
       takeSnapshot(running.getFirst(), "upgraded");
       assertFilesCanBeChanged(running.getFirst());
       assertSnapshotIntact(running.getLast(), "upgraded", "1ef71b5/tree.txt");
     } finally {
       running.forEach(NodeRuntime::close);
+    }
+  }
+
+  private static void assertSitesAndPinsIntact(NodeRuntime node) throws Exception {
+    VolumeId home = await(node.client().status()).volume("home").orElseThrow().id();
+    assertThat(await(node.client().admin().policies()).volume(home).sites().names())
+        .containsExactly("s1", "s2", "s3");
+
+    int size = 3_145_745;
+    try (VolumeFileSystem files = await(node.client().openFileSystem("home"))) {
+      long sizes = await(files.lookup(FileId.ROOT_INODE, Name.of("sizes"))).orThrow().inode();
+      long file = await(files.lookup(sizes, Name.of(Integer.toString(size)))).orThrow().inode();
+      TestConditionPoller.holds(
+          "the file is still pinned in site s2",
+          Duration.ofSeconds(LIMIT_SECONDS),
+          () ->
+              await(files.readOnlyReplicas().completeness(file, "s2")).orThrow().pinnedBytes()
+                  == size);
     }
   }
 
