@@ -3,6 +3,7 @@ package io.troupe.actors.directory;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.schema.AddedInLaterRelease;
@@ -232,12 +233,29 @@ public sealed interface DirServiceCommand {
   /** Requests the DIR's members and their replication progress. */
   record GetKeepers(ActorRef<Result<KeepersStatus>> replyTo) implements DirServiceCommand {}
 
-  /** Reports the partitions that a node is master of; sent every second. */
+  /**
+   * Reports the partitions that a node is master of; sent every second.
+   *
+   * @param declined the partitions that the node has handed over because of a local fault, and does
+   *     not want back yet
+   */
   record ReportPartitions(
-      NodeId master, List<PartitionStatus> partitions, ActorRef<PendingLeadershipTransfers> replyTo)
+      NodeId master,
+      List<PartitionStatus> partitions,
+      ActorRef<PendingLeadershipTransfers> replyTo,
+      @AddedInLaterRelease List<PartitionId> declined)
       implements DirServiceCommand {
     public ReportPartitions {
       partitions = List.copyOf(partitions);
+      declined = List.copyOf(declined);
+    }
+
+    /** Creates a report that declines no partition. */
+    public ReportPartitions(
+        NodeId master,
+        List<PartitionStatus> partitions,
+        ActorRef<PendingLeadershipTransfers> replyTo) {
+      this(master, partitions, replyTo, List.of());
     }
   }
 

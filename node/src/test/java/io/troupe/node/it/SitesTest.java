@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs a cluster with two nodes in site a and one in site b. */
 @LongTest
 final class SitesTest {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration LIMIT = Duration.ofSeconds(90);
 
   @TempDir Path dir;
   private final List<TroupeProcess> nodes = new ArrayList<>();
@@ -91,19 +93,27 @@ final class SitesTest {
 
   /** Waits until the partition and the current sets of the volume have their masters in a site. */
   private static void awaitMasters(TroupeClient client, String site) throws Exception {
-    TestConditionPoller.holds(
-        "the masters are in site " + site,
-        LIMIT,
-        () -> {
-          ClusterPolicies policies = await(client.admin().policies());
-          return await(client.partitions()).stream()
-                  .filter(
-                      p ->
-                          policies.sitesOf(p.partition()).isPrimary(site)
-                              && policies.siteOf(p.master()).equals(site))
-                  .count()
-              == 4;
-        });
+
+    AtomicReference<List<PartitionStatus>> reported = new AtomicReference<>(List.of());
+    try {
+      TestConditionPoller.holds(
+          "the masters are in site " + site,
+          LIMIT,
+          () -> {
+            ClusterPolicies policies = await(client.admin().policies());
+            List<PartitionStatus> partitions = await(client.partitions());
+            reported.set(partitions);
+            return partitions.stream()
+                    .filter(
+                        p ->
+                            policies.sitesOf(p.partition()).isPrimary(site)
+                                && policies.siteOf(p.master()).equals(site))
+                    .count()
+                == 4;
+          });
+    } catch (AssertionError e) {
+      throw new AssertionError(e.getMessage() + "; the masters report " + reported.get(), e);
+    }
   }
 
   private void readsFromSiteB(TroupeClient client) throws Exception {

@@ -86,9 +86,6 @@ final class ClusterCatalogBehavior
   private final MasterBalancer masterBalancer;
   private final SiteDistanceTable distances;
 
-  /** A silence of this length, several heartbeats, may have cost a node its leases. */
-  private final Duration shortestOutage;
-
   private final PartitionLifecycleRequester work;
   private boolean opened;
 
@@ -113,7 +110,7 @@ final class ClusterCatalogBehavior
         new PlacementEvaluator(PolicyRegistry.get(context.getSystem()), System::nanoTime));
     this.masterBalancer = new MasterBalancer(limits.balanceInterval(), clock.instant());
     this.distances = new SiteDistanceTable(ClusterViewCache.get(context.getSystem()).distances());
-    this.shortestOutage = limits.offlineAfter().dividedBy(2);
+
     this.leadership = leadership;
     this.clock = clock;
     this.time = new JumpFilteringClock(clock, limits.offlineAfter());
@@ -309,7 +306,7 @@ final class ClusterCatalogBehavior
     Result<Optional<ClusterCatalogState>> heartbeatResult =
         core.services.heartbeat(state, beat.service(), beat.report(), time.instant());
     distances.report(beat.service().node(), beat.roundTrips(), time.instant());
-    masterBalancer.recordHeartbeat(beat.service().node(), shortestOutage, time.instant());
+
     beat.clock()
         .ifPresent(c -> core.liveness.recordClock(beat.service().node(), c, clock.instant()));
     beat.service()
@@ -555,6 +552,7 @@ final class ClusterCatalogBehavior
       ClusterCatalogState state, DirServiceCommand.ReportPartitions report) {
     Instant now = time.instant();
     masterBalancer.reported(report.partitions(), now);
+    masterBalancer.declined(report.master(), report.declined(), now);
     Set<NodeId> online = core.liveness.masterCandidates(state, now);
     PendingLeadershipTransfers answer =
         new PendingLeadershipTransfers(

@@ -11,6 +11,7 @@ import io.troupe.actors.id.PartitionId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -49,6 +50,9 @@ final class MasterBalancer {
    * during which it would return errors.
    */
   private static final Duration RESIGNATION_BACKOFF = Duration.ofMinutes(15);
+
+  /** A member that declines a partition reports that within this time. */
+  private static final Duration MIN_RETURN_DELAY = Duration.ofSeconds(5);
 
   /** The time between two attempts to return a master to its site. */
   private static final Duration RETURN_INTERVAL = Duration.ofSeconds(10);
@@ -90,22 +94,29 @@ final class MasterBalancer {
 
   private final Map<PartitionId, PendingHandover> pendingHandovers = new HashMap<>();
 
-  /** A master that gave up a partition without being asked. */
+  /** A master that lost a partition without being asked to hand it over. */
   private record Resignation(PartitionId partition, NodeId master) {}
 
-  /** The end of each resignation's backoff. */
-  private final Map<Resignation, Instant> resignations = new HashMap<>();
+  /**
+   * The state of a member that has resigned.
+   *
+   * @param last when it last lost or declined the partition
+   * @param returnDelay how long it must wait even if the master is in the wrong site. It doubles
+   *     with each loss, because each failover pauses the partition.
+   */
+  private record Backoff(Instant last, Duration returnDelay) {
+    Backoff lostAgain(Instant now) {
+      return new Backoff(now, Collections.min(List.of(returnDelay.multipliedBy(2), COOLDOWN)));
+    }
+  }
+
+  private final Map<Resignation, Backoff> resignations = new HashMap<>();
 
   /** The start time of each node's process. */
   private final Map<NodeId, Instant> startTimes = new HashMap<>();
 
   /** The start time of each node's process, if that start was a restart. */
   private final Map<NodeId, Instant> restarted = new HashMap<>();
-
-  private final Map<NodeId, Instant> heartbeats = new HashMap<>();
-
-  /** The nodes that have just returned from an outage, and until when that counts. */
-  private final Map<NodeId, Instant> recentOutages = new HashMap<>();
 
   private Instant nextAt;
 
@@ -122,8 +133,12 @@ final class MasterBalancer {
         PendingHandover successor = pendingHandovers.remove(p.partition());
         if (successor != null && p.master().equals(successor.to())) {
           cooldowns.put(p.partition(), now.plus(COOLDOWN));
-        } else if (!p.master().equals(master)) {
-          resignations.put(new Resignation(p.partition(), master), now.plus(RESIGNATION_BACKOFF));
+        } else if (successor == null && !p.master().equals(master)) {
+          // With a pending hand-over, another member than the successor has won the election.
+          resignations.merge(
+              new Resignation(p.partition(), master),
+              new Backoff(now, MIN_RETURN_DELAY),
+              (earlier, first) -> earlier.lostAgain(now));
         }
       }
       // A hand-over has failed only if the old master still reports after the deadline.
@@ -162,15 +177,13 @@ final class MasterBalancer {
     reports.values().removeIf(r -> r.status().master().equals(node));
   }
 
-  /**
-   * Records a heartbeat. An outage can cost a node its leases, and end before it counts as offline.
-   *
-   * @param outage the shortest silence that counts as one
-   */
-  void recordHeartbeat(NodeId node, Duration outage, Instant now) {
-    Instant before = heartbeats.put(node, now);
-    if (before != null && now.isAfter(before.plus(outage))) {
-      recentOutages.put(node, now.plus(REPORT_TTL)); // its successors may not have reported yet
+  /** Records that a node does not want to be master of these partitions now. */
+  void declined(NodeId node, List<PartitionId> partitions, Instant now) {
+    for (PartitionId partition : partitions) {
+      resignations.merge(
+          new Resignation(partition, node),
+          new Backoff(now, MIN_RETURN_DELAY),
+          (earlier, first) -> new Backoff(now, earlier.returnDelay()));
     }
   }
 
@@ -179,10 +192,10 @@ final class MasterBalancer {
     reports.values().removeIf(r -> r.isOlderThan(REPORT_RETENTION, now));
     manualMoves.values().removeIf(a -> now.isAfter(a.until()));
     nextReturns.values().removeIf(now::isAfter);
-    recentOutages.values().removeIf(now::isAfter);
+
     cooldowns.values().removeIf(now::isAfter);
     manualCooldowns.values().removeIf(now::isAfter);
-    resignations.values().removeIf(now::isAfter);
+    resignations.values().removeIf(b -> now.isAfter(b.last().plus(RESIGNATION_BACKOFF)));
     pendingHandovers.keySet().retainAll(reports.keySet());
     List<PartitionStatus> recent =
         reports.values().stream()
@@ -226,19 +239,17 @@ final class MasterBalancer {
         handovers.add(new LeadershipTransferRequest(p.partition(), a.to()));
       }
     }
-    // An outage of a site explains why its nodes lost their partitions.
-    resignations
-        .keySet()
-        .removeIf(
-            r ->
-                (!online.test(r.master()) || recentOutages.containsKey(r.master()))
-                    && !policies.sitesOf(r.partition()).isEmpty());
+
     Instant until = now.plus(HANDOVER_TIMEOUT);
     for (PartitionStatus p : own) {
       if (!policies.sitesOf(p.partition()).isPrimary(policies.siteOf(master))
           && !manualCooldowns.containsKey(p.partition())
           && !nextReturns.containsKey(p.partition())) {
-        successor(policies, p, masterCounts(unreplicatedCounts), online)
+        successor(
+                policies,
+                p,
+                masterCounts(unreplicatedCounts),
+                online.and(n -> mayReturnTo(p.partition(), n, now)))
             .ifPresent(
                 to -> {
                   nextReturns.put(p.partition(), now.plus(RETURN_INTERVAL));
@@ -273,19 +284,24 @@ final class MasterBalancer {
     return counts;
   }
 
-  /** The member with the fewest masterships among those that may become master. */
+  /**
+   * The member with the fewest masterships among those that may become master. A member that has
+   * resigned comes last.
+   */
   private Optional<NodeId> successor(
       ClusterPolicies policies,
       PartitionStatus p,
       Map<NodeId, Long> counts,
-      Predicate<NodeId> online) {
+      Predicate<NodeId> eligible) {
     SiteList sites = policies.sitesOf(p.partition());
     return p.members().stream()
         .filter(MemberStatus::isCompleteReplica)
         .map(MemberStatus::node)
-        .filter(online)
-        .filter(n -> !hasResigned(p.partition(), n) && sites.isPrimary(policies.siteOf(n)))
-        .min(Comparator.comparingLong(n -> counts.getOrDefault(n, 0L)));
+        .filter(eligible)
+        .filter(n -> sites.isPrimary(policies.siteOf(n)))
+        .min(
+            Comparator.comparing((NodeId n) -> hasResigned(p.partition(), n))
+                .thenComparingLong(n -> counts.getOrDefault(n, 0L)));
   }
 
   private Optional<LeadershipTransferRequest> balance(
@@ -295,7 +311,8 @@ final class MasterBalancer {
       Predicate<NodeId> online) {
     for (PartitionStatus p : own) {
       long masterLoad = counts.getOrDefault(p.master(), 0L);
-      Optional<NodeId> fewest = successor(policies, p, counts, online);
+      Optional<NodeId> fewest =
+          successor(policies, p, counts, online.and(n -> !hasResigned(p.partition(), n)));
       if (!cooldowns.containsKey(p.partition())
           && !manualCooldowns.containsKey(p.partition())
           && !isBackfillingSet(p)
@@ -318,6 +335,11 @@ final class MasterBalancer {
 
   private boolean hasResigned(PartitionId partition, NodeId node) {
     return resignations.containsKey(new Resignation(partition, node));
+  }
+
+  private boolean mayReturnTo(PartitionId partition, NodeId node, Instant now) {
+    Backoff backoff = resignations.get(new Resignation(partition, node));
+    return backoff == null || !now.isBefore(backoff.last().plus(backoff.returnDelay()));
   }
 
   private boolean isLastKnownMaster(PartitionId partition, NodeId node) {

@@ -402,8 +402,12 @@ public final class GroupMembershipReconciler {
 
   private void report(ActorRef<PendingLeadershipTransfers> replyTo) {
     List<PartitionStatus> served = new ArrayList<>();
+    List<PartitionId> declined = new ArrayList<>();
     members.forEach(
         (id, group) -> {
+          if (group.declinesMastership()) {
+            declined.add(id);
+          }
           GroupMasterLease mastership = group.mastership();
           ReplicationGroupStatus status = group.status();
           if (mastership.isValid(Instant.now()) && !status.members().isEmpty()) {
@@ -418,10 +422,14 @@ public final class GroupMembershipReconciler {
                     group.files(dirViewCache.view().endangers(status.members()))));
           }
         });
-    for (int from = 0; from < served.size(); from += MAX_REPORTED) {
-      List<PartitionStatus> some =
-          served.subList(from, Math.min(served.size(), from + MAX_REPORTED));
-      entities.tell(new DirServiceCommand.ReportPartitions(self, some, replyTo));
+    for (int from = 0; from < Math.max(served.size(), declined.size()); from += MAX_REPORTED) {
+      entities.tell(
+          new DirServiceCommand.ReportPartitions(
+              self, page(served, from), replyTo, page(declined, from)));
     }
+  }
+
+  private static <T> List<T> page(List<T> all, int from) {
+    return all.stream().skip(from).limit(MAX_REPORTED).toList();
   }
 }

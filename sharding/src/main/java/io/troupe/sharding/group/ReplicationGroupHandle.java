@@ -287,6 +287,14 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
     return now - handedOverAt < HAND_OVER_TIMEOUT_NANOS;
   }
 
+  /**
+   * Whether {@link #tryHandOver} was used recently. As master, this member would now have to return
+   * errors.
+   */
+  synchronized boolean declinesMastership() {
+    return System.nanoTime() - handedOverAt < HAND_OVER_INTERVAL_NANOS;
+  }
+
   /** How far the group's log is applied here. */
   public CompletionStage<Long> applied() {
     CompletableFuture<Long> answer = new CompletableFuture<>();

@@ -297,21 +297,55 @@ final class MasterBalancerTest {
     return policies;
   }
 
-  @ParameterizedTest
-  @CsvSource({"1, 0", "6, 3"})
-  void mastersReturnToTheFirstSiteAtOnceOnlyIfASilenceExplainsTheirLoss(
-      int silentSeconds, int handovers) {
-    Duration outage = Duration.ofSeconds(3);
-    masterBalancer.recordHeartbeat(node(0), outage, now);
+  @Test
+  void aMasterThatKeepsLosingItsLeaseReturnsToTheFirstSiteLaterEachTime() {
+    List<Integer> delays = new ArrayList<>();
+    for (int loss = 0; loss < 9; loss++) {
+      now = now.plusSeconds(20);
+      reportThreePartitions(node(0));
+      delays.add(secondsUntilReturn(0));
+    }
+    assertThat(delays).containsExactly(5, 10, 20, 40, 80, 160, 320, 600, 600);
+  }
+
+  @Test
+  void aMasterDoesNotReturnToAMemberWhileThatDeclines() {
     reportThreePartitions(node(0));
+    assertThat(secondsUntilReturn(600)).isEqualTo(605);
+  }
 
-    now = now.plusSeconds(silentSeconds);
-    masterBalancer.recordHeartbeat(node(0), outage, now);
-    now = now.plusSeconds(1);
-    reportThreePartitions(node(1));
+  @Test
+  void aHandoverThatAnotherMemberWinsIsNotHeldAgainstTheOldMaster() {
+    masters.put(partition(0), node(0));
+    masters.put(partition(1), node(0));
+    now = now.plus(PACE);
+    PartitionId moved = advanceOneSecond(Map.of(node(2), 5L)).getFirst().partition();
+    masters.put(moved, node(2));
+    for (int s = 0; s < 70; s++) {
+      advanceOneSecond(Map.of(node(1), 5L, node(2), 5L));
+    }
+    assertThat(masters).containsEntry(moved, node(0));
+  }
 
-    assertThat(masterBalancer.handoversFor(oneNodePerSite(), node(1), Map.of(), n -> true, now))
-        .hasSize(handovers);
+  /**
+   * Lets node 1 in site b take over, and returns when it is asked to hand over to node 0, which
+   * first declines for some seconds.
+   */
+  private int secondsUntilReturn(int declinedSeconds) {
+    for (int s = 0; s < 1_000; s++) {
+      reportThreePartitions(node(1));
+      if (s > 0 && s <= declinedSeconds) {
+        masterBalancer.declined(node(0), List.of(partition(0), partition(1), partition(2)), now);
+      }
+      List<LeadershipTransferRequest> handovers =
+          masterBalancer.handoversFor(oneNodePerSite(), node(1), Map.of(), n -> true, now);
+      if (!handovers.isEmpty()) {
+        assertThat(handovers).hasSize(3).allMatch(h -> h.to().equals(node(0)));
+        return s;
+      }
+      now = now.plusSeconds(1);
+    }
+    throw new AssertionError("the masters stay in site b");
   }
 
   @Test
@@ -322,6 +356,7 @@ final class MasterBalancerTest {
     assertThat(
             masterBalancer.handoversFor(policies, node(1), Map.of(), n -> !n.equals(node(0)), now))
         .isEmpty();
+    now = now.plusSeconds(5);
 
     assertThat(masterBalancer.handoversFor(policies, node(1), Map.of(), n -> true, now))
         .hasSize(3)
