@@ -73,4 +73,14 @@ public interface GatewayMailbox extends Executor {
   default <T> Supplier<T> withCurrentMemo(Supplier<T> operation) {
     return operation;
   }
+
+  /**
+   * Waits for a result of the actor.
+   *
+   * @throws IllegalStateException if the actor stops first. Its timers may have stopped with it, so
+   *     that the result would never come
+   */
+  default <T> T join(CompletionStage<T> result) {
+    return result.toCompletableFuture().join();
+  }
 }

@@ -71,6 +71,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
 
   private final AtomicBoolean isDraining = new AtomicBoolean();
   private volatile boolean isStopped;
+  private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
   private volatile @Nullable ActorRef<Command> self;
 
   /** Not volatile: a thread only checks whether it has set the field itself. */
@@ -109,6 +110,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
       if (signal instanceof PostStop) {
         isStopped = true;
         drain();
+        stopped.complete(true);
       }
       return Behaviors.same();
     }
@@ -232,6 +234,16 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     send(call, isRequestThread());
     call.sender = null;
     return call.result;
+  }
+
+  @Override
+  public <T> T join(CompletionStage<T> result) {
+    CompletableFuture<T> future = result.toCompletableFuture();
+    var unused = CompletableFuture.anyOf(future, stopped).join();
+    if (!future.isDone()) {
+      throw new IllegalStateException("the volume's client has stopped");
+    }
+    return future.join();
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.MetadataWriteBack;
 import io.troupe.gateway.data.DataWriteBack;
@@ -99,12 +100,12 @@ record MountProcessTakeover(
 
   @Override
   public void begin() {
-    mrc.mailbox().call(() -> recover(OptionalLong.empty())).toCompletableFuture().join().orThrow();
-    mrc.mailbox()
-        .call(
-            () -> inBatches(recovery.inodes(), this::resumeClosedFile).thenApply(all -> Done.DONE))
-        .toCompletableFuture()
-        .join();
+    GatewayMailbox mailbox = mrc.mailbox();
+    mailbox.join(mailbox.call(() -> recover(OptionalLong.empty()))).orThrow();
+    mailbox.join(
+        mailbox.call(
+            () ->
+                inBatches(recovery.inodes(), this::resumeClosedFile).thenApply(all -> Done.DONE)));
   }
 
   /** Reads the journals of dead processes, and sends their data before the names and sizes. */

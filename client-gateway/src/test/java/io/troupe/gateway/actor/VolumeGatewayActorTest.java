@@ -2,6 +2,7 @@ package io.troupe.gateway.actor;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.carry.CallerRunsThread;
@@ -58,6 +59,16 @@ final class VolumeGatewayActorTest {
     }
 
     assertThat(increment()).succeedsWithin(LIMIT).isEqualTo(4 * callsPerThread + 1);
+  }
+
+  @Test
+  void aWaitForAResultEndsWhenTheActorStops() {
+    assertThat(gateway.join(increment())).isEqualTo(1);
+    CompletionStage<Integer> unanswered = gateway.call(CompletableFuture::new);
+
+    gateway.stop();
+
+    assertThatThrownBy(() -> gateway.join(unanswered)).hasMessageContaining("has stopped");
   }
 
   @Test

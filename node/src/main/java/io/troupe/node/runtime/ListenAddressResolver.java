@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
+import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -28,7 +30,7 @@ final class ListenAddressResolver {
     int port = config.getInt("troupe.node.port");
     InetSocketAddress address = new InetSocketAddress(host, port);
     if (address.isUnresolved()) {
-      throw new IOException("the host name " + host + " cannot be resolved (--host)");
+      throw new UnknownHostException("the host name " + host + " cannot be resolved (--host)");
     }
     if (address.getAddress().isLoopbackAddress()) {
       requireLocalSeeds(host, address.getAddress(), seeds);
@@ -80,7 +82,7 @@ final class ListenAddressResolver {
       InetAddress other = NodeAddresses.socket(seed).getAddress();
       if (other != null && !isLocal(other)) {
         String at = own.getHostAddress();
-        throw new IOException(
+        throw new NoRouteToHostException(
             ("%s cannot reach this node at %s: check the network and /etc/hosts, or set a"
                     + " reachable address with --host")
                 .formatted(seed, host.equals(at) ? host : host + ", which is " + at + " here"));

@@ -80,6 +80,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -210,15 +211,20 @@ public final class NodeRuntime implements AutoCloseable {
                     p.source(),
                     p.hash()));
     NodeCertificateServices keys = NodeCertificateServices.of(options, data, plugins);
-    Optional<ActorSystem<SpawnProtocol.Command>> system = Optional.empty();
+    CompletableFuture<ActorSystem<?>> created = new CompletableFuture<>();
     try {
-      system = Optional.of(join(settings, keys, plugins.registry(), data, limit));
-      return startRoles(options, data, config, clusterPeerStore, keys, system.get());
+      return startRoles(
+          options,
+          data,
+          config,
+          clusterPeerStore,
+          keys,
+          join(settings, keys, plugins.registry(), data, limit, created::complete));
     } catch (IOException | InterruptedException | RuntimeException e) {
-      system.ifPresent(ActorSystem::terminate);
+      var unused = created.thenAccept(ActorSystem::terminate);
       keys.close();
-      if (system.isPresent() && e instanceof RuntimeException) {
-        StartupWaiter.failIfBeingEvicted(system.get(), data.node(), STOP_TIMEOUT);
+      if (created.isDone() && !(e instanceof InterruptedException)) {
+        StartupWaiter.failIfBeingEvicted(created.join(), data.node(), STOP_TIMEOUT);
       }
       throw e;
     }
@@ -229,7 +235,8 @@ public final class NodeRuntime implements AutoCloseable {
       NodeCertificateServices keys,
       PolicyRegistry policies,
       DataDirectory data,
-      Duration limit)
+      Duration limit,
+      Consumer<ActorSystem<?>> onCreated)
       throws InterruptedException {
     long startNanos = System.nanoTime();
     try {
@@ -239,6 +246,7 @@ public final class NodeRuntime implements AutoCloseable {
           policies,
           limit,
           first -> {
+            onCreated.accept(first);
             openStore(first, data, settings.roles());
             try {
               keys.start(first);
@@ -335,6 +343,8 @@ public final class NodeRuntime implements AutoCloseable {
                     ObjectStreamSettings.of(system),
                     config.getString("troupe.node.host"),
                     signer::secret)));
+    // An eviction may have closed the OSD before it began to listen.
+    osd.ifPresent(o -> system.getWhenTerminated().thenRun(o::stopServing));
     ServerSideCopier copier = new ServerSideCopier(system, all);
     system.getWhenTerminated().thenRun(copier::close); // also if this start fails
 
@@ -576,6 +586,24 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   /**
+   * If an eviction is stopping the node, waits until {@link #wasEvicted} shows it. Calls fail from
+   * the beginning of that shutdown, with errors that do not name the cause.
+   */
+  public void awaitPendingEviction() {
+    if (StartupWaiter.isBeingEvicted(system)) {
+      var unused =
+          ended
+              .copy()
+              .completeOnTimeout(Optional.empty(), STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+              .join();
+    }
+  }
+
+  ActorSystem<?> system() {
+    return system;
+  }
+
+  /**
    * Returns the node's own client, which closes with the node.
    *
    * @throws IllegalStateException if the node has no role gateway
@@ -629,6 +657,7 @@ public final class NodeRuntime implements AutoCloseable {
       mount = FuseMount.mount(fs, directory, settings);
     } catch (IOException | RuntimeException e) {
       fs.close();
+      fs.giveUp(); // releases the files of earlier mounts for the next attempt
       throw e;
     }
     mounts.push(mount);
@@ -652,9 +681,17 @@ public final class NodeRuntime implements AutoCloseable {
             .whenComplete((nothing, failure) -> ended.complete(Optional.empty()));
   }
 
-  private static <T> T await(CompletionStage<T> stage) throws InterruptedException {
+  /** Fails when the node ends, because the timers of a terminated system never fire. */
+  private <T> T await(CompletionStage<T> stage) throws InterruptedException {
+    CompletableFuture<T> result = stage.toCompletableFuture();
     try {
-      return stage.toCompletableFuture().get(READY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      var unused =
+          CompletableFuture.anyOf(result, ended)
+              .get(READY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      if (!result.isDone()) {
+        throw new IllegalStateException(ended.join().orElse("this node has stopped"));
+      }
+      return result.join();
     } catch (ExecutionException | CompletionException e) {
       throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
     } catch (TimeoutException e) {

@@ -47,9 +47,7 @@ final class StartupWaiter {
    */
   static void failIfBeingEvicted(ActorSystem<?> system, NodeId node, Duration limit)
       throws InterruptedException {
-    if (!CoordinatedShutdown.get(system)
-        .getShutdownReason()
-        .equals(Optional.of(CoordinatedShutdown.clusterDowningReason()))) {
+    if (!isBeingEvicted(system)) {
       return;
     }
     try {
@@ -58,6 +56,12 @@ final class StartupWaiter {
       return; // the system may still use the data directory, so the process has to exit
     }
     requireMember(system, node);
+  }
+
+  static boolean isBeingEvicted(ActorSystem<?> system) {
+    return CoordinatedShutdown.get(system)
+        .getShutdownReason()
+        .equals(Optional.of(CoordinatedShutdown.clusterDowningReason()));
   }
 
   static void await(ActorSystem<?> system, NodeId node, CompletionStage<?> stage)

@@ -1,11 +1,15 @@
 package io.troupe.node.cli.process;
 
+import io.troupe.actors.time.Backoff;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.sharding.joining.NodeEvictedException;
 import java.io.IOException;
+import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -23,10 +27,18 @@ final class ForegroundNode implements AutoCloseable {
   /** Exceeds the slowest clean shutdown. After this time the process exits anyway. */
   private static final long STOP_SECONDS = 40;
 
+  /** Each busy mount of an evicted node runs into several timeouts before it is detached. */
+  private static final long REJOIN_STOP_SECONDS = 300;
+
   /** Keeps a node that is evicted again at once from restarting in a tight loop. */
   private static final Duration REJOIN_DELAY = Duration.ofSeconds(1);
 
-  /** What a command does after each start of its node, such as mounting volumes. */
+  private static final Backoff RETRY_BACKOFF = Backoff.ofMillis(1_000, 30_000);
+
+  /**
+   * One thing that a command does after each start of its node, such as mounting a volume. After an
+   * eviction, an action that fails is repeated.
+   */
   interface StartAction {
     void run(NodeRuntime node) throws IOException, InterruptedException;
   }
@@ -52,12 +64,13 @@ final class ForegroundNode implements AutoCloseable {
    *
    * @throws CommandFailedException with the reason, if the node failed
    */
-  static void run(NodeOptions options, StartAction afterStart)
+  static void run(NodeOptions options, List<StartAction> afterStart)
       throws IOException, InterruptedException {
     boolean rejoins = options.config().getBoolean("troupe.node.rejoin");
-    while (true) {
+    for (boolean isRejoining = false; ; isRejoining = true) {
       try {
-        if (!runOnce(options, afterStart, rejoins)) {
+        NodeRuntime runtime = isRejoining ? restart(options) : NodeRuntime.start(options);
+        if (!of(runtime, rejoins).runOnce(afterStart, isRejoining)) {
           return;
         }
       } catch (NodeEvictedException duringStart) {
@@ -70,22 +83,63 @@ final class ForegroundNode implements AutoCloseable {
     }
   }
 
-  /** Returns whether the node is to start again. */
-  private static boolean runOnce(NodeOptions options, StartAction afterStart, boolean rejoins)
-      throws IOException, InterruptedException {
-    ForegroundNode node = of(NodeRuntime.start(options), rejoins);
-    // A failure to close ends the process, because the node may still hold files and ports.
-    try (node) {
+  /** Waits for name resolution and routes, which the outage may have taken with it. */
+  private static NodeRuntime restart(NodeOptions options) throws IOException, InterruptedException {
+    for (Backoff backoff = RETRY_BACKOFF; ; backoff = backoff.next()) {
       try {
-        afterStart.run(node.runtime);
-        node.awaitEnd();
+        return NodeRuntime.start(options);
+      } catch (UnknownHostException | NoRouteToHostException e) {
+        logRetry(e, backoff);
+        Thread.sleep(backoff.delay());
+      }
+    }
+  }
+
+  /** Runs and closes the node, and returns whether it is to start again. */
+  private boolean runOnce(List<StartAction> afterStart, boolean isRejoining)
+      throws IOException, InterruptedException {
+    // A failure to close ends the process, because the node may still hold files and ports.
+    try (this) {
+      try {
+        for (StartAction action : afterStart) {
+          if (isRejoining) {
+            repeatUntilDone(action);
+          } else {
+            action.run(runtime);
+          }
+        }
+        awaitEnd();
       } catch (IOException | RuntimeException e) {
-        if (!node.mustRejoin()) {
+        runtime.awaitPendingEviction();
+        if (!mustRejoin()) {
           throw e;
         }
       }
     }
-    return node.mustRejoin() && !node.isStopRequested;
+    return mustRejoin() && !isStopRequested;
+  }
+
+  /**
+   * Repeats an action until it succeeds or the node ends. The site may be cut off again, or a
+   * volume may still lack its quorum. The node keeps running, because that quorum may need it.
+   */
+  private void repeatUntilDone(StartAction action) throws InterruptedException {
+    for (Backoff backoff = RETRY_BACKOFF; signalled.getCount() > 0; backoff = backoff.next()) {
+      try {
+        action.run(runtime);
+        return;
+      } catch (IOException | RuntimeException e) {
+        logRetry(e, backoff);
+        var unused = signalled.await(backoff.delay().toMillis(), TimeUnit.MILLISECONDS);
+      }
+    }
+  }
+
+  private static void logRetry(Exception failure, Backoff backoff) {
+    LOG.warn(
+        "event=rejoin-delayed cause=\"{}\" retry-in={}s",
+        failure.getMessage(),
+        backoff.delay().toSeconds());
   }
 
   private boolean mustRejoin() {
@@ -129,7 +183,7 @@ final class ForegroundNode implements AutoCloseable {
   }
 
   private void haltUnlessClosed() {
-    if (!awaitClosed()) {
+    if (!awaitClosed(mustRejoin() ? REJOIN_STOP_SECONDS : STOP_SECONDS)) {
       Runtime.getRuntime().halt(1);
     }
   }
@@ -137,14 +191,14 @@ final class ForegroundNode implements AutoCloseable {
   private void stop() {
     isStopRequested = true;
     signalled.countDown();
-    var unused = awaitClosed();
+    var unused = awaitClosed(STOP_SECONDS);
   }
 
-  private boolean awaitClosed() {
+  private boolean awaitClosed(long seconds) {
     try {
-      boolean ended = closed.await(STOP_SECONDS, TimeUnit.SECONDS);
+      boolean ended = closed.await(seconds, TimeUnit.SECONDS);
       if (!ended) {
-        System.err.println("troupe: did not stop within " + STOP_SECONDS + " s, giving up");
+        System.err.println("troupe: did not stop within " + seconds + " s, giving up");
       }
       return ended;
     } catch (InterruptedException e) {

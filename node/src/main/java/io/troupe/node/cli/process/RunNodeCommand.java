@@ -137,16 +137,10 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
       // After an outage a node waits for its peers indefinitely, which must not block the boot.
       var unused = systemd.notifyReadyAfter(Duration.ofMinutes(1));
     }
-    ForegroundNode.run(
-        options,
+    List<ForegroundNode.StartAction> actions = new ArrayList<>();
+    mounts.forEach(m -> actions.add(node -> m.mountOn(node, consistency.value())));
+    actions.add(
         node -> {
-          for (VolumeMountArgument m : mounts) {
-            VolumeMountArgument.warnIfNotEmpty(m.directory());
-            node.mount(m.volume(), m.directory(), consistency.value());
-            System.out.printf(
-                "Volume %s is mounted on %s%n",
-                m.volume(), m.directory().toAbsolutePath().normalize());
-          }
           System.out.printf(
               "Node %s is running with roles %s on %s%n",
               node.node(),
@@ -156,6 +150,7 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
           systemd.notifyReady("Running");
           CatchUpProgressPrinter.start(node);
         });
+    ForegroundNode.run(options, actions);
     return 0;
   }
 

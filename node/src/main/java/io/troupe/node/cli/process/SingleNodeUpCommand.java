@@ -69,17 +69,15 @@ public final class SingleNodeUpCommand implements Callable<Integer> {
     FuseMount.check(mount);
     ForegroundNode.run(
         options,
-        node -> {
-          node.makeVolumeIfMissing(volume);
-          VolumeMountArgument.warnIfNotEmpty(mount);
-          node.mount(volume, mount, consistency.value());
-          System.out.printf(
-              "Volume %s is mounted on %s%n", volume, mount.toAbsolutePath().normalize());
-          System.out.printf("Its data is in %s%n", options.data().toAbsolutePath().normalize());
-          node.terminateWhenUnmounted();
-          System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
-          SystemdClient.ofThisProcess().notifyReady("Mounted");
-        });
+        List.of(
+            node -> node.makeVolumeIfMissing(volume),
+            node -> new VolumeMountArgument(volume, mount).mountOn(node, consistency.value()),
+            node -> {
+              System.out.printf("Its data is in %s%n", options.data().toAbsolutePath().normalize());
+              node.terminateWhenUnmounted();
+              System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
+              SystemdClient.ofThisProcess().notifyReady("Mounted");
+            }));
     return 0;
   }
 

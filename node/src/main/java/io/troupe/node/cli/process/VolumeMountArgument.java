@@ -1,5 +1,7 @@
 package io.troupe.node.cli.process;
 
+import io.troupe.gateway.client.Consistency;
+import io.troupe.node.runtime.NodeRuntime;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -32,5 +34,13 @@ record VolumeMountArgument(String volume, Path directory) {
     } catch (IOException e) {
       // The mount attempt reports an unusable directory.
     }
+  }
+
+  /** Mounts the volume with the node's own client, and tells the user. */
+  void mountOn(NodeRuntime node, Consistency consistency) throws IOException, InterruptedException {
+    warnIfNotEmpty(directory);
+    node.mount(volume, directory, consistency);
+    System.out.printf(
+        "Volume %s is mounted on %s%n", volume, directory.toAbsolutePath().normalize());
   }
 }
