@@ -111,7 +111,9 @@ public record OpenFileIo(
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     Runnable resume = () -> done.complete(Result.ok(Done.DONE));
     var unused = request.reply().whenComplete((refreshed, failure) -> resume.run());
-    long remaining = request.askedNanos() + SIZE_REFRESH_TIMEOUT.toNanos() - now();
+    // The MRC may first have to recall the file from its writer.
+    Duration timeout = mrc.longestDistance().extend(SIZE_REFRESH_TIMEOUT, 2);
+    long remaining = request.askedNanos() + timeout.toNanos() - now();
     if (remaining <= 0) {
       resume.run();
     } else if (!done.isDone()) {

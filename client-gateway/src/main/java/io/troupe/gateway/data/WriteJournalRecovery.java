@@ -30,6 +30,9 @@ public final class WriteJournalRecovery {
   /** The takeover of a mount must not wait long for an unreachable OSD. */
   private static final Duration SEND_TIMEOUT = Duration.ofSeconds(1);
 
+  /** The first write also waits for the stream's handshake, and each for its replication. */
+  private static final int SEND_EXCHANGES = 4;
+
   /**
    * The entries of one file.
    *
@@ -143,9 +146,13 @@ public final class WriteJournalRecovery {
               ok ->
                   send(
                       entry,
-                      !ok ? Duration.ZERO : isUnpublished ? SEND_TIMEOUT : timeout(entry, lease)));
+                      !ok ? Duration.ZERO : isUnpublished ? sendTimeout() : timeout(entry, lease)));
     }
     return sent;
+  }
+
+  private Duration sendTimeout() {
+    return writeBack.content().mrc().longestDistance().extend(SEND_TIMEOUT, SEND_EXCHANGES);
   }
 
   /** Returns half of the lease's remaining time, because a request may take twice its timeout. */

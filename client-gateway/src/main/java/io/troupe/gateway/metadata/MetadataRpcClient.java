@@ -5,6 +5,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -613,5 +614,10 @@ public final class MetadataRpcClient {
         .whileUnanswered(
             () -> mrcIsAlive.get() && osdsAreAlive.getAsBoolean(),
             () -> recover(cluster.askFile(file, command), Errno.EAGAIN, probeMrc));
+  }
+
+  /** See {@link ClusterRpcClient#longestDistance}. */
+  public NetworkDistance longestDistance() {
+    return cluster.longestDistance();
   }
 }

@@ -7,6 +7,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -503,5 +504,9 @@ public final class FileOpener implements WriteBackOpenCounts {
   /** Sends the pending closes of the inode's partition, ahead of a request that depends on them. */
   public void flushCloses(long inode) {
     closeBatcher.send(partitionOf(inode));
+  }
+
+  NetworkDistance longestDistance() {
+    return mrc.longestDistance();
   }
 }

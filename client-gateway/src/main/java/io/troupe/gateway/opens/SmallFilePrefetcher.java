@@ -131,7 +131,9 @@ public record SmallFilePrefetcher(
   }
 
   private void fetch(List<SpeculativeOpen> group) {
-    timer.after(FETCH_TIMEOUT, () -> group.forEach(SpeculativeOpen::abandonFetch));
+    timer.after(
+        opens.longestDistance().extend(FETCH_TIMEOUT, 2),
+        () -> group.forEach(SpeculativeOpen::abandonFetch));
     BatchingObjectIo.together(
         () -> {
           for (SpeculativeOpen spare : group) {

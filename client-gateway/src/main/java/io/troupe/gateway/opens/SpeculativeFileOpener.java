@@ -2,6 +2,7 @@ package io.troupe.gateway.opens;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.AttributesAndLayout;
@@ -302,5 +303,9 @@ public final class SpeculativeFileOpener {
                 () -> spare.description().ifPresent(d -> opener.close(spare.inode)));
       }
     }
+  }
+
+  NetworkDistance longestDistance() {
+    return opener.longestDistance();
   }
 }

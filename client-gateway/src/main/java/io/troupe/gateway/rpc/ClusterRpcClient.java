@@ -128,6 +128,11 @@ public interface ClusterRpcClient {
             topology, view().partition(partition).map(PartitionRecord::keepers).orElse(List.of()));
   }
 
+  /** The distance between the two farthest sites, which is known before this client's own site. */
+  default NetworkDistance longestDistance() {
+    return new NetworkDistance(topology().distances().longest());
+  }
+
   CompletionStage<DirectoryView> refresh();
 
   /** Returns the mailbox of the actor in which this port's replies complete. */

@@ -1,6 +1,7 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -71,6 +72,8 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
 
   /** The requests that were sent to the Volume, in order. */
   final List<VolumeCommand> requests = new ArrayList<>();
+
+  SiteTopology topology = SiteTopology.NONE;
 
   private final Map<OperationId, CompletionStage<? extends Result<?>>> replyCache = new HashMap<>();
 
@@ -672,5 +675,10 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
           }
           return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation)));
         });
+  }
+
+  @Override
+  public SiteTopology topology() {
+    return topology;
   }
 }

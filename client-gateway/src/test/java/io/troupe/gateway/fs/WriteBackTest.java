@@ -2,6 +2,9 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.SiteDistances;
+import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -24,11 +27,15 @@ import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.data.UncommittedWriteReplayer;
 import io.troupe.gateway.data.WriteBackDelegationView;
 import io.troupe.gateway.data.WriteDrainReason;
+import io.troupe.gateway.data.WriteJournalRecovery;
 import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.journal.JournalFile;
 import io.troupe.gateway.journal.VolatileJournalFile;
+import io.troupe.gateway.journal.WriteJournal;
+import io.troupe.gateway.journal.WriteJournalEntry;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -61,6 +68,7 @@ final class WriteBackTest {
       new RetryExecutor(sim, Duration.ofSeconds(30), Duration.ofMinutes(10));
   private final List<Sent> sent = new ArrayList<>();
   private final Leases leases = new Leases();
+  private final JournalFile journalFile = new RecoverableJournalFile();
   private Optional<Errno> refusal = Optional.empty();
   private boolean hasSpace = true;
   private boolean syncsWrites;
@@ -84,10 +92,33 @@ final class WriteBackTest {
 
   WriteBackTest() {
     sim.stepsPerTimeAdvance = Integer.MAX_VALUE; // no message is late
-    writeBack.useJournal(() -> Optional.of(new VolatileJournalFile()), true);
+    writeBack.useJournal(() -> Optional.of(journalFile), true);
     CompletionStage<Result<AttributesAndLayout>> described =
         mrc.ask(FILE.partition(), r -> new VolumeCommand.Describe(FILE.inode(), r));
     open = flush.opened(FILE, await(described).orThrow());
+  }
+
+  private static final class RecoverableJournalFile implements JournalFile {
+    private final List<MemorySegment> slabs = new ArrayList<>();
+
+    @Override
+    public List<MemorySegment> existingSlabs() {
+      return slabs;
+    }
+
+    @Override
+    public Optional<MemorySegment> addSlab() {
+      slabs.add(new VolatileJournalFile().addSlab().orElseThrow());
+      return Optional.of(slabs.getLast());
+    }
+
+    @Override
+    public void removeSlab() {
+      slabs.removeLast();
+    }
+
+    @Override
+    public void close(boolean isEmpty) {}
   }
 
   private static final class Leases implements WriteBackDelegationView {
@@ -188,6 +219,25 @@ final class WriteBackTest {
 
     assertThat(sent).hasSize(6);
     assertThat(sent.stream().map(Sent::osd).distinct()).hasSize(3);
+  }
+
+  @Test
+  void theReplayOfAJournalWaitsLongerForADistantOsd() {
+    cluster.topology =
+        new SiteTopology(
+            "",
+            ClusterPolicies.NONE,
+            new SiteDistances(List.of(new SiteDistances.Pair("a", "b", 300_000))));
+    assertThat(write(0, 100, 1)).isCompleted();
+    WriteJournal.recover(journalFile)
+        .entries()
+        .forEach(entry -> entry.setState(WriteJournalEntry.State.UNPUBLISHED));
+    WriteJournalRecovery recovery = new WriteJournalRecovery(FILE.volume(), writeBack);
+    recovery.read(List.of(journalFile));
+
+    var unused = recovery.sendProtected(FILE.inode(), Optional.empty());
+
+    assertThat(sent).extracting(Sent::timeout).containsExactly(Duration.ofMillis(3_400));
   }
 
   @Test

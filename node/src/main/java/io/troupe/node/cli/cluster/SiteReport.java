@@ -2,6 +2,7 @@ package io.troupe.node.cli.cluster;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
@@ -56,6 +57,8 @@ record SiteReport(
     if (policies.siteNames().size() < 2) {
       return new SiteReport(view, policies, SiteDistances.NONE, partitions, Map.of());
     }
+    SiteDistances distances = troupe.await(troupe.admin().sites()).distances();
+    Duration timeout = new NetworkDistance(distances.longest()).extend(ROOT_TIMEOUT, 2);
     Map<VolumeId, Redundancy> roots = new ConcurrentHashMap<>();
     CompletableFuture<?>[] asked =
         active(view)
@@ -72,13 +75,8 @@ record SiteReport(
         troupe.await(
             CompletableFuture.allOf(asked)
                 .handle((all, failure) -> true)
-                .completeOnTimeout(false, ROOT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
-    return new SiteReport(
-        view,
-        policies,
-        troupe.await(troupe.admin().sites()).distances(),
-        partitions,
-        Map.copyOf(roots));
+                .completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS));
+    return new SiteReport(view, policies, distances, partitions, Map.copyOf(roots));
   }
 
   private static Stream<VolumeRecord> active(DirectoryView view) {
