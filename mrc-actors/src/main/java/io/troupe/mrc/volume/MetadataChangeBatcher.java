@@ -80,8 +80,6 @@ final class MetadataChangeBatcher {
 
   /** The queries and notifications about open files that batches need. */
   interface OpenFileHooks {
-    /** The next batch is being built. */
-    void batchBegins();
 
     boolean mayBeOpen(long inode);
 
@@ -91,6 +89,7 @@ final class MetadataChangeBatcher {
     /** A file that may be open has lost its last name. */
     void unlinked(long inode);
 
+    /** The batch has been answered or discarded. */
     void batchEnded();
   }
 
@@ -328,7 +327,7 @@ final class MetadataChangeBatcher {
       Instant now = clock.instant();
       DiskSpaceStatus diskSpace = commitSink.diskSpace();
       UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
-      openFileHooks.batchBegins();
+
       NamespaceWriter change =
           new NamespaceWriter(
               partition,

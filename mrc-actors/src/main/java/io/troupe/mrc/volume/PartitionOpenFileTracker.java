@@ -59,7 +59,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   private final FileLockCoordinator locks;
   private final ReopenGracePeriod grace = new ReopenGracePeriod();
 
-  /** Files that the batch being built opens: they are counted when it is durable. */
+  /** Files that the current batch opens: they are counted when it is durable. */
   private final Set<Long> creating = new HashSet<>();
 
   /** Files that the batch in flight deletes. Their opens wait for its outcome. */
@@ -334,13 +334,16 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   Result<CreateFileReply> create(VolumeCommand.CreateFile c, NamespaceWriter n) {
     Result<CreateFileReply> result =
         n.createFile(c.parent(), c.name(), c.mode(), c.caller(), c.exclusive());
-    // Not when the create completes: the reply to a retry may be that of an earlier MRC.
-    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply reply) && reply.created()) {
-      grace.fileCreated(reply.file().attributes().inode());
-    }
-    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply created)
-        && c.opener().isPresent()) {
-      creating.add(created.file().attributes().inode());
+    if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply reply)) {
+      long inode = reply.file().attributes().inode();
+      // Recorded here because created() also sees the cached replies of an earlier MRC, whose files
+      // other clients may have open.
+      if (reply.created()) {
+        grace.fileCreated(inode);
+      }
+      if (c.opener().isPresent()) {
+        creating.add(inode);
+      }
     }
     return result;
   }
@@ -352,7 +355,6 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
       Result<CreateFileReply> result,
       Executor recalled) {
     Optional<OperationId> id = attempt.map(RequestAttemptContext::operation);
-
     if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply created)
         && created.file().xlocs().isPresent()
         && c.opener().isPresent()
@@ -433,11 +435,6 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   // ---- batch hooks
 
   @Override
-  public void batchBegins() {
-    creating.clear();
-  }
-
-  @Override
   public boolean mayBeOpen(long inode) {
     return !grace.isOver()
         || isOpenOrReserved(inode)
@@ -454,6 +451,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   public void batchEnded() {
     releasing = Set.of();
     truncating.clear();
+    creating.clear();
     List<VolumeCommand.Asked> held = blockedOpens;
     blockedOpens = new ArrayList<>();
     held.forEach(retry);

@@ -185,8 +185,6 @@ final class MetadataChangeBatcherFixture {
   }
 
   static final class NoOpenFiles implements MetadataChangeBatcher.OpenFileHooks {
-    @Override
-    public void batchBegins() {}
 
     @Override
     public boolean mayBeOpen(long inode) {

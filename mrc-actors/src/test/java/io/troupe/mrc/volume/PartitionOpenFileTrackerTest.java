@@ -89,10 +89,9 @@ final class PartitionOpenFileTrackerTest {
   @Test
   void aFileCreatedInTheGracePeriodIsKnownToHaveNoOtherOpener() {
     TestProbe<SessionEvent> own = node.probe();
+    renewLease(own);
+
     long a = clients.createAndOpen("a", own);
-    volume.<DelegationLease>askOk(
-        r ->
-            new VolumeCommand.RenewTerm(HOLDER, 1, own.ref(), 100, List.of(), List.of(), false, r));
 
     assertThat(describedToHolder(a).hasNoOtherOpener()).isTrue();
     clients.open(a, node.probe());
@@ -108,10 +107,10 @@ final class PartitionOpenFileTrackerTest {
 
     assertThat(createOnce(true, own)).isEqualTo(a);
 
-    volume.<DelegationLease>askOk(
-        r ->
-            new VolumeCommand.RenewTerm(HOLDER, 1, own.ref(), 100, List.of(), List.of(), false, r));
+    renewLease(own);
     assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
+    long b = clients.createAndOpen("b", own);
+    assertThat(describedToHolder(b).hasNoOtherOpener()).isTrue();
   }
 
   private long createOnce(boolean isRetry, TestProbe<SessionEvent> session) {
@@ -141,9 +140,7 @@ final class PartitionOpenFileTrackerTest {
     TestProbe<SessionEvent> other = node.probe();
     volume.endGracePeriod();
     long a = clients.createAndOpen("a", other);
-    volume.<DelegationLease>askOk(
-        r ->
-            new VolumeCommand.RenewTerm(HOLDER, 1, own.ref(), 100, List.of(), List.of(), false, r));
+    renewLease(own);
     assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
 
     clients.open(a, own);
@@ -151,6 +148,13 @@ final class PartitionOpenFileTrackerTest {
 
     clients.close(a, other);
     assertThat(describedToHolder(a).hasNoOtherOpener()).isTrue();
+  }
+
+  private void renewLease(TestProbe<SessionEvent> session) {
+    volume.<DelegationLease>askOk(
+        r ->
+            new VolumeCommand.RenewTerm(
+                HOLDER, 1, session.ref(), 100, List.of(), List.of(), false, r));
   }
 
   private AttributesAndLayout describedToHolder(long inode) {
