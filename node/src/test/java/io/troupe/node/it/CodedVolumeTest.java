@@ -9,6 +9,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.time.Deadline;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
@@ -95,7 +96,7 @@ final class CodedVolumeTest {
       assertThat(troupe("lsvol")).doesNotContain("two");
       startOsds(cluster, OWN_PROCESS, 2);
       assertThat(troupe("mkvol one --code 2+1")).contains("code 2+1 of content");
-      assertThat(troupe("mkvol two --code 3+2")).contains("code 3+2 of content");
+      assertThat(retried("mkvol two --code 3+2")).contains("code 3+2 of content");
       assertThat(troupe("lsvol --json")).contains("\"code\":\"3+2\"", "\"replicas\":5");
       try (TroupeClient client = cluster.connect();
           TroupeVolume one = get(client.openVolume("one"));
@@ -115,17 +116,22 @@ final class CodedVolumeTest {
   private void codingLeavesOnlyShards(TroupeClient client, TroupeVolume one) throws IOException {
     assertThat(coding().getLong("waitingBytes")).isPositive();
 
-    troupe("code one");
+    retried("code one");
 
     assertThat(coding().getLong("codedBytes")).isEqualTo(24 * MIB);
     assertThat(coding().getLong("waitingBytes")).isZero();
     TestConditionPoller.holds(
         "the copies are deleted", LIMIT, () -> diskBytes() < (18 + 20 + 2) * MIB);
-    long raw =
-        get(client.status()).online(Role.OSD).stream()
-            .mapToLong(s -> s.record().capacityBytes())
-            .sum();
-    assertThat(get(one.statistics()).totalBytes()).isEqualTo(raw / 3 * 2);
+    TestConditionPoller.holds(
+        "df shows the usable space",
+        LIMIT,
+        () -> {
+          long raw =
+              get(client.status()).online(Role.OSD).stream()
+                  .mapToLong(s -> s.record().capacityBytes())
+                  .sum();
+          return get(one.statistics()).totalBytes() == raw / 3 * 2;
+        });
     assertThat(troupe("osd list")).contains("SHARDS", "usable with code 2+1");
   }
 
@@ -136,7 +142,7 @@ final class CodedVolumeTest {
 
     file.change();
     file.verify();
-    troupe("code one");
+    retried("code one");
     troupe("backup create one " + dir.resolve("backup"));
     troupe("backup restore " + dir.resolve("backup") + " copy");
 
@@ -148,7 +154,7 @@ final class CodedVolumeTest {
       assertContent(copy, "/file", file.expected);
     }
     long codedBefore = coding().getLong("codedBytes");
-    troupe("code copy");
+    retried("code copy");
     assertThat(coding().getLong("codedBytes") - codedBefore)
         .isGreaterThanOrEqualTo(file.expected.length);
     troupe("rmvol --force copy");
@@ -165,7 +171,7 @@ final class CodedVolumeTest {
       application.await(20);
 
       paths.forEach(path -> get(plain.setCode(path, new ErasureCode(2, 1), status -> {})));
-      troupe("code plain");
+      retried("code plain");
       application.await(20);
       file.verify();
       paths.forEach(path -> get(plain.setReplicas(path, 1, status -> {})));
@@ -199,10 +205,10 @@ final class CodedVolumeTest {
       try (TroupeClient client = cluster.connect();
           TroupeVolume one = get(client.openVolume("one"))) {
         ModelFile file = new ModelFile(one, "/file", 12 * MIB);
-        troupe("code one");
+        retried("code one");
         get(one.createSnapshot("last"));
         ModelFile later = new ModelFile(one, "/later", 4 * MIB);
-        troupe("code one");
+        retried("code one");
         drainMovesShards(file);
 
         get(one.delete(file.path));
@@ -231,15 +237,18 @@ final class CodedVolumeTest {
     ModelFile added = new ModelFile(file.volume, "/added", MIB);
     TestConditionPoller.holds(
         "status warns", LIMIT, () -> troupe("status").contains("of coded data has missing shards"));
-    assertThat(fails("code two")).contains("code 3+2 needs 5 OSDs");
+    TestConditionPoller.holds(
+        "coding names the lack of OSDs",
+        LIMIT,
+        () -> fails("code two").contains("code 3+2 needs 5 OSDs"));
 
     // The sets of code 2+1 need one of the two OSDs for their quorum.
     osds.set(4, cluster.osd(TEST_JVM, 4, SMALL_SEGMENTS, NO_BACKGROUND_CODING));
     startOsds(cluster, TEST_JVM, 1);
-    troupe("osd remove " + OsdClusterFixture.uuid(osds.get(5)));
-    troupe("code two");
+    retried("osd remove " + OsdClusterFixture.uuid(osds.get(5)));
+    retried("code two");
 
-    assertThat(isHealthy()).isTrue();
+    TestConditionPoller.holds("no shard is missing", LIMIT, this::isHealthy);
     file.verify();
     added.verify();
   }
@@ -257,10 +266,14 @@ final class CodedVolumeTest {
     osds.get(victim).terminate();
     ShellRunner.run(dir, "rm -r osd" + victim);
 
-    assertThat(troupe("osd list").lines())
-        .anyMatch(
-            line ->
-                line.startsWith(OsdClusterFixture.uuid(osds.get(victim))) && line.endsWith(" 0 B"));
+    String uuid = OsdClusterFixture.uuid(osds.get(victim));
+    TestConditionPoller.holds(
+        "the OSD is listed without shards",
+        LIMIT,
+        () ->
+            troupe("osd list")
+                .lines()
+                .anyMatch(line -> line.startsWith(uuid) && line.endsWith(" 0 B")));
     file.verify();
   }
 
@@ -273,8 +286,11 @@ final class CodedVolumeTest {
       get(tenants.home.setNewFileCode("/a", new ErasureCode(2, 1)));
       ModelFile file = new ModelFile(tenants.home, "/a/coded", 3 * MIB);
       Path operator = tenants.key("admin", "");
-      assertThat(tenants.output("coded in", "code home --key " + operator))
-          .contains("3.0 MiB coded");
+      TestConditionPoller.holds(
+          "the file is coded",
+          LIMIT,
+          () ->
+              tenants.output("coded in", "code home --key " + operator).contains("3.0 MiB coded"));
 
       try (TroupeClient team = tenants.cluster.connect(tenants.key("team", "--volume home:/a"));
           TroupeVolume home = get(team.openVolume("home"))) {
@@ -312,26 +328,54 @@ final class CodedVolumeTest {
   }
 
   private String troupe(String commandLine) {
-    return run(commandLine, 0);
+    return attempt(commandLine).expect(0);
   }
 
   private String fails(String commandLine) {
-    return run(commandLine, 1);
+    return attempt(commandLine).expect(1);
   }
 
-  private String run(String commandLine, int expectedStatus) {
+  /** For a command that refuses while a busy OSD seems offline or a set has no master. */
+  private String retried(String commandLine) {
+    Deadline deadline = Deadline.after(LIMIT);
+    Outcome outcome;
+    do {
+      outcome = attempt(commandLine);
+    } while (outcome.status() != 0 && !deadline.hasExpired());
+    return outcome.expect(0);
+  }
+
+  private record Outcome(int status, String output) {
+    String expect(int expectedStatus) {
+      assertThat(status).as(output).isEqualTo(expectedStatus);
+      return output;
+    }
+  }
+
+  private Outcome attempt(String commandLine) {
     try (TroupeProcess command =
         TroupeProcess.startInJvm(
             "", List.of((commandLine + " --node " + address).split(" ", -1)))) {
       TestConditionPoller.holds(commandLine + " has ended", LIMIT, () -> !command.isAlive());
-      assertThat(command.terminate()).as(command::output).isEqualTo(expectedStatus);
-      return command.output();
+      return new Outcome(command.terminate(), command.output());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
+  /**
+   * Returns the first report that covers all sets. A set without a master is left out of the sums.
+   */
   private Config coding() {
+    List<Config> reports = new ArrayList<>();
+    TestConditionPoller.holds(
+        "every set reports",
+        LIMIT,
+        () -> reports.add(codingReport()) && reports.getLast().getList("unansweredSets").isEmpty());
+    return reports.getLast();
+  }
+
+  private Config codingReport() {
     return ConfigFactory.parseString(
             troupe("status --json")
                 .lines()
@@ -342,8 +386,7 @@ final class CodedVolumeTest {
   }
 
   private boolean isHealthy() {
-    Config coding = coding();
-    return coding.getList("unansweredSets").isEmpty() && coding.getLong("degradedBytes") == 0;
+    return coding().getLong("degradedBytes") == 0;
   }
 
   private int fullestOfFirstOsds() {

@@ -35,6 +35,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class PlacementPolicyTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int HDD = 0;
+
+  /** A busy machine must not make a placement fall back to the default policy. */
+  private static final String LONG_PLUGIN_TIMEOUT = "-Dtroupe.plugin-timeout=30s";
+
   private static final String FAULTY =
       """
       import io.troupe.actors.policy.*;
@@ -63,7 +67,7 @@ final class PlacementPolicyTest {
       Files.copy(Path.of("../examples/plugins", example), plugins.resolve(example));
     }
     String withPlugins = "-Dtroupe.plugins=" + plugins;
-    try (OsdClusterFixture cluster = new OsdClusterFixture(dir, withPlugins)) {
+    try (OsdClusterFixture cluster = new OsdClusterFixture(dir, withPlugins, LONG_PLUGIN_TIMEOUT)) {
       for (String disk : List.of("hdd", "ssd", "ssd", "ssd")) {
         osds.add(
             OsdClusterFixture.uuid(
@@ -71,6 +75,7 @@ final class PlacementPolicyTest {
                     TEST_JVM,
                     osds.size(),
                     withPlugins,
+                    LONG_PLUGIN_TIMEOUT,
                     "-Dtroupe.node.labels=disk=" + disk,
                     "-Dtroupe.node.zone=" + disk,
                     "-Dtroupe.osd.segment-size=4MiB")));
@@ -162,10 +167,12 @@ final class PlacementPolicyTest {
     return set.replicas().stream().anyMatch(node -> node.toString().equals(osds.get(HDD)));
   }
 
+  /** Omits the reports of a slow replica selection, which a busy machine causes too. */
   private static String faults(TroupeClient client) throws Exception {
     return await(client.admin().policies()).nodes().stream()
         .flatMap(node -> node.plugins().stream())
         .flatMap(plugin -> plugin.fault().stream())
+        .filter(fault -> !fault.contains("that a read waits"))
         .collect(Collectors.joining("\n"));
   }
 

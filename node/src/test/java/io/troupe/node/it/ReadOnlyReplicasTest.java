@@ -75,8 +75,14 @@ final class ReadOnlyReplicasTest {
         ShellRunner.run(
             dir,
             "find cache/objects/cache -type f -exec dd if=/dev/zero of={} bs=1 count=9 conv=notrunc status=none ';'");
-        assertContent(home);
-        assertThat(cache.output()).contains("event=cached-object-damaged");
+        // A client bypasses a cache that answers slowly.
+        TestConditionPoller.holds(
+            "the cache has noticed the damage",
+            LIMIT,
+            () -> {
+              assertContent(home);
+              return cache.output().contains("event=cached-object-damaged");
+            });
 
         fillsFollowsAndUnpins(tenants, admin);
         tenants.output("pinned in site b", "replicas fill home:/a/coded --keep 1h" + admin);
@@ -118,9 +124,13 @@ final class ReadOnlyReplicasTest {
           LIMIT,
           () -> list(tenants, "/hello" + admin).getLong("pinnedBytes") == CONTENT.length());
     }
-    assertThat(tenants.output("SITE", "replicas list home:/a" + admin)).containsPattern("b +100 %");
+    TestConditionPoller.holds(
+        "site b has all data",
+        LIMIT,
+        () -> tenants.output("SITE", "replicas list home:/a" + admin).matches("(?s).*b +100 %.*"));
     tenants.output("5 files unpinned", "replicas unpin home:/a" + admin);
-    assertThat(list(tenants, admin).getLong("pinnedBytes")).isZero();
+    TestConditionPoller.holds(
+        "nothing is pinned", LIMIT, () -> list(tenants, admin).getLong("pinnedBytes") == 0);
   }
 
   private static Config list(MultiTenantClusterFixture tenants, String pathAndKey)

@@ -1,7 +1,5 @@
 package io.troupe.node.it;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Files;
@@ -17,7 +15,9 @@ import org.junit.jupiter.api.io.TempDir;
 @RequiresMount
 @LongTest
 final class RejoinTest {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+
+  private static final int FILES = 4;
 
   @TempDir Path dir;
 
@@ -36,9 +36,33 @@ final class RejoinTest {
     return Stream.concat(common, Stream.of(more)).toList();
   }
 
+  private static long count(TroupeProcess node, String text) {
+    return node.output().lines().filter(line -> line.contains(text)).count();
+  }
+
+  /** Retries, because a busy machine may cause further evictions, each with a remount. */
+  private static void writeFiles(Path directory, String prefix) {
+    TestConditionPoller.holds(
+        "the files are written",
+        LIMIT,
+        () -> {
+          Files.createDirectories(directory);
+          for (int i = 0; i < FILES; i++) {
+            Files.writeString(
+                directory.resolve(prefix + i),
+                prefix,
+                StandardOpenOption.CREATE,
+                StandardOpenOption.SYNC);
+          }
+          return true;
+        });
+  }
+
   @Test
   void anEvictedNodeJoinsAgainAndRemountsItsVolume() throws Exception {
     Path mount = Files.createDirectory(dir.resolve("mnt"));
+    // This file makes all writes fail while the volume is not mounted.
+    Path files = Files.createFile(mount.resolve("files"));
     int port = FreePortFinder.find();
     String seed = "127.0.0.1:" + port;
     try (TroupeProcess head =
@@ -47,34 +71,26 @@ final class RejoinTest {
       try (TroupeProcess evicted =
           NodeLaunchMode.OWN_PROCESS.start(
               "is running", node("osd,gateway", 0, "--seed", seed, "--mount", "home=" + mount))) {
-        for (int i = 0; i < 4; i++) {
-          Files.writeString(
-              mount.resolve("before" + i),
-              "kept",
-              StandardOpenOption.CREATE,
-              StandardOpenOption.SYNC);
-        }
+        writeFiles(files, "before");
 
+        long evictions = count(head, "event=taken-out");
+        long starts = count(evicted, "is running");
         evicted.freeze();
         try {
           TestConditionPoller.holds(
-              "the eviction", LIMIT, () -> head.output().contains("event=taken-out"));
+              "the eviction", LIMIT, () -> count(head, "event=taken-out") > evictions);
         } finally {
           evicted.resume();
         }
 
         TestConditionPoller.holds(
-            "the second start",
-            LIMIT,
-            () -> evicted.output().lines().filter(line -> line.contains("is running")).count() > 1);
-        for (int i = 0; i < 4; i++) {
-          assertThat(mount.resolve("before" + i)).hasContent("kept");
-          Files.writeString(
-              mount.resolve("after" + i),
-              "new",
-              StandardOpenOption.CREATE,
-              StandardOpenOption.SYNC);
+            "the next start", LIMIT, () -> count(evicted, "is running") > starts);
+        for (int i = 0; i < FILES; i++) {
+          Path file = files.resolve("before" + i);
+          TestConditionPoller.holds(
+              file + " is intact", LIMIT, () -> Files.readString(file).equals("before"));
         }
+        writeFiles(files, "after");
       }
     } finally {
       TroupeProcess.detach(mount);

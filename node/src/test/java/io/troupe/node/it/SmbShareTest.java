@@ -95,7 +95,13 @@ final class SmbShareTest {
 
   private void snapshotsArePreviousVersions(Path linux, String node) throws IOException {
     troupe("monday", "snapshot", "create", "home", "monday", "--node", node);
-    String name = troupe("_", "snapshot", "create", "home", "--node", node).strip();
+    // The output may also contain warnings.
+    String name =
+        troupe("_", "snapshot", "create", "home", "--node", node)
+            .lines()
+            .filter(line -> line.matches("[0-9_-]+"))
+            .findFirst()
+            .orElseThrow();
     String version = PREVIOUS_VERSION.format(SNAPSHOT_NAME.parse(name));
     Files.writeString(linux.resolve("docs/Report.txt"), "overwritten");
 
