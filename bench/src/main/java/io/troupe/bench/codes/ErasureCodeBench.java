@@ -3,10 +3,9 @@ package io.troupe.bench.codes;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.bench.cluster.BenchCluster;
 import io.troupe.bench.cluster.TimedProcess;
-import io.troupe.bench.report.BenchDirectoryOption;
 import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.TargetResults;
+import io.troupe.bench.report.TargetRunOptions;
 import io.troupe.node.cli.volume.ErasureCodeConverter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,7 +13,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -45,7 +43,7 @@ public final class ErasureCodeBench implements Callable<Integer> {
     void run(CodedVolume volume, Path directory) throws IOException, InterruptedException;
   }
 
-  @Mixin private BenchDirectoryOption directory = new BenchDirectoryOption();
+  @Mixin private TargetRunOptions options = new TargetRunOptions();
 
   @Option(
       names = "--rows",
@@ -74,15 +72,6 @@ public final class ErasureCodeBench implements Callable<Integer> {
           "the code of all rows but SPACE, which measures 2+1 and 4+1 (default: ${DEFAULT-VALUE})")
   private ErasureCode code = new ErasureCode(2, 1);
 
-  @Option(names = "--keep", description = "keep the nodes' data and logs even on success")
-  private boolean keep;
-
-  @Option(
-      names = "--json",
-      paramLabel = "FILE",
-      description = "also write the results to this file")
-  private @Nullable Path json;
-
   @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
@@ -96,27 +85,13 @@ public final class ErasureCodeBench implements Callable<Integer> {
           spec.commandLine(),
           "weed is not on the PATH; install SeaweedFS, or leave out REBUILD with --rows");
     }
-    Path root = directory.scratch().root().toRealPath();
-    TargetResults results = new TargetResults("codes");
-    try {
-      for (Row row : rows) {
-        measure(row, root, results);
-      }
-    } catch (DataMismatchException | IOException | IllegalStateException e) {
-      System.out.println("WRONG: " + e.getMessage());
-      System.out.println("data and logs of the nodes are in " + root);
-      return 1;
-    } finally {
-      if (json != null) {
-        Files.writeString(json, results.json());
-      }
-    }
-    if (keep) {
-      System.out.println("data and logs of the nodes are in " + root);
-    } else {
-      BenchTempDirectory.delete(root);
-    }
-    return 0;
+    return options.run(
+        "codes",
+        (root, results) -> {
+          for (Row row : rows) {
+            measure(row, root, results);
+          }
+        });
   }
 
   private void measure(Row row, Path root, TargetResults results)
@@ -167,7 +142,7 @@ public final class ErasureCodeBench implements Callable<Integer> {
         CodedVolume volume = new CodedVolume(cluster, used)) {
       workload.run(volume, place);
     }
-    if (!keep) {
+    if (!options.keepsData()) {
       BenchTempDirectory.delete(place);
     }
   }

@@ -1,10 +1,8 @@
 package io.troupe.bench.wan;
 
 import io.troupe.bench.cluster.TimedProcess;
-import io.troupe.bench.report.BenchDirectoryOption;
-import io.troupe.bench.report.BenchTempDirectory;
-import io.troupe.bench.report.DataMismatchException;
 import io.troupe.bench.report.TargetResults;
+import io.troupe.bench.report.TargetRunOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +11,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -42,7 +39,7 @@ public final class WanBench implements Callable<Integer> {
     FAILOVER
   }
 
-  @Mixin private BenchDirectoryOption directory = new BenchDirectoryOption();
+  @Mixin private TargetRunOptions options = new TargetRunOptions();
 
   @Option(
       names = "--rows",
@@ -101,40 +98,12 @@ public final class WanBench implements Callable<Integer> {
           "stop tar and the TCP stream after this time, and extrapolate (default: ${DEFAULT-VALUE})")
   private int limitSeconds = 60;
 
-  @Option(names = "--keep", description = "keep the nodes' data and logs even on success")
-  private boolean keep;
-
-  @Option(
-      names = "--json",
-      paramLabel = "FILE",
-      description = "also write the results to this file")
-  private @Nullable Path json;
-
   @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     checkOptions();
-    Path root = directory.scratch().root().toRealPath();
-    System.out.printf(
-        "  %d ms round trip, %d Mbit/s; data and logs are in %s%n",
-        roundTripMillis, megabits, root);
-    TargetResults results = new TargetResults("wan");
-    try {
-      measure(root, results);
-    } catch (DataMismatchException | IOException | IllegalStateException e) {
-      System.out.println("WRONG: " + e.getMessage());
-      System.out.println("data and logs of the nodes are in " + root);
-      return 1;
-    } finally {
-      if (json != null) {
-        Files.writeString(json, results.json());
-      }
-    }
-    if (!keep) {
-      BenchTempDirectory.delete(root);
-    }
-    return 0;
+    return options.run("wan", this::measure);
   }
 
   private void checkOptions() throws IOException, InterruptedException {
@@ -159,6 +128,9 @@ public final class WanBench implements Callable<Integer> {
   }
 
   private void measure(Path root, TargetResults results) throws IOException, InterruptedException {
+    System.out.printf(
+        "  %d ms round trip, %d Mbit/s; data and logs are in %s%n",
+        roundTripMillis, megabits, root);
     List<Row> shared =
         rows.stream().filter(row -> row != Row.FAILOVER).distinct().sorted().toList();
     if (!shared.isEmpty()) {
