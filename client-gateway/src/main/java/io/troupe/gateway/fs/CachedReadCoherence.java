@@ -13,7 +13,7 @@ import java.util.function.LongPredicate;
 
 /**
  * Derives from a client's delegations and open files when it must stop trusting the versions of a
- * file's objects.
+ * file's objects, and the data that it has read ahead.
  */
 record CachedReadCoherence(DelegationClient holder, OpenFileTable files, LongPredicate isLocked)
     implements CachedReads.Coherence {
@@ -25,7 +25,11 @@ record CachedReadCoherence(DelegationClient holder, OpenFileTable files, LongPre
    *     or sees the file grow
    */
   private record Stamp(
-      OpenInode open, long grant, long observedChanges, FileWriteState.Target target) {}
+      OpenInode open,
+      long grant,
+      long observedChanges,
+      long ownWrites,
+      FileWriteState.Target target) {}
 
   @Override
   public Optional<Object> stamp(long inode, Set<CacheSafetyRule> rules) {
@@ -48,9 +52,29 @@ record CachedReadCoherence(DelegationClient holder, OpenFileTable files, LongPre
         isDelegated
             ? holder.attributesStamp(inode)
             : isLocked.test(inode) ? OptionalLong.empty() : OptionalLong.of(open.opens());
+    return stamp(open, grant);
+  }
+
+  /**
+   * Returns the stamp of a file whose attributes the client holds under a delegation, and whose
+   * writes are all synced.
+   */
+  Optional<Object> delegatedStamp(OpenInode open) {
+    return open.content().isClean()
+        ? stamp(open, holder.attributesStamp(open.file().inode()))
+        : Optional.empty();
+  }
+
+  private static Optional<Object> stamp(OpenInode open, OptionalLong grant) {
+    FileWriteState content = open.content();
     return grant.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            new Stamp(open, grant.getAsLong(), content.observedChanges(), content.target()));
+            new Stamp(
+                open,
+                grant.getAsLong(),
+                content.observedChanges(),
+                content.writesDone(),
+                content.target()));
   }
 }

@@ -177,11 +177,9 @@ final class ClientVolumeComponents {
                     + ProcessHandle.current().pid(),
                 this::flushForSnapshot,
                 this::isDone));
-    this.cachedReads =
-        new CachedReads(
-            cluster,
-            timer,
-            new CachedReadCoherence(holder, files, inode -> locks().isLocked(inode)));
+    CachedReadCoherence coherence =
+        new CachedReadCoherence(holder, files, inode -> locks().isLocked(inode));
+    this.cachedReads = new CachedReads(cluster, timer, coherence);
     StripedIo io = unfenced.withFilter(next -> quiesce.guard(fence.wrap(cachedReads.wrap(next))));
     UncommittedWriteReplayer writeReplayer = new UncommittedWriteReplayer(io, memory, gateway);
     this.flush =
@@ -240,7 +238,8 @@ final class ClientVolumeComponents {
     this.calls =
         new FileHandleOperations(
             files, content, writeBack, flush, space, memory, attributes::clearPrivileges);
-    this.readAhead = new SequentialReadAhead(new DelegatedFileReader(files, holder, calls), timer);
+    this.readAhead =
+        new SequentialReadAhead(new DelegatedFileReader(files, holder, coherence, calls), timer);
     this.names =
         new ListAndRenameOperations(volume, cluster, mrc, reads, changes, files, opener, calls);
     this.locks =

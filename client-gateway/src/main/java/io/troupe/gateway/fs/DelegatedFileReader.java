@@ -1,7 +1,7 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.errors.Result;
-import io.troupe.gateway.data.OpenInode;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.opens.SequentialReadAhead;
@@ -13,18 +13,23 @@ import java.util.concurrent.CompletionStage;
  * Lets the {@link SequentialReadAhead} read the open files whose attributes the client holds under
  * a delegation.
  */
-record DelegatedFileReader(OpenFileTable files, DelegationClient holder, FileHandleOperations calls)
+record DelegatedFileReader(
+    OpenFileTable files,
+    DelegationClient holder,
+    CachedReadCoherence coherence,
+    FileHandleOperations calls)
     implements SequentialReadAhead.Files {
   @Override
-  public Optional<SequentialReadAhead.Version> version(long handle) {
-    OpenInode open = files.ofHandle(handle);
-    return open == null || !open.content().isClean()
-        ? Optional.empty()
-        : holder
-            .attributes(open.file().inode())
-            .map(
-                attributes ->
-                    new SequentialReadAhead.Version(attributes, open.content().writesDone()));
+  public Optional<Object> stamp(long handle) {
+    return Optional.ofNullable(files.ofHandle(handle)).flatMap(coherence::delegatedStamp);
+  }
+
+  @Override
+  public long sizeBytes(long handle) {
+    return Optional.ofNullable(files.ofHandle(handle))
+        .flatMap(open -> holder.attributes(open.file().inode()))
+        .map(Attributes::sizeBytes)
+        .orElse(0L);
   }
 
   @Override

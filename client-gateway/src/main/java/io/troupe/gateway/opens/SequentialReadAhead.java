@@ -1,7 +1,6 @@
 package io.troupe.gateway.opens;
 
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.io.Timer;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -18,8 +17,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * Reads ahead of programs that read a distant file sequentially. The kernel reads only 128 KiB
  * ahead for an ordinary user's mount, which would limit it to a few MB/s at 50 ms. Data is served
- * only if the file has the same {@link Version} before the fetch and at the read, which is the
- * guarantee of the kernel's page cache. Confined to the gateway actor.
+ * only if the file has the same {@linkplain Files#stamp stamp} before the fetch and at the read,
+ * which is the guarantee of the kernel's page cache. Confined to the gateway actor.
  */
 public final class SequentialReadAhead {
   static final int CHUNK_BYTES = 1 << 20;
@@ -41,30 +40,24 @@ public final class SequentialReadAhead {
   private static final long SLOW_NANOS = Duration.ofMillis(10).toNanos();
   private static final Duration IDLE = Duration.ofSeconds(5);
 
-  /**
-   * A state of a file's content.
-   *
-   * @param attributes held under a delegation, so that another client's write recalls them
-   * @param ownWrites counts this client's writes
-   */
-  public record Version(Attributes attributes, long ownWrites) {
-    boolean isSameAs(Version other) {
-      return ownWrites == other.ownWrites
-          && SpeculativeOpen.isSameVersion(attributes, other.attributes);
-    }
-  }
-
   /** The open files of a client. */
   public interface Files {
-    /** Returns nothing if the file may change unnoticed, or is being written. */
-    Optional<Version> version(long handle);
+    /**
+     * Returns a value that is unequal to all earlier ones after each change of the file; empty if
+     * the file may change unnoticed, or is being written.
+     */
+    Optional<Object> stamp(long handle);
+
+    /** Returns 0 if the size is unknown. */
+    long sizeBytes(long handle);
 
     CompletionStage<Result<Integer>> read(long handle, long offset, MemorySegment destination);
   }
 
-  /** A run of sequential reads of one version. */
+  /** A run of sequential reads with one stamp. */
   private static final class Run {
-    final Version version;
+    final Object stamp;
+    final long sizeBytes;
 
     /** By chunk number. A chunk that could not be read is empty. */
     final NavigableMap<Long, CompletionStage<MemorySegment>> chunks = new TreeMap<>();
@@ -74,8 +67,9 @@ public final class SequentialReadAhead {
     int slowReads;
     boolean isNear;
 
-    Run(Version version) {
-      this.version = version;
+    Run(Object stamp, long sizeBytes) {
+      this.stamp = stamp;
+      this.sizeBytes = sizeBytes;
     }
 
     boolean holdsData() {
@@ -109,7 +103,7 @@ public final class SequentialReadAhead {
     }
     Run run = found.get();
     CompletionStage<MemorySegment> first = run.chunks.get(offset / CHUNK_BYTES);
-    long end = Math.min(offset + length, run.version.attributes().sizeBytes());
+    long end = Math.min(offset + length, run.sizeBytes);
     CompletionStage<MemorySegment> last = run.chunks.get((end - 1) / CHUNK_BYTES);
     CompletionStage<Result<Integer>> result =
         first == null || last == null
@@ -120,7 +114,7 @@ public final class SequentialReadAhead {
                         tail -> {
                           if (head.byteSize() == 0
                               || tail.byteSize() == 0
-                              || files.version(handle).filter(run.version::isSameAs).isEmpty()) {
+                              || files.stamp(handle).filter(run.stamp::equals).isEmpty()) {
                             return files.read(handle, offset, destination);
                           }
                           long inHead =
@@ -143,22 +137,17 @@ public final class SequentialReadAhead {
   }
 
   private Optional<Run> continueRun(long handle, long offset, long length) {
-    Optional<Version> version =
-        files
-            .version(handle)
-            .filter(
-                v ->
-                    offset < v.attributes().sizeBytes()
-                        && v.attributes().sizeBytes() > CHUNK_BYTES);
+    Optional<Object> stamp = files.stamp(handle);
+    long size = files.sizeBytes(handle);
     Run run = runs.remove(handle);
-    if (version.isEmpty() || runs.size() >= MAX_RUNS) {
+    if (stamp.isEmpty() || offset >= size || size <= CHUNK_BYTES || runs.size() >= MAX_RUNS) {
       return Optional.empty();
     }
     // The kernel's concurrent reads may arrive out of order.
     if (run == null
-        || !run.version.isSameAs(version.get())
+        || !run.stamp.equals(stamp.get())
         || Math.abs(offset - run.endOffset) > 4 * length) {
-      run = new Run(version.get());
+      run = new Run(stamp.get(), size);
     }
     run.endOffset = Math.max(run.endOffset, offset + length);
     run.readBytes += length;
@@ -187,7 +176,7 @@ public final class SequentialReadAhead {
    * little.
    */
   private void fetchAhead(Run run, long handle) {
-    long size = run.version.attributes().sizeBytes();
+    long size = run.sizeBytes;
     long first = Math.ceilDiv(run.endOffset, CHUNK_BYTES);
     long below =
         Math.min(

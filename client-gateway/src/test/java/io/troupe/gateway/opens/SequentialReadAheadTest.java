@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.fs.FileTime;
 import io.troupe.gateway.io.Timer;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -32,14 +30,19 @@ class SequentialReadAheadTest {
     final Deque<Runnable> replies = new ArrayDeque<>();
     final Deque<Runnable> timers = new ArrayDeque<>();
     Duration latency = Duration.ofMillis(50);
-    Optional<SequentialReadAhead.Version> version = Optional.of(versionAt(0));
+    Optional<Object> stamp = Optional.of(0);
     boolean failsChunks;
     long fetchedBytes;
     int roundTrips;
 
     @Override
-    public Optional<SequentialReadAhead.Version> version(long handle) {
-      return version;
+    public Optional<Object> stamp(long handle) {
+      return stamp;
+    }
+
+    @Override
+    public long sizeBytes(long handle) {
+      return SIZE;
     }
 
     @Override
@@ -80,13 +83,6 @@ class SequentialReadAheadTest {
 
   SequentialReadAheadTest() {
     new Random(1).nextBytes(file.content);
-  }
-
-  private static SequentialReadAhead.Version versionAt(long ownWrites) {
-    return new SequentialReadAhead.Version(
-        new Attributes(
-            2, 0100644, 1, 0, 0, 0, SIZE, 0, FileTime.EPOCH, FileTime.EPOCH, FileTime.EPOCH),
-        ownWrites);
   }
 
   private void assertReads(int from, int to) {
@@ -132,7 +128,7 @@ class SequentialReadAheadTest {
     assertReads(0, 20 * READ);
 
     new Random(2).nextBytes(file.content);
-    file.version = keepsDelegation ? Optional.of(versionAt(1)) : Optional.empty();
+    file.stamp = keepsDelegation ? Optional.of(1) : Optional.empty();
 
     assertReads(20 * READ, SIZE);
   }
@@ -152,7 +148,7 @@ class SequentialReadAheadTest {
     assertThat(reads.getLast()).isNotDone();
 
     Arrays.fill(file.content, (byte) 7);
-    file.version = Optional.of(versionAt(1));
+    file.stamp = Optional.of(1);
     file.deliver();
     file.deliver();
 
