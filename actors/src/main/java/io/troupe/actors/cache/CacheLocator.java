@@ -7,6 +7,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.placement.RendezvousHashing;
 import io.troupe.actors.policy.NodeLabels;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +86,7 @@ public final class CacheLocator {
     double bestScore = 0;
     for (Cache cache : bySite.getOrDefault(site, List.of())) {
       double uniform = ((rank(cache.node(), file, object) >>> 12) + 0.5) / (1L << 52);
-      double score = cache.sizeBytes() / -StrictMath.log(uniform);
+      double score = RendezvousHashing.score(cache.sizeBytes(), uniform);
       if (score > bestScore && isCandidate.test(cache.node())) {
         best = Optional.of(cache.node());
         bestScore = score;
@@ -116,8 +117,8 @@ public final class CacheLocator {
       NodeId self, FileId file, long object, Optional<NodeId> master, boolean isFill) {
     Duration limit =
         master
+            .filter(node -> !isFill || topology.siteOf(node).equals(topology.ownSite()))
             .map(topology::roundTripTo)
-            .filter(toMaster -> !isFill || toMaster.isZero())
             .map(toMaster -> toMaster.multipliedBy(2).plus(ROUND_TRIP_TOLERANCE))
             .orElse(Duration.ofDays(1));
     return bySite.keySet().stream()

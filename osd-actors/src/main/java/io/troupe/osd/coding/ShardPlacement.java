@@ -1,5 +1,6 @@
 package io.troupe.osd.coding;
 
+import io.troupe.actors.placement.RendezvousHashing;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -51,11 +52,10 @@ final class ShardPlacement {
         >= host.site().shards();
   }
 
-  /** Weighted rendezvous hashing. */
   private static double score(ShardHost host, long seed) {
     double uniform =
         new SplittableRandom(host.osd().uuid().getLeastSignificantBits() + 31 * seed)
             .nextDouble(Double.MIN_NORMAL, 1);
-    return -host.freeBytes() / Math.log(uniform);
+    return RendezvousHashing.score(host.freeBytes(), uniform);
   }
 }
