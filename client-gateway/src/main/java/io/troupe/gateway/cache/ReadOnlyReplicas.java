@@ -10,6 +10,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributesAndLayout;
@@ -21,9 +22,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * Fills, inspects and unpins the read-only replicas of a volume's regular files, which may be in
@@ -33,6 +36,9 @@ import java.util.function.LongFunction;
 public final class ReadOnlyReplicas {
   /** The end of a pin that does not expire. Some file systems store it as the year 2038. */
   public static final Instant FOR_EVER = Instant.parse("2200-01-01T00:00:00Z");
+
+  /** Each stripe column of a file migrates separately. */
+  private static final int MAX_PASSES = 1 + StripingPolicy.MAX_WIDTH;
 
   /**
    * A file and the location of its data.
@@ -79,7 +85,7 @@ public final class ReadOnlyReplicas {
   /**
    * Copies a file's current data into the caches of a site, and pins it there. After a failure,
    * what has arrived stays pinned. Fails with ENOSPC if a cache is full, EBUSY if the file keeps
-   * changing, and EACCES for a restricted key.
+   * changing or migrating, and EACCES for a restricted key.
    *
    * @param progress receives each change of the number of pinned bytes; must not block
    */
@@ -90,8 +96,15 @@ public final class ReadOnlyReplicas {
         pinnedUntil.isAfter(Instant.ofEpochMilli(1))
             ? (pinnedUntil.isAfter(FOR_EVER) ? FOR_EVER : pinnedUntil).toEpochMilli()
             : 1;
+    AtomicLong reportedBytes = new AtomicLong();
     return forEachPage(
-        inode, site, page -> new ReplicaPageFill(page, retry, untilMillis, progress).start());
+        inode,
+        site,
+        page ->
+            new ReplicaPageFill(
+                    page, retry, untilMillis, progress.andThen(reportedBytes::addAndGet))
+                .start(),
+        () -> progress.accept(-reportedBytes.getAndSet(0)));
   }
 
   /** Returns how much of a file's current data the readers in a site find in its caches. */
@@ -120,28 +133,75 @@ public final class ReadOnlyReplicas {
 
   private CompletionStage<Result<ReplicaCompleteness>> forEachPage(
       long inode, String site, PageOperation operation) {
+    return forEachPage(inode, site, operation, () -> {});
+  }
+
+  private CompletionStage<Result<ReplicaCompleteness>> forEachPage(
+      long inode, String site, PageOperation operation, Runnable onRestart) {
     if (cluster.view().protocol() < ProtocolVersions.SITES) {
       return UpgradeRequired.refusal();
     }
     return cluster
         .mailbox()
-        .call(
-            () ->
-                AsyncResultCombinators.then(
-                    locate.apply(inode),
-                    file -> {
-                      if (file.description().xlocs().isEmpty()) {
-                        return AsyncResultCombinators.failed(Errno.EINVAL, "not a regular file");
-                      }
-                      CompletableFuture<Result<ReplicaCompleteness>> done =
-                          new CompletableFuture<>();
-                      continueAt(file, site, operation, 0, ReplicaCompleteness.NOTHING, done);
-                      return done;
-                    }));
+        .call(() -> repeatWhileMigrated(() -> pass(inode, site, operation), onRestart, MAX_PASSES));
+  }
+
+  /** Starts again from the first page, because a migration gives all objects new versions. */
+  private static CompletionStage<Result<ReplicaCompleteness>> repeatWhileMigrated(
+      Supplier<CompletionStage<Result<ReplicaCompleteness>>> pass,
+      Runnable onRestart,
+      int passesLeft) {
+    return pass.get()
+        .thenCompose(
+            result -> {
+              if (!(result instanceof Result.Failed<ReplicaCompleteness> f
+                  && f.errno() == Errno.EREMCHG)) {
+                return CompletableFuture.completedFuture(result);
+              }
+              if (passesLeft == 1) {
+                return AsyncResultCombinators.failed(
+                    Errno.EBUSY, "the file is being migrated; try again later");
+              }
+              onRestart.run();
+              return repeatWhileMigrated(pass, onRestart, passesLeft - 1);
+            });
+  }
+
+  /**
+   * Checks the location after any outcome, because a file that has left an OSD looks deleted or
+   * empty there.
+   */
+  private CompletionStage<Result<ReplicaCompleteness>> pass(
+      long inode, String site, PageOperation operation) {
+    return AsyncResultCombinators.then(
+        locate.apply(inode),
+        file -> {
+          if (file.description().xlocs().isEmpty()) {
+            return AsyncResultCombinators.failed(Errno.EINVAL, "not a regular file");
+          }
+          CompletableFuture<Result<ReplicaCompleteness>> done = new CompletableFuture<>();
+          continueAt(inode, file, site, operation, 0, ReplicaCompleteness.NOTHING, done);
+          return done.thenCompose(
+              result ->
+                  AsyncResultCombinators.then(
+                      checkLocation(inode, file),
+                      unchanged -> CompletableFuture.completedFuture(result)));
+        });
+  }
+
+  private CompletionStage<Result<Done>> checkLocation(long inode, LocatedFile before) {
+    return AsyncResultCombinators.then(
+        locate.apply(inode),
+        now ->
+            AsyncResultCombinators.okIf(
+                now.description().xlocs().equals(before.description().xlocs()),
+                Done.DONE,
+                Errno.EREMCHG));
   }
 
   /** Works on one page of all stripe columns at a time. */
   private void continueAt(
+      long inode,
       LocatedFile file,
       String site,
       PageOperation operation,
@@ -167,7 +227,8 @@ public final class ReadOnlyReplicas {
                       site,
                       new StripeColumn(file.id(), file.snapshot(), store),
                       file.description(),
-                      first)),
+                      first,
+                      () -> checkLocation(inode, file))),
               (others, own) ->
                   others instanceof Result.Ok<ReplicaCompleteness>(ReplicaCompleteness soFar)
                       ? own.map(soFar::plus)
@@ -180,7 +241,8 @@ public final class ReadOnlyReplicas {
                 done.completeExceptionally(failure);
               } else if (result
                   instanceof Result.Ok<ReplicaCompleteness>(ReplicaCompleteness soFar)) {
-                continueAt(file, site, operation, first + VersionList.PAGE_OBJECTS, soFar, done);
+                continueAt(
+                    inode, file, site, operation, first + VersionList.PAGE_OBJECTS, soFar, done);
               } else {
                 done.complete(result);
               }

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -33,6 +34,7 @@ import java.util.stream.IntStream;
  * operation is one attempt, which fails with EAGAIN if it should be repeated.
  *
  * @param first the number of the page's first object
+ * @param checkLocation fails with EREMCHG if the file has migrated
  */
 record ReplicaPage(
     ClusterRpcClient cluster,
@@ -40,7 +42,8 @@ record ReplicaPage(
     String site,
     StripeColumn column,
     AttributesAndLayout file,
-    long first) {
+    long first,
+    Supplier<CompletionStage<Result<Done>>> checkLocation) {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /** The state of each object that has data. An object without a version is absent. */
@@ -83,9 +86,18 @@ record ReplicaPage(
 
   private CompletionStage<Result<Status>> askHomes(
       Function<List<CacheRequest.Item>, CacheRequest> request) {
-    return AsyncResultCombinators.then(
-        send(column.store(), 0, new CacheRequest.ListVersions(VersionList.PAGE_OBJECTS)),
-        reply -> askHomes(VersionList.decode(reply), request));
+    return send(column.store(), 0, new CacheRequest.ListVersions(VersionList.PAGE_OBJECTS))
+        .thenCompose(
+            reply ->
+                switch (reply) {
+                  case Result.Ok<MemorySegment>(MemorySegment list) ->
+                      askHomes(VersionList.decode(list), request);
+                  // The source of a migration would refuse each further attempt too.
+                  case Result.Failed<MemorySegment> f ->
+                      AsyncResultCombinators.then(
+                          checkLocation.get(),
+                          unchanged -> AsyncResultCombinators.failed(f.errno(), f.detail()));
+                });
   }
 
   private CompletionStage<Result<Status>> askHomes(

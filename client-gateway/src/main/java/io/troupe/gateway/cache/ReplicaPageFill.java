@@ -18,6 +18,7 @@ final class ReplicaPageFill {
   /** Some 20 seconds of polls, which covers several of an OSD's sync intervals. */
   private static final int MAX_UNSTABLE_POLLS = 80;
 
+  /** Counted since the last progress, because fetches from a busy origin time out now and then. */
   private static final int MAX_FAILED_POLLS = 5;
 
   private final ReplicaPage page;
@@ -66,6 +67,9 @@ final class ReplicaPageFill {
   private void onStatus(ReplicaPage.Status status) {
     ReplicaCompleteness now = status.completeness();
     progress.accept(now.pinnedBytes() - reportedBytes);
+    if (now.pinnedBytes() > reportedBytes) {
+      failedPolls = 0;
+    }
     reportedBytes = now.pinnedBytes();
     boolean isUnstable =
         status.changeCounter() != lastChangeCounter.orElse(status.changeCounter())

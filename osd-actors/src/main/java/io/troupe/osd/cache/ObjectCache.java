@@ -13,7 +13,6 @@ import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +26,12 @@ import org.slf4j.LoggerFactory;
 final class ObjectCache {
   /** How often to call {@link #tick}. */
   static final Duration TICK = Duration.ofMillis(200);
+
+  /**
+   * A fill renews its pins several times a second. If they expired in between, it could evict and
+   * fetch its own objects for ever.
+   */
+  private static final Duration MIN_PIN = Duration.ofSeconds(5);
 
   private static final Logger LOG = LoggerFactory.getLogger(ObjectCache.class);
 
@@ -52,7 +57,7 @@ final class ObjectCache {
     this.index = new CacheIndex(disk, maxEntries);
     this.loader =
         new ObjectLoader(
-            index, disk, new ObjectFetch.Shared(environment, counters, new HashMap<>(), rules));
+            index, disk, new ObjectFetch.Shared(environment, counters, new PeerFailures(), rules));
     this.pinCollector = new PinCollector(index, environment);
   }
 
@@ -153,13 +158,17 @@ final class ObjectCache {
   }
 
   private CacheEntryState load(CacheKey key, ObjectVersion version, CacheRequest.Load load) {
+    long pinnedUntilMillis =
+        load.pinnedUntilMillis() == 0
+            ? 0
+            : Math.max(load.pinnedUntilMillis(), environment.millis() + MIN_PIN.toMillis());
     Optional<CachedObject> present = index.get(key, version);
     if (present.isEmpty()) {
-      return loader.load(new CachedObject(key, version, load.store(), load.pinnedUntilMillis()));
+      return loader.load(new CachedObject(key, version, load.store(), pinnedUntilMillis));
     }
     index.touch(present.get());
-    if (load.pinnedUntilMillis() != 0) {
-      index.setPin(present.get(), load.pinnedUntilMillis());
+    if (pinnedUntilMillis != 0) {
+      index.setPin(present.get(), pinnedUntilMillis);
     }
     return state(key, version);
   }

@@ -11,25 +11,32 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.stream.ObjectRequest;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Fetches one version of an object: from the first peer that has it, or else from the master. If
  * peers want the object at the same time, this cache waits for one that is already fetching it or
  * has a higher {@linkplain CacheLocator#rank rank}, so the master sends it once.
  *
+ * <p>That holds only if a cache asks the master after a round in which all peers have answered. A
+ * fill therefore waits for a peer that does not answer, within the limit of {@link PeerFailures},
+ * unless a client needs the object.
+ *
  * <p>A peer never holds a request while it waits for the object. Such requests could fill the flow
  * control windows between two caches in both directions. The waiting cache polls instead.
  */
 final class ObjectFetch {
-  /** Covers a queue of several caches' fetches at a slow origin. */
-  private static final long PEER_WAIT_NANOS = Duration.ofSeconds(60).toNanos();
+  private static final Logger LOG = LoggerFactory.getLogger(ObjectFetch.class);
+
+  /** Covers a queue of several caches' fetches at a slow origin, and a second attempt. */
+  private static final long PEER_WAIT_NANOS = Duration.ofMinutes(5).toNanos();
 
   /** Replaces {@link #PEER_WAIT_NANOS} once a client waits. */
   private static final long URGENT_PEER_WAIT_NANOS = Duration.ofSeconds(3).toNanos();
@@ -37,18 +44,14 @@ final class ObjectFetch {
   /** One attempt is made per {@link #poll}, while the master is unknown or busy. */
   private static final int MAX_MASTER_ATTEMPTS = 10;
 
-  /** An unreachable peer delays a fetch by seconds, so it is left out for this long. */
-  private static final long PEER_BACKOFF_NANOS = Duration.ofSeconds(30).toNanos();
+  /** A peer with a hung disk answers each probe, but no request for the object. */
+  private static final int MAX_PEER_TRANSFERS = 5;
 
-  /**
-   * What all fetches of a cache share.
-   *
-   * @param failedPeers by peer, when its last request timed out
-   */
+  /** What all fetches of a cache share. */
   record Shared(
       CacheEnvironment environment,
       CacheCounters counters,
-      Map<NodeId, Long> failedPeers,
+      PeerFailures peerFailures,
       Set<CacheSafetyRule> rules) {}
 
   private enum Stage {
@@ -62,46 +65,51 @@ final class ObjectFetch {
   private final Shared shared;
   private final CacheEnvironment environment;
   private final CompletableFuture<Result<MemorySegment>> result = new CompletableFuture<>();
-  private final List<NodeId> peers = new ArrayList<>();
+
+  /** The peers that have the object, but cannot send it. */
+  private final Set<NodeId> excluded = new HashSet<>();
+
   private Stage stage = Stage.PROBING;
 
   /** The peer to wait for if no other has the object. */
   private Optional<NodeId> awaited = Optional.empty();
 
+  /** A peer that has not answered in this round, and so may have the object. */
+  private Optional<NodeId> silent = Optional.empty();
+
+  private boolean isUrgent;
   private long peerDeadlineNanos;
 
   /** Numbers the rounds of probes, so that late replies are ignored. */
   private int round;
 
+  private boolean isFullRound;
   private int unanswered;
+  private int peerTransfers;
   private int masterAttempts;
 
   ObjectFetch(CachedObject wanted, Shared shared) {
     this.wanted = wanted;
     this.shared = shared;
     this.environment = shared.environment();
+    this.peerDeadlineNanos = environment.nanos() + PEER_WAIT_NANOS;
   }
 
   CompletionStage<Result<MemorySegment>> start() {
-    long now = environment.nanos();
-    peerDeadlineNanos = now + PEER_WAIT_NANOS;
-    shared.failedPeers().values().removeIf(failedNanos -> now - failedNanos > PEER_BACKOFF_NANOS);
-    peers.addAll(
-        environment
-            .locator()
-            .peers(
-                environment.self(),
-                wanted.key().file(),
-                wanted.key().object(),
-                environment.masterOf(wanted.store()),
-                wanted.isPinned()));
-    peers.removeAll(shared.failedPeers().keySet());
-    probe(peers);
+    for (NodeId peer : onlinePeers()) {
+      if (!isWorthAsking(peer) && shared.peerFailures().beginRecheck(peer, environment.nanos())) {
+        var unused = sendProbe(peer);
+      }
+    }
+    probeAll();
     return result;
   }
 
-  /** Shortens the wait for peers, because a client waits for the object. */
+  /**
+   * Shortens the wait for peers, because a client waits for the object. May precede {@link #start}.
+   */
   void hurry() {
+    isUrgent = true;
     long deadline = environment.nanos() + URGENT_PEER_WAIT_NANOS;
     if (deadline - peerDeadlineNanos < 0) {
       peerDeadlineNanos = deadline;
@@ -110,11 +118,15 @@ final class ObjectFetch {
 
   /** Repeats what has to be repeated. To be called several times a second. */
   void poll() {
-    boolean isOverdue = environment.nanos() - peerDeadlineNanos > 0;
-    if (stage == Stage.AWAITING_MASTER || (stage != Stage.TRANSFERRING && isOverdue)) {
-      fetchFromMaster();
+    if (stage == Stage.AWAITING_MASTER) {
+      fetchFromMaster("master-busy");
+    } else if (stage != Stage.TRANSFERRING && environment.nanos() - peerDeadlineNanos > 0) {
+      fetchFromMaster(isUrgent ? "client-waits" : "peer-too-slow");
     } else if (stage == Stage.AWAITING_PEER) {
-      probe(awaited.stream().toList());
+      awaited
+          .or(() -> silent)
+          .filter(peers()::contains)
+          .ifPresentOrElse(peer -> probe(List.of(peer), false), this::probeAll);
     }
   }
 
@@ -123,14 +135,37 @@ final class ObjectFetch {
    * wait for this cache.
    */
   boolean onProbe(NodeId peer) {
-    if (stage == Stage.TRANSFERRING || rank(environment.self()) > rank(peer)) {
+    if (stage == Stage.TRANSFERRING
+        || stage == Stage.AWAITING_MASTER
+        || rank(environment.self()) > rank(peer)) {
       return true;
     }
     // The peer may have answered this cache's probe before it wanted the object.
-    if (peers.contains(peer)) {
+    if (peers().contains(peer)) {
       await(peer);
     }
     return false;
+  }
+
+  private List<NodeId> onlinePeers() {
+    return environment
+        .locator()
+        .peers(
+            environment.self(),
+            wanted.key().file(),
+            wanted.key().object(),
+            environment.masterOf(wanted.store()),
+            wanted.isPinned());
+  }
+
+  /** Not stored, because peers go offline and return while a fetch waits. */
+  private List<NodeId> peers() {
+    return onlinePeers().stream().filter(this::isWorthAsking).toList();
+  }
+
+  private boolean isWorthAsking(NodeId peer) {
+    return !excluded.contains(peer)
+        && shared.peerFailures().isWorthWaitingFor(peer, wanted.isPinned() && !isUrgent);
   }
 
   private long rank(NodeId node) {
@@ -143,44 +178,69 @@ final class ObjectFetch {
     }
   }
 
-  private void probe(List<NodeId> targets) {
+  private void probeAll() {
+    probe(peers(), true);
+  }
+
+  private void probe(List<NodeId> targets, boolean areAllPeers) {
     stage = Stage.PROBING;
     awaited = Optional.empty();
+    silent = Optional.empty();
+    isFullRound = areAllPeers;
     unanswered = targets.size();
     int ofRound = ++round;
     for (NodeId peer : targets) {
       var unused =
-          sendToPeer(peer, new CacheRequest.Probe(environment.self(), wanted.version()))
+          sendProbe(peer)
               .thenAccept(
                   reply -> {
                     if (ofRound == round && stage == Stage.PROBING) {
-                      onProbeReply(
-                          peer,
-                          reply instanceof Result.Ok<MemorySegment>(MemorySegment states)
-                              ? CacheEntryState.decode(states).getFirst()
-                              : CacheEntryState.ABSENT);
+                      onProbeReply(peer, reply);
                     }
                   });
     }
     if (targets.isEmpty()) {
-      fetchFromMaster();
+      endRound();
     }
   }
 
-  private void onProbeReply(NodeId peer, CacheEntryState state) {
+  private void onProbeReply(NodeId peer, Result<MemorySegment> reply) {
+    CacheEntryState state =
+        reply instanceof Result.Ok<MemorySegment>(MemorySegment states)
+            ? CacheEntryState.decode(states).getFirst()
+            : CacheEntryState.ABSENT;
     if (state.isPresent()) {
       fetchFromPeer(peer);
       return;
     }
     if (state == CacheEntryState.LOADING) {
       await(peer);
+    } else if (isUnanswered(reply) && isWorthAsking(peer)) {
+      silent = Optional.of(peer);
     }
     if (--unanswered == 0) {
-      stage = Stage.AWAITING_PEER;
-      if (awaited.isEmpty()) {
-        fetchFromMaster();
-      }
+      endRound();
     }
+  }
+
+  private void endRound() {
+    if (awaited.isPresent() || silent.isPresent()) {
+      stage = Stage.AWAITING_PEER;
+    } else if (isFullRound) {
+      fetchFromMaster(peers().size() < onlinePeers().size() ? "peer-failed" : "no-peer-has-it");
+    } else {
+      probeAll(); // otherwise all caches that waited for the same peer would ask the master
+    }
+  }
+
+  /** EBUSY comes from a full queue, or from a cache that is starting. */
+  private static boolean isUnanswered(Result<MemorySegment> reply) {
+    return reply instanceof Result.Failed<MemorySegment> f
+        && (f.errno() == Errno.ETIMEDOUT || f.errno() == Errno.EBUSY);
+  }
+
+  private CompletionStage<Result<MemorySegment>> sendProbe(NodeId peer) {
+    return sendToPeer(peer, new CacheRequest.Probe(environment.self(), wanted.version()));
   }
 
   private CompletionStage<Result<MemorySegment>> sendToPeer(NodeId peer, CacheRequest request) {
@@ -188,8 +248,10 @@ final class ObjectFetch {
         .send(wanted.key().request(ObjectRequest.CACHE_SET, 0), environment.to(peer))
         .thenApply(
             reply -> {
-              if (reply instanceof Result.Failed<MemorySegment> f && f.errno() == Errno.ETIMEDOUT) {
-                shared.failedPeers().put(peer, environment.nanos());
+              if (isUnanswered(reply)) {
+                shared.peerFailures().onFailure(peer, environment.nanos());
+              } else {
+                shared.peerFailures().onAnswer(peer);
               }
               return reply;
             });
@@ -204,14 +266,16 @@ final class ObjectFetch {
                   if (reply instanceof Result.Ok<MemorySegment>(MemorySegment bytes)) {
                     shared.counters().fromPeers.addAndGet(bytes.byteSize());
                     result.complete(reply);
-                  } else {
-                    peers.remove(peer);
-                    probe(peers);
+                    return;
                   }
+                  if (!isUnanswered(reply) || ++peerTransfers >= MAX_PEER_TRANSFERS) {
+                    excluded.add(peer);
+                  }
+                  probeAll();
                 });
   }
 
-  private void fetchFromMaster() {
+  private void fetchFromMaster(String reason) {
     stage = Stage.TRANSFERRING;
     Optional<NodeId> master = environment.masterOf(wanted.store());
     CompletionStage<Result<MemorySegment>> sent =
@@ -223,6 +287,15 @@ final class ObjectFetch {
     var unused =
         sent.thenAccept(
             reply -> {
+              if (LOG.isDebugEnabled()) {
+                LOG.debug(
+                    "event=fetched-from-master file={} object={} reason={} peers={} result={}",
+                    wanted.key().file(),
+                    wanted.key().object(),
+                    reason,
+                    onlinePeers().size(),
+                    reply instanceof Result.Failed<MemorySegment> f ? f.errno() : "ok");
+              }
               if (reply instanceof Result.Ok<MemorySegment>(MemorySegment bytes)) {
                 shared.counters().fromMasters.addAndGet(bytes.byteSize());
               }

@@ -35,6 +35,12 @@ final class ObjectLoader {
 
   private static final int MAX_ACTIVE = 256;
 
+  /**
+   * Clients may exceed both limits by this factor, so that they do not queue behind a fill that
+   * waits for a peer.
+   */
+  private static final double URGENT_FACTOR = 1.25;
+
   /** Further prefetches are dropped, and fills repeat their requests. */
   private static final int MAX_QUEUED = 2048;
 
@@ -130,23 +136,28 @@ final class ObjectLoader {
     active.values().forEach(load -> load.fetch.ifPresent(ObjectFetch::poll));
   }
 
+  private boolean mayStart(PendingLoad load) {
+    double factor = load.waiters.isEmpty() ? 1 : URGENT_FACTOR;
+    return active.size() < factor * MAX_ACTIVE && activeBytes < factor * MAX_ACTIVE_BYTES;
+  }
+
   private void startQueued() {
-    while (!queued.isEmpty() && active.size() < MAX_ACTIVE && activeBytes < MAX_ACTIVE_BYTES) {
+    while (!queued.isEmpty() && mayStart(queued.sequencedValues().getFirst())) {
       PendingLoad load = queued.sequencedValues().removeFirst();
       if (!index.hasRoomFor(load.entry)) {
         report(load, noSpace());
         continue;
       }
       ObjectFetch fetch = new ObjectFetch(load.entry, shared);
+      if (!load.waiters.isEmpty()) {
+        fetch.hurry();
+      }
       load.fetch = Optional.of(fetch);
       active.put(LoadId.of(load.entry), load);
       activeBytes += load.entry.version().lengthBytes();
       var unused =
           AsyncResultCombinators.then(fetch.start(), bytes -> store(load, bytes))
               .thenAccept(result -> finish(load, result));
-      if (!load.waiters.isEmpty()) {
-        fetch.hurry();
-      }
     }
   }
 

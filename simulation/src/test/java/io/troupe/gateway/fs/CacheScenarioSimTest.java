@@ -2,14 +2,20 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.cache.VersionList;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.cache.ReadOnlyReplicas;
 import io.troupe.gateway.cache.ReplicaCompleteness;
+import io.troupe.mrc.volume.SimActorRefs;
+import io.troupe.mrc.volume.SimMrc;
 import io.troupe.osd.cache.SimCaches;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.testkit.SeededSimulationRunner;
@@ -22,6 +28,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +58,14 @@ final class CacheScenarioSimTest {
               ClusterSimSettings.withProtocol(ProtocolVersions.SITES));
       caches = sim.cluster.addCaches(sites, cachesPerSite);
       sim.pass(5);
+    }
+
+    /** The entities restart, because only new ones can migrate. */
+    Scenario withMigrations() {
+      sim.cluster.osds.forEach(
+          osd -> osd.enableSnapshots(sim.cluster, ClusterSimSafetyRules.ALL.ofSnapshots()));
+      sim.cluster.osds.forEach(SimOsd::losePower);
+      return this;
     }
 
     Scenario withLargeFile() {
@@ -90,6 +106,16 @@ final class CacheScenarioSimTest {
       return sim.await(fill(0, ReadOnlyReplicas.FOR_EVER));
     }
 
+    void migrate() {
+      CompletableFuture<Result<ReplicasStatus>> started = new CompletableFuture<>();
+      sim.cluster.mrc.askFile(
+          new FileId(SimMrc.PARTITION.volume(), sim.inode),
+          new FileCommand.MoveFrom(
+              sim.cluster.stores().get(Math.floorMod(sim.inode, ClusterSimScenario.OSDS)),
+              SimActorRefs.to(started::complete)));
+      sim.await(started).orThrow();
+    }
+
     ReplicaCompleteness completeness() {
       return sim.call(
               sim.second, fs -> fs.readOnlyReplicas().completeness(sim.inode, caches.siteName(0)))
@@ -122,6 +148,111 @@ final class CacheScenarioSimTest {
           assertThat(s.caches.counters.bytesFromMasters()).isEqualTo(FILE_BYTES);
           assertThat(s.caches.storedBytes()).isEqualTo((long) sites * FILE_DISK_BYTES);
         });
+  }
+
+  @Test
+  void timeoutsDoNotMakeTheOriginSendAnObjectTwice() {
+    SeededSimulationRunner.each(
+        2,
+        seed -> {
+          Scenario s = new Scenario(seed, "", 4, 1).withLargeFile();
+          s.caches.loseRequests(10);
+
+          List<CompletableFuture<Result<ReplicaCompleteness>>> fills =
+              IntStream.range(0, 4)
+                  .mapToObj(site -> s.fill(site, ReadOnlyReplicas.FOR_EVER))
+                  .toList();
+
+          assertThat(fills)
+              .allMatch(fill -> s.sim.await(fill).orThrow().pinnedBytes() == FILE_BYTES);
+          assertThat(s.caches.counters.bytesFromMasters()).isEqualTo(FILE_BYTES);
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"30, 1", "3600, 2"})
+  void aFillWaitsForASilentPeerForALimitedTime(int outageSeconds, int copiesFromOrigin)
+      throws IOException {
+    Scenario s = new Scenario(1, "", 2, 1).withLargeFile();
+    s.sim.await(s.fill(1, ReadOnlyReplicas.FOR_EVER)).orThrow();
+    s.caches.restartSite(1, Duration.ofSeconds(outageSeconds));
+    long limit = s.sim.in(90);
+
+    s.fill().orThrow();
+
+    assertThat(s.sim.in(0)).isLessThan(limit);
+    assertThat(s.caches.counters.bytesFromMasters())
+        .isEqualTo((long) copiesFromOrigin * FILE_BYTES);
+  }
+
+  @Test
+  void aReaderDoesNotWaitWithAFillForASilentPeer() throws IOException {
+    Scenario s = new Scenario(1, "", 2, 1).withLargeFile();
+    s.caches.restartSite(1, Duration.ofHours(1));
+    CompletableFuture<Result<ReplicaCompleteness>> fill = s.fill(0, ReadOnlyReplicas.FOR_EVER);
+    s.sim.pass(5);
+    ScriptedClusterSim.File file = s.sim.open(s.javaClient());
+    long limit = s.sim.in(1);
+
+    s.sim
+        .call(
+            file.mount,
+            fs -> fs.read(file.handle, FILE_BYTES - 1, MemorySegment.ofArray(new byte[1])))
+        .orThrow();
+
+    assertThat(s.sim.in(0)).isLessThan(limit);
+    assertThat(s.caches.counters.servedBytes()).isPositive();
+    assertThat(fill).isNotDone();
+  }
+
+  @Test
+  void aFillFollowsAFileThatMigrates() throws IOException {
+    Scenario s = new Scenario(1, "", 2, 1).withMigrations().withLargeFile();
+    AtomicLong progress = new AtomicLong();
+    CompletableFuture<Result<ReplicaCompleteness>> fill =
+        s.sim.start(
+            s.sim.second,
+            fs ->
+                fs.readOnlyReplicas()
+                    .fill(
+                        s.sim.inode,
+                        s.caches.siteName(0),
+                        ReadOnlyReplicas.FOR_EVER,
+                        progress::addAndGet));
+    s.sim.cluster.events.runUntil(() -> progress.get() > 0, Duration.ofDays(1));
+    s.caches.restartSite(1, Duration.ofSeconds(40)); // the fill waits for this peer
+
+    s.migrate();
+
+    assertThat(s.sim.await(fill).orThrow())
+        .isEqualTo(new ReplicaCompleteness(FILE_BYTES, FILE_BYTES, FILE_BYTES))
+        .isEqualTo(s.completeness());
+    assertThat(progress).hasValue(FILE_BYTES);
+    assertThat(s.caches.counters.bytesFromMasters()).isGreaterThan(FILE_BYTES);
+  }
+
+  /** The cache has room for one page, and a reader of the next page evicts whatever is unpinned. */
+  @Test
+  void aFillWhosePinHasExpiredEndsInAFullCache() throws IOException {
+    Scenario s = new Scenario(1, "", 1, 1).withLargeFile();
+    s.caches.limit(FILE_DISK_BYTES / OBJECTS * VersionList.PAGE_OBJECTS);
+    s.caches.delayRequests(Duration.ofMillis(1_150));
+    ScriptedClusterSim.File file = s.sim.open(s.javaClient());
+    s.sim.pass(1);
+
+    CompletableFuture<Result<ReplicaCompleteness>> fill = s.fill(0, Instant.EPOCH);
+    s.sim.pass(1);
+    s.caches.delayRequests(Duration.ZERO);
+    long limit = s.sim.in(10);
+    for (int i = 0; !fill.isDone() && s.sim.in(0) < limit; i++) {
+      long offset =
+          (OBJECTS - 1L - i % (OBJECTS - VersionList.PAGE_OBJECTS)) * ClusterSim.OBJECT_BYTES;
+      s.sim
+          .call(file.mount, fs -> fs.read(file.handle, offset, MemorySegment.ofArray(new byte[1])))
+          .orThrow();
+    }
+
+    assertThat(fill).isDone();
   }
 
   @Test
@@ -289,7 +420,7 @@ final class CacheScenarioSimTest {
     s.sim.open(s.sim.second).store(1);
 
     long totalBytes = s.sim.await(s.fill(0, Instant.EPOCH)).orThrow().totalBytes();
-    s.sim.pass(1);
+    s.sim.pass(6);
 
     assertThat(s.completeness()).isEqualTo(new ReplicaCompleteness(totalBytes, totalBytes, 0));
   }

@@ -69,6 +69,8 @@ public final class SimCaches {
   private final Map<OsdId, Machine> machines = new LinkedHashMap<>();
   private final Map<VersionKey, byte[]> contents = new HashMap<>();
   private boolean areStoresDecommissioned;
+  private int lostPercent;
+  private Duration requestDelay = Duration.ZERO;
 
   /** The sums over all caches. */
   public final CacheCounters counters = new CacheCounters();
@@ -151,6 +153,20 @@ public final class SimCaches {
   /** Makes the caches believe that all OSDs with data have left the cluster. */
   public void decommissionStores() {
     areStoresDecommissioned = true;
+  }
+
+  /** Makes some requests of caches time out without arriving, as on an overloaded machine. */
+  public void loseRequests(int percent) {
+    lostPercent = percent;
+  }
+
+  /** Delays all requests of caches. */
+  public void delayRequests(Duration delay) {
+    requestDelay = delay;
+  }
+
+  public void restartSite(int site, Duration outage) {
+    machines.values().stream().filter(m -> m.site == site).forEach(m -> m.restart(outage));
   }
 
   public void restartAll(Duration outage) {
@@ -333,15 +349,19 @@ public final class SimCaches {
               ? MemorySegment.ofArray(
                   SmallIoBatchCodec.payloadOf(memory).toArray(ValueLayout.JAVA_BYTE))
               : MemorySegment.NULL;
-      cluster.send(
-          OsdId.of(self()),
-          OsdId.of(node),
+      Runnable arrives =
           () ->
               deliver(
                   OsdId.of(node),
                   request,
                   payload,
-                  new SimTransferResponder(request, memory, atOsd)));
+                  new SimTransferResponder(request, memory, atOsd));
+      if (lostPercent == 0 || !events.chance(lostPercent)) {
+        cluster.send(
+            OsdId.of(self()),
+            OsdId.of(node),
+            requestDelay.isZero() ? arrives : () -> events.after(requestDelay, arrives));
+      }
       return answer;
     }
 
