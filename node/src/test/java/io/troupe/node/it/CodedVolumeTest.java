@@ -116,7 +116,7 @@ final class CodedVolumeTest {
   private void codingLeavesOnlyShards(TroupeClient client, TroupeVolume one) throws IOException {
     assertThat(coding().getLong("waitingBytes")).isPositive();
 
-    retried("code one");
+    troupe("code one");
 
     assertThat(coding().getLong("codedBytes")).isEqualTo(24 * MIB);
     assertThat(coding().getLong("waitingBytes")).isZero();
@@ -142,7 +142,7 @@ final class CodedVolumeTest {
 
     file.change();
     file.verify();
-    retried("code one");
+    troupe("code one");
     troupe("backup create one " + dir.resolve("backup"));
     troupe("backup restore " + dir.resolve("backup") + " copy");
 
@@ -154,7 +154,7 @@ final class CodedVolumeTest {
       assertContent(copy, "/file", file.expected);
     }
     long codedBefore = coding().getLong("codedBytes");
-    retried("code copy");
+    troupe("code copy");
     assertThat(coding().getLong("codedBytes") - codedBefore)
         .isGreaterThanOrEqualTo(file.expected.length);
     troupe("rmvol --force copy");
@@ -171,7 +171,7 @@ final class CodedVolumeTest {
       application.await(20);
 
       paths.forEach(path -> get(plain.setCode(path, new ErasureCode(2, 1), status -> {})));
-      retried("code plain");
+      troupe("code plain");
       application.await(20);
       file.verify();
       paths.forEach(path -> get(plain.setReplicas(path, 1, status -> {})));
@@ -205,10 +205,10 @@ final class CodedVolumeTest {
       try (TroupeClient client = cluster.connect();
           TroupeVolume one = get(client.openVolume("one"))) {
         ModelFile file = new ModelFile(one, "/file", 12 * MIB);
-        retried("code one");
+        troupe("code one");
         get(one.createSnapshot("last"));
         ModelFile later = new ModelFile(one, "/later", 4 * MIB);
-        retried("code one");
+        troupe("code one");
         drainMovesShards(file);
 
         get(one.delete(file.path));
@@ -237,16 +237,13 @@ final class CodedVolumeTest {
     ModelFile added = new ModelFile(file.volume, "/added", MIB);
     TestConditionPoller.holds(
         "status warns", LIMIT, () -> troupe("status").contains("of coded data has missing shards"));
-    TestConditionPoller.holds(
-        "coding names the lack of OSDs",
-        LIMIT,
-        () -> fails("code two").contains("code 3+2 needs 5 OSDs"));
+    assertThat(fails("code two")).contains("code 3+2 needs 5 OSDs");
 
     // The sets of code 2+1 need one of the two OSDs for their quorum.
     osds.set(4, cluster.osd(TEST_JVM, 4, SMALL_SEGMENTS, NO_BACKGROUND_CODING));
     startOsds(cluster, TEST_JVM, 1);
     retried("osd remove " + OsdClusterFixture.uuid(osds.get(5)));
-    retried("code two");
+    troupe("code two");
 
     TestConditionPoller.holds("no shard is missing", LIMIT, this::isHealthy);
     file.verify();
@@ -286,11 +283,8 @@ final class CodedVolumeTest {
       get(tenants.home.setNewFileCode("/a", new ErasureCode(2, 1)));
       ModelFile file = new ModelFile(tenants.home, "/a/coded", 3 * MIB);
       Path operator = tenants.key("admin", "");
-      TestConditionPoller.holds(
-          "the file is coded",
-          LIMIT,
-          () ->
-              tenants.output("coded in", "code home --key " + operator).contains("3.0 MiB coded"));
+      assertThat(tenants.output("coded in", "code home --key " + operator))
+          .contains("3.0 MiB coded");
 
       try (TroupeClient team = tenants.cluster.connect(tenants.key("team", "--volume home:/a"));
           TroupeVolume home = get(team.openVolume("home"))) {

@@ -19,8 +19,8 @@ public final class CodingRun {
   /** Outlasts a failover and the new master's scan of its index. */
   static final Duration MAX_SILENCE = Duration.ofMinutes(2);
 
-  /** A master's reason may be older than the request, or than an OSD that has just returned. */
-  static final Duration MAX_BLOCKED = Duration.ofSeconds(5);
+  /** Outlasts the restart of an OSD, during which a set may lack a quorum or a place for shards. */
+  static final Duration MAX_BLOCKED = Duration.ofSeconds(30);
 
   private static final int MAX_REASONS = 3;
 
@@ -29,13 +29,22 @@ public final class CodingRun {
    *
    * @param goal 0 until the set has answered
    * @param answeredAt the time of the last answer
-   * @param unblockedAt the time of the last answer without a reason, or with progress
+   * @param blockedSince the time of the first of the latest answers that all have a reason and show
+   *     no progress; empty if the last answer is not one of them
    */
   private record SetState(
-      int goal, boolean isDone, long waitingBytes, Duration answeredAt, Duration unblockedAt) {}
+      int goal,
+      boolean isDone,
+      long waitingBytes,
+      Duration answeredAt,
+      Optional<Duration> blockedSince) {}
 
   private final Map<Integer, SetState> sets = new HashMap<>();
   private final Map<Integer, String> failures = new TreeMap<>();
+
+  /** By set, the start of its current period without a quorum. */
+  private final Map<Integer, Duration> noQuorumSince = new HashMap<>();
+
   private long totalBytes;
 
   /** Returns the {@link ReplicaCommand.Coding#codeBelow} of the next request. */
@@ -52,43 +61,47 @@ public final class CodingRun {
   public void update(CodedSetsReport report, IntPredicate hasQuorum, Duration now) {
     failures.clear();
     report.answered().forEach((set, status) -> onAnswer(set, status, now));
-    report
-        .unanswered()
-        .forEach(
-            (set, cause) -> {
-              SetState state = stateOf(set, now);
-              if (!state.isDone()
-                  && now.minus(state.answeredAt())
-                          .compareTo(hasQuorum.test(set) ? MAX_SILENCE : MAX_BLOCKED)
-                      > 0) {
-                failures.put(
-                    set, "a replica set does not answer (%s), see troupe status".formatted(cause));
-              }
-            });
+    report.unanswered().forEach((set, cause) -> onSilence(set, cause, hasQuorum.test(set), now));
+  }
+
+  private void onSilence(int set, String cause, boolean hasQuorum, Duration now) {
+    SetState state = stateOf(set, now);
+    if (hasQuorum) {
+      noQuorumSince.remove(set);
+    } else {
+      noQuorumSince.putIfAbsent(set, now);
+    }
+    boolean isOverdue =
+        now.minus(state.answeredAt()).compareTo(MAX_SILENCE) > 0
+            || now.minus(noQuorumSince.getOrDefault(set, now)).compareTo(MAX_BLOCKED) > 0;
+    if (!state.isDone() && isOverdue) {
+      failures.put(set, "a replica set does not answer (%s), see troupe status".formatted(cause));
+    }
   }
 
   private SetState stateOf(int set, Duration now) {
-    return sets.computeIfAbsent(set, unknown -> new SetState(0, false, 0, now, now));
+    return sets.computeIfAbsent(set, unknown -> new SetState(0, false, 0, now, Optional.empty()));
   }
 
   private void onAnswer(int set, CodingStatus status, Duration now) {
+    noQuorumSince.remove(set);
     SetState before = stateOf(set, now);
     boolean isFirst = before.goal() == 0;
     int goal = isFirst ? status.openSegment() + 1 : before.goal();
     boolean isDone = before.isDone() || status.codedBelow() >= goal;
-    boolean advances =
-        isFirst || status.blocked().isEmpty() || status.waitingBytes() < before.waitingBytes();
+    boolean advances = status.waitingBytes() < before.waitingBytes();
+    Duration blockedSince = advances ? now : before.blockedSince().orElse(now);
     SetState state =
         new SetState(
             goal,
             isDone,
             isDone ? 0 : status.waitingBytes(),
             now,
-            advances ? now : before.unblockedAt());
+            status.blocked().map(reason -> blockedSince));
     sets.put(set, state);
     totalBytes += isFirst ? status.waitingBytes() : 0;
-    if (!isDone && now.minus(state.unblockedAt()).compareTo(MAX_BLOCKED) > 0) {
-      failures.put(set, status.blocked().orElseThrow());
+    if (!isDone && now.minus(blockedSince).compareTo(MAX_BLOCKED) > 0) {
+      status.blocked().ifPresent(reason -> failures.put(set, reason));
     }
   }
 

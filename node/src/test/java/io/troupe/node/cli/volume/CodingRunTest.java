@@ -63,6 +63,29 @@ final class CodingRunTest {
   }
 
   @Test
+  void outlastsBriefLossesOfTheQuorum() {
+    run.update(report(100, 7, 5), set -> true, Duration.ZERO);
+
+    for (int second = 1; second <= 100; second++) {
+      boolean hasQuorum = second % 20 == 0;
+      run.update(SILENT, set -> hasQuorum, Duration.ofSeconds(second));
+
+      assertThat(run.hasEnded()).as("after %d s", second).isFalse();
+    }
+  }
+
+  @Test
+  void doesNotCountAFailoverAsTimeThatTheNewMasterWasBlocked() {
+    run.update(report(100, 7, 5), set -> true, Duration.ZERO);
+    run.update(SILENT, set -> true, Duration.ofSeconds(40));
+
+    run.update(report(100, 8, 0, "add an OSD"), set -> true, Duration.ofSeconds(41));
+    run.update(report(100, 8, 0, "add an OSD"), set -> true, Duration.ofSeconds(60));
+
+    assertThat(run.hasEnded()).isFalse();
+  }
+
+  @Test
   void failsWhenASetNeverAnswers() {
     run.update(SILENT, set -> true, Duration.ZERO);
     assertThat(run.hasEnded()).isFalse();
