@@ -165,6 +165,7 @@ final class ObjectFetch {
 
   private boolean isWorthAsking(NodeId peer) {
     return !excluded.contains(peer)
+        && !shared.peerFailures().isStalled(peer, environment.nanos())
         && shared.peerFailures().isWorthWaitingFor(peer, wanted.isPinned() && !isUrgent);
   }
 
@@ -259,14 +260,19 @@ final class ObjectFetch {
 
   private void fetchFromPeer(NodeId peer) {
     stage = Stage.TRANSFERRING;
+    long sentNanos = environment.nanos();
     var unused =
         sendToPeer(peer, new CacheRequest.Fetch(wanted.version()))
             .thenAccept(
                 reply -> {
                   if (reply instanceof Result.Ok<MemorySegment>(MemorySegment bytes)) {
+                    shared.peerFailures().onTransfer(peer);
                     shared.counters().fromPeers.addAndGet(bytes.byteSize());
                     result.complete(reply);
                     return;
+                  }
+                  if (isUnanswered(reply)) {
+                    shared.peerFailures().onTransferFailure(peer, sentNanos, environment.nanos());
                   }
                   if (!isUnanswered(reply) || ++peerTransfers >= MAX_PEER_TRANSFERS) {
                     excluded.add(peer);

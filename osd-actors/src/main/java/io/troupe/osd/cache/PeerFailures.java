@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class PeerFailures {
   private static final Logger LOG = LoggerFactory.getLogger(PeerFailures.class);
 
-  /** A fill gives up on a peer that has answered no request for this long. */
+  /** A fill gives up on a peer that has answered no request, or no transfer, for this long. */
   private static final long FILL_WAIT_NANOS = Duration.ofSeconds(60).toNanos();
 
   /**
@@ -23,6 +23,12 @@ final class PeerFailures {
    * time, and does not count.
    */
   private static final long RECHECK_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** How long to skip a peer whose transfers hang. Each new attempt may cost a whole timeout. */
+  private static final long STALL_BACKOFF_NANOS = Duration.ofMinutes(5).toNanos();
+
+  /** The time spent in a peer's failed transfers since its last successful one. */
+  private record Stall(long durationNanos, long lastFailedNanos) {}
 
   private static final class Outage {
     long durationNanos;
@@ -35,6 +41,33 @@ final class PeerFailures {
   }
 
   private final Map<NodeId, Outage> outages = new HashMap<>();
+
+  /** Separate from the outages, because a peer with a hung disk still answers probes. */
+  private final Map<NodeId, Stall> stalls = new HashMap<>();
+
+  void onTransfer(NodeId peer) {
+    stalls.remove(peer);
+  }
+
+  /** Concurrent transfers count once. */
+  void onTransferFailure(NodeId peer, long sentNanos, long nowNanos) {
+    boolean wasStalled = isStalled(peer, nowNanos);
+    Stall before = stalls.getOrDefault(peer, new Stall(0, sentNanos));
+    long addedNanos = Math.min(nowNanos - sentNanos, nowNanos - before.lastFailedNanos());
+    stalls.put(peer, new Stall(before.durationNanos() + addedNanos, nowNanos));
+    if (!wasStalled && isStalled(peer, nowNanos)) {
+      LOG.warn(
+          "event=cache-peer-unreachable peer={} effect=\"it sends no objects, and is skipped\"",
+          peer);
+    }
+  }
+
+  boolean isStalled(NodeId peer, long nowNanos) {
+    Stall stall = stalls.get(peer);
+    return stall != null
+        && stall.durationNanos() >= FILL_WAIT_NANOS
+        && nowNanos - stall.lastFailedNanos() < STALL_BACKOFF_NANOS;
+  }
 
   void onAnswer(NodeId peer) {
     outages.remove(peer);

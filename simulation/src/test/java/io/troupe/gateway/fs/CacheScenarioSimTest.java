@@ -186,6 +186,18 @@ final class CacheScenarioSimTest {
   }
 
   @Test
+  void aFillSkipsAPeerThatAnswersProbesButSendsNothing() throws IOException {
+    Scenario s = new Scenario(1, "", 2, 1).withLargeFile();
+    s.sim.await(s.fill(1, ReadOnlyReplicas.FOR_EVER)).orThrow();
+    s.caches.hangFetchesFrom(1);
+    long limit = s.sim.in(100);
+
+    assertThat(s.fill().orThrow().pinnedBytes()).isEqualTo(FILE_BYTES);
+
+    assertThat(s.sim.in(0)).isLessThan(limit);
+  }
+
+  @Test
   void aReaderDoesNotWaitWithAFillForASilentPeer() throws IOException {
     Scenario s = new Scenario(1, "", 2, 1).withLargeFile();
     s.caches.restartSite(1, Duration.ofHours(1));

@@ -48,7 +48,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimCaches {
   private static final long SIZE_BYTES = 1 << 30;
-  private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
 
   /** The rest of the simulated cluster. */
   public interface Cluster {
@@ -69,6 +68,7 @@ public final class SimCaches {
   private final Map<OsdId, Machine> machines = new LinkedHashMap<>();
   private final Map<VersionKey, byte[]> contents = new HashMap<>();
   private boolean areStoresDecommissioned;
+  private Duration transferTimeout = Duration.ofSeconds(2);
   private int lostPercent;
   private Duration requestDelay = Duration.ZERO;
 
@@ -165,6 +165,14 @@ public final class SimCaches {
     requestDelay = delay;
   }
 
+  /**
+   * Makes a site's caches answer probes but no fetches, which time out as late as on a real node.
+   */
+  public void hangFetchesFrom(int site) {
+    transferTimeout = Duration.ofSeconds(30);
+    machines.values().stream().filter(m -> m.site == site).forEach(m -> m.areFetchesHung = true);
+  }
+
   public void restartSite(int site, Duration outage) {
     machines.values().stream().filter(m -> m.site == site).forEach(m -> m.restart(outage));
   }
@@ -218,6 +226,9 @@ public final class SimCaches {
             .exceptionally(this::failRun);
     SimTransferResponder observed = new SimTransferResponder(carrier, memory, reply);
     if (carrier.set() == ObjectRequest.CACHE_SET) {
+      if (request instanceof CacheRequest.Fetch && machine(osd).areFetchesHung) {
+        return;
+      }
       machine(osd).process.ifPresent(process -> process.cache.handle(carrier, request, observed));
     } else {
       cluster.store(osd).ifPresent(store -> store.transfer(carrier, payload, observed));
@@ -266,6 +277,7 @@ public final class SimCaches {
     final SimCacheDisk disk = new SimCacheDisk(events, rules);
     Optional<CacheProcess> process = Optional.empty();
     long limitBytes = SIZE_BYTES;
+    boolean areFetchesHung;
 
     Machine(NodeId node, int site) {
       this.node = node;
@@ -335,7 +347,7 @@ public final class SimCaches {
       CompletableFuture<Result<ObjectIoResult>> answer = new CompletableFuture<>();
       CompletableFuture<Result<ObjectIoResult>> atOsd = new CompletableFuture<>();
       events.after(
-          TRANSFER_TIMEOUT,
+          transferTimeout,
           () -> {
             atOsd.cancel(false);
             answer.complete(Result.failed(Errno.ETIMEDOUT));
