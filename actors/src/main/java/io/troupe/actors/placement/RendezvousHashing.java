@@ -12,7 +12,7 @@ public final class RendezvousHashing {
    *
    * @param uniform a hash of the candidate and the item, between 0 and 1 exclusive
    */
-  public static double score(long weight, double uniform) {
+  public static double score(double weight, double uniform) {
     return weight / -StrictMath.log(uniform);
   }
 }

@@ -6,6 +6,7 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.placement.RendezvousHashing;
 import io.troupe.mrc.placement.PlacementCandidates.Candidate;
 import java.util.Comparator;
 import java.util.List;
@@ -58,7 +59,7 @@ public final class RendezvousPlacement {
     long h = c.osd().uuid().getMostSignificantBits() ^ c.osd().uuid().getLeastSignificantBits();
     h = mix(h ^ mix(inode));
     double uniform = ((h >>> 11) + 0.5) * 0x1.0p-53;
-    return -c.weight() / Math.log(uniform);
+    return RendezvousHashing.score(c.weight(), uniform);
   }
 
   /** The finalizer of MurmurHash3. */
