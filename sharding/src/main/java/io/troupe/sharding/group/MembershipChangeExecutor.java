@@ -78,6 +78,8 @@ final class MembershipChangeExecutor {
   /** The index of the empty proposal, which responsive members have; 0 if there is none. */
   private long probe;
 
+  private long probeSentAtNanos;
+
   MembershipChangeExecutor(GroupMemberId self, Predicate<GroupMemberId> isWitness) {
     this.self = self;
     this.isWitness = isWitness;
@@ -161,6 +163,9 @@ final class MembershipChangeExecutor {
       leaving = waiting || !idle ? leaving : Optional.empty();
       return;
     }
+    if (nowNanos - probeSentAtNanos < HAND_OVER_NANOS && successorLacksProbe(member, now)) {
+      return; // a majority commits the probe before a distant or busy successor has answered
+    }
     long probeIndex = probe;
     probe = 0;
     Predicate<GroupMemberId> responsive =
@@ -186,7 +191,7 @@ final class MembershipChangeExecutor {
         && selfComplete
         && leaving.isPresent()
         && !leaving.equals(before)) {
-      sendProbe(member);
+      sendProbe(member, nowNanos);
     } else if (plan.change().isPresent() && selfComplete) {
       change(member, plan.change().get());
     } else if (probeIndex > 0 && (plan.successor().isPresent() || successor.isPresent())) {
@@ -207,8 +212,14 @@ final class MembershipChangeExecutor {
             .ifPresent(to -> beforeHandOver.get().accept(ReplicationGroupSpec.node(to)));
       }
     } else if (probeIndex == 0) {
-      sendProbe(member);
+      sendProbe(member, nowNanos);
     }
+  }
+
+  private boolean successorLacksProbe(ReplicationGroupMember member, VoterConfiguration now) {
+    return now.voters().stream()
+        .filter(v -> successor.filter(ReplicationGroupSpec.node(v)::equals).isPresent())
+        .anyMatch(v -> member.matchIndex(v).orElse(0L) < probe);
   }
 
   private static Optional<NodeId> removedNode(VoterConfiguration now, VoterConfiguration next) {
@@ -238,7 +249,8 @@ final class MembershipChangeExecutor {
     before.stream().filter(m -> !next.contains(m)).forEach(m -> member.setLearner(m, false));
   }
 
-  private void sendProbe(ReplicationGroupMember member) {
+  private void sendProbe(ReplicationGroupMember member, long nowNanos) {
+    probeSentAtNanos = nowNanos;
     int startRound = round;
     waiting = true;
     var unused =
