@@ -365,9 +365,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       return;
     }
     handingOver.remove(set); // no other member has taken over
-    if (System.nanoTime() - failedAt.getOrDefault(set, Long.MIN_VALUE / 2)
-            < DISK_FAULT_BACKOFF.toNanos()
-        || members.isStalled(set)) {
+    if (hasFailedRecently(set) || members.isStalled(set)) {
       group.stepDown();
       return;
     }
@@ -403,6 +401,16 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     if (group != null) {
       group.stepDown();
     }
+  }
+
+  private boolean hasFailedRecently(int set) {
+    return System.nanoTime() - failedAt.getOrDefault(set, Long.MIN_VALUE / 2)
+        < DISK_FAULT_BACKOFF.toNanos();
+  }
+
+  @Override
+  public boolean declinesMastership(PartitionId id) {
+    return hasFailedRecently(OsdSet.ofLog(id));
   }
 
   /** Syncs all acknowledged writes first, so that the next master has them. */

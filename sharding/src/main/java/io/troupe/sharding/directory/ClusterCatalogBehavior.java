@@ -7,6 +7,7 @@ import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
@@ -38,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -554,11 +556,14 @@ final class ClusterCatalogBehavior
     masterBalancer.reported(report.partitions(), now);
     masterBalancer.declined(report.master(), report.declined(), now);
     Set<NodeId> online = core.liveness.masterCandidates(state, now);
+    Set<PartitionId> inReport =
+        report.partitions().stream().map(PartitionStatus::partition).collect(Collectors.toSet());
     PendingLeadershipTransfers answer =
         new PendingLeadershipTransfers(
             masterBalancer.handoversFor(
                 state.policies(),
                 report.master(),
+                inReport::contains,
                 state.unreplicatedPartitionCounts(),
                 online::contains,
                 now));

@@ -79,8 +79,10 @@ final class MasterBalancer {
   private final Map<PartitionId, ManualMove> manualMoves = new HashMap<>();
   private final Map<PartitionId, Instant> cooldowns = new HashMap<>();
 
-  /** When each master may next be asked to return to its site. */
-  private final Map<PartitionId, Instant> nextReturns = new HashMap<>();
+  /** A request to return a master to its site. */
+  private record ReturnAttempt(NodeId to, Instant at) {}
+
+  private final Map<PartitionId, ReturnAttempt> lastReturns = new HashMap<>();
 
   /** Unlike the other cooldowns, these are not cancelled by a restart. */
   private final Map<PartitionId, Instant> manualCooldowns = new HashMap<>();
@@ -191,7 +193,7 @@ final class MasterBalancer {
   List<PartitionStatus> currentReports(Instant now) {
     reports.values().removeIf(r -> r.isOlderThan(REPORT_RETENTION, now));
     manualMoves.values().removeIf(a -> now.isAfter(a.until()));
-    nextReturns.values().removeIf(now::isAfter);
+    lastReturns.values().removeIf(r -> now.isAfter(r.at().plus(REPORT_RETENTION)));
 
     cooldowns.values().removeIf(now::isAfter);
     manualCooldowns.values().removeIf(now::isAfter);
@@ -221,17 +223,22 @@ final class MasterBalancer {
   /**
    * The hand-overs that a master should perform now.
    *
+   * @param isInReport whether the report that is being answered lists a partition. A node's MRC and
+   *     OSD report separately, and each ignores a hand-over of the other's partitions.
    * @param unreplicatedCounts the number of unreplicated partitions on each node
    * @param online whether a node has sent a recent heartbeat
    */
   List<LeadershipTransferRequest> handoversFor(
       ClusterPolicies policies,
       NodeId master,
+      Predicate<PartitionId> isInReport,
       Map<NodeId, Long> unreplicatedCounts,
       Predicate<NodeId> online,
       Instant now) {
     List<PartitionStatus> own =
-        currentReports(now).stream().filter(p -> p.master().equals(master)).toList();
+        currentReports(now).stream()
+            .filter(p -> p.master().equals(master) && isInReport.test(p.partition()))
+            .toList();
     List<LeadershipTransferRequest> handovers = new ArrayList<>();
     for (PartitionStatus p : own) {
       ManualMove a = manualMoves.get(p.partition());
@@ -244,15 +251,15 @@ final class MasterBalancer {
     for (PartitionStatus p : own) {
       if (!policies.sitesOf(p.partition()).isPrimary(policies.siteOf(master))
           && !manualCooldowns.containsKey(p.partition())
-          && !nextReturns.containsKey(p.partition())) {
-        successor(
+          && isReturnDue(p.partition(), now)) {
+        returnTarget(
                 policies,
                 p,
                 masterCounts(unreplicatedCounts),
                 online.and(n -> mayReturnTo(p.partition(), n, now)))
             .ifPresent(
                 to -> {
-                  nextReturns.put(p.partition(), now.plus(RETURN_INTERVAL));
+                  lastReturns.put(p.partition(), new ReturnAttempt(to, now));
                   pendingHandovers.put(p.partition(), new PendingHandover(to, until));
                   handovers.add(new LeadershipTransferRequest(p.partition(), to));
                 });
@@ -302,6 +309,25 @@ final class MasterBalancer {
         .min(
             Comparator.comparing((NodeId n) -> hasResigned(p.partition(), n))
                 .thenComparingLong(n -> counts.getOrDefault(n, 0L)));
+  }
+
+  private boolean isReturnDue(PartitionId partition, Instant now) {
+    ReturnAttempt last = lastReturns.get(partition);
+    return last == null || now.isAfter(last.at().plus(RETURN_INTERVAL));
+  }
+
+  /**
+   * Avoids the target of the previous attempt. A member with a full disk, for example, has the
+   * fewest masterships but never takes over.
+   */
+  private Optional<NodeId> returnTarget(
+      ClusterPolicies policies,
+      PartitionStatus p,
+      Map<NodeId, Long> counts,
+      Predicate<NodeId> eligible) {
+    ReturnAttempt last = lastReturns.get(p.partition());
+    return successor(policies, p, counts, eligible.and(n -> last == null || !n.equals(last.to())))
+        .or(() -> successor(policies, p, counts, eligible));
   }
 
   private Optional<LeadershipTransferRequest> balance(

@@ -70,6 +70,11 @@ public final class GroupMembershipReconciler {
       group.moveTo(to, () -> {});
     }
 
+    /** Whether a local fault would make this node step down at once if it became master. */
+    default boolean declinesMastership(PartitionId id) {
+      return false;
+    }
+
     /** Reports that the group's local data has been deleted. */
     void left(PartitionId id);
   }
@@ -405,7 +410,7 @@ public final class GroupMembershipReconciler {
     List<PartitionId> declined = new ArrayList<>();
     members.forEach(
         (id, group) -> {
-          if (group.declinesMastership()) {
+          if (group.declinesMastership() || groupAdapter.declinesMastership(id)) {
             declined.add(id);
           }
           GroupMasterLease mastership = group.mastership();

@@ -64,7 +64,8 @@ final class MasterBalancerTest {
     }
     for (NodeId n : NODES) {
       List<LeadershipTransferRequest> handovers =
-          masterBalancer.handoversFor(ClusterPolicies.NONE, n, alone, online -> true, now);
+          masterBalancer.handoversFor(
+              ClusterPolicies.NONE, n, any -> true, alone, online -> true, now);
       handovers.forEach(h -> masters.put(h.partition(), h.to()));
       if (!handovers.isEmpty()) {
         return handovers;
@@ -113,7 +114,8 @@ final class MasterBalancerTest {
       masterBalancer.reported(unchanged, now);
       handovers +=
           masterBalancer
-              .handoversFor(ClusterPolicies.NONE, node(0), Map.of(), online -> true, now)
+              .handoversFor(
+                  ClusterPolicies.NONE, node(0), any -> true, Map.of(), online -> true, now)
               .size();
     }
 
@@ -231,13 +233,15 @@ final class MasterBalancerTest {
     now = now.plusSeconds(1);
     fast.reported(served, now);
     LeadershipTransferRequest first =
-        fast.handoversFor(ClusterPolicies.NONE, node(0), Map.of(), n -> true, now).getFirst();
+        fast.handoversFor(ClusterPolicies.NONE, node(0), any -> true, Map.of(), n -> true, now)
+            .getFirst();
 
     served.removeIf(p -> p.partition().equals(first.partition()));
     now = now.plusSeconds(seconds);
     fast.reported(served, now);
 
-    assertThat(fast.handoversFor(ClusterPolicies.NONE, node(0), Map.of(), n -> true, now))
+    assertThat(
+            fast.handoversFor(ClusterPolicies.NONE, node(0), any -> true, Map.of(), n -> true, now))
         .extracting(LeadershipTransferRequest::to)
         .hasSize(1)
         .doesNotContain(first.to());
@@ -338,7 +342,8 @@ final class MasterBalancerTest {
         masterBalancer.declined(node(0), List.of(partition(0), partition(1), partition(2)), now);
       }
       List<LeadershipTransferRequest> handovers =
-          masterBalancer.handoversFor(oneNodePerSite(), node(1), Map.of(), n -> true, now);
+          masterBalancer.handoversFor(
+              oneNodePerSite(), node(1), any -> true, Map.of(), n -> true, now);
       if (!handovers.isEmpty()) {
         assertThat(handovers).hasSize(3).allMatch(h -> h.to().equals(node(0)));
         return s;
@@ -354,11 +359,13 @@ final class MasterBalancerTest {
     reportThreePartitions(node(0));
     reportThreePartitions(node(1));
     assertThat(
-            masterBalancer.handoversFor(policies, node(1), Map.of(), n -> !n.equals(node(0)), now))
+            masterBalancer.handoversFor(
+                policies, node(1), any -> true, Map.of(), n -> !n.equals(node(0)), now))
         .isEmpty();
     now = now.plusSeconds(5);
 
-    assertThat(masterBalancer.handoversFor(policies, node(1), Map.of(), n -> true, now))
+    assertThat(
+            masterBalancer.handoversFor(policies, node(1), any -> true, Map.of(), n -> true, now))
         .hasSize(3)
         .allMatch(h -> h.to().equals(node(0)));
 
@@ -366,7 +373,39 @@ final class MasterBalancerTest {
     reportThreePartitions(node(0));
     now = now.plusSeconds(3_600);
     reportThreePartitions(node(0));
-    assertThat(masterBalancer.handoversFor(policies, node(0), Map.of(), n -> true, now)).isEmpty();
+    assertThat(
+            masterBalancer.handoversFor(policies, node(0), any -> true, Map.of(), n -> true, now))
+        .isEmpty();
+  }
+
+  @Test
+  void aReturnIsRequestedInTheReplyToTheReportThatListsThePartition() {
+    reportThreePartitions(node(1));
+
+    for (PartitionId listed : List.of(partition(0), partition(1))) {
+      assertThat(
+              masterBalancer.handoversFor(
+                  oneNodePerSite(), node(1), listed::equals, Map.of(), n -> true, now))
+          .containsExactly(new LeadershipTransferRequest(listed, node(0)));
+    }
+  }
+
+  @Test
+  void aReturnThatFailedIsRepeatedWithAnotherMemberOfTheFirstSite() {
+    ClusterPolicies policies =
+        oneNodePerSite().with(new NodePolicies(node(2), List.of("troupe.site=a"), List.of()));
+    List<NodeId> targets = new ArrayList<>();
+
+    for (int s = 0; s < 25; s++) {
+      now = now.plusSeconds(1);
+      reportThreePartitions(node(1));
+      masterBalancer
+          .handoversFor(
+              policies, node(1), partition(0)::equals, Map.of(node(2), 5L), n -> true, now)
+          .forEach(h -> targets.add(h.to()));
+    }
+
+    assertThat(targets).containsExactly(node(0), node(2), node(0));
   }
 
   private void reportThreePartitions(NodeId master) {
@@ -422,7 +461,12 @@ final class MasterBalancerTest {
 
     assertThat(
             off.handoversFor(
-                ClusterPolicies.NONE, node(0), Map.of(), online -> true, now.plusSeconds(100)))
+                ClusterPolicies.NONE,
+                node(0),
+                any -> true,
+                Map.of(),
+                online -> true,
+                now.plusSeconds(100)))
         .isEmpty();
   }
 }
