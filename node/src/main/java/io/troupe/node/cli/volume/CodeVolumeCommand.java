@@ -91,7 +91,7 @@ public final class CodeVolumeCommand implements Callable<Integer> {
             set -> latest.canServe(OsdId.ofSet(set)),
             Duration.ofNanos(clock.nanos() - startNanos));
         if (run.hasEnded()) {
-          return report;
+          return run.withFinishedSets(report);
         }
         progress.expectBytes(run.totalBytes());
         progress.addBytes(Math.max(0, run.doneBytes() - progress.bytes()));

@@ -45,6 +45,8 @@ public final class CodingRun {
   /** By set, the start of its current period without a quorum. */
   private final Map<Integer, Duration> noQuorumSince = new HashMap<>();
 
+  private final Map<Integer, CodingStatus> lastAnswers = new HashMap<>();
+
   private long totalBytes;
 
   /** Returns the {@link ReplicaCommand.Coding#codeBelow} of the next request. */
@@ -60,6 +62,7 @@ public final class CodingRun {
    */
   public void update(CodedSetsReport report, IntPredicate hasQuorum, Duration now) {
     failures.clear();
+    lastAnswers.putAll(report.answered());
     report.answered().forEach((set, status) -> onAnswer(set, status, now));
     report.unanswered().forEach((set, cause) -> onSilence(set, cause, hasQuorum.test(set), now));
   }
@@ -114,6 +117,21 @@ public final class CodingRun {
   /** Returns why sets cannot progress, if there are any. */
   public Optional<String> failure() {
     return failures.values().stream().distinct().limit(MAX_REASONS).reduce((a, b) -> a + "; " + b);
+  }
+
+  /**
+   * Completes a report with the last answers of the sets that are done but have missed that round.
+   */
+  CodedSetsReport withFinishedSets(CodedSetsReport report) {
+    Map<Integer, CodingStatus> answered = new HashMap<>(report.answered());
+    Map<Integer, String> unanswered = new HashMap<>(report.unanswered());
+    lastAnswers.forEach(
+        (set, status) -> {
+          if (stateOf(set, Duration.ZERO).isDone() && unanswered.remove(set) != null) {
+            answered.put(set, status);
+          }
+        });
+    return new CodedSetsReport(answered, unanswered);
   }
 
   /** Returns the data that was waiting at the start. */

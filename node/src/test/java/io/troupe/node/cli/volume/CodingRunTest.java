@@ -51,6 +51,17 @@ final class CodingRunTest {
   }
 
   @Test
+  void reportsAFinishedSetThatMissesTheLastRound() {
+    run.update(report(100, 7, 5), set -> true, Duration.ZERO);
+    assertThat(run.withFinishedSets(SILENT)).isEqualTo(SILENT);
+    CodedSetsReport finished = report(0, 8, 8);
+    run.update(finished, set -> true, Duration.ofSeconds(1));
+    run.update(SILENT, set -> true, Duration.ofSeconds(2));
+
+    assertThat(run.withFinishedSets(SILENT)).isEqualTo(finished);
+  }
+
+  @Test
   void failsOnlyWhenASetStaysBlocked() {
     run.update(report(100, 7, 5, "add an OSD"), set -> true, Duration.ZERO);
     run.update(report(100, 7, 5, "add an OSD"), set -> true, CodingRun.MAX_BLOCKED);
