@@ -147,7 +147,8 @@ final class SitesTest {
                 "node",
                 "--data",
                 dir.resolve("n" + nodes.size()).toString(),
-                "-Dtroupe.node.site=" + site));
+                "-Dtroupe.node.site=" + site,
+                "-Dtroupe.directory.offline-after=60s"));
     args.addAll(List.of(options.split(" ", -1)));
     nodes.add(TEST_JVM.start("is running", args));
   }

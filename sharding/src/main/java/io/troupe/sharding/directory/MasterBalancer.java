@@ -57,6 +57,9 @@ final class MasterBalancer {
   /** The time between two attempts to return a master to its site. */
   private static final Duration RETURN_INTERVAL = Duration.ofSeconds(10);
 
+  private static final int QUICK_RETURN_ATTEMPTS = 12;
+  private static final Duration SLOW_RETURN_INTERVAL = Duration.ofMinutes(2);
+
   private record Report(PartitionStatus status, Instant at) {
     boolean isOlderThan(Duration age, Instant now) {
       return now.isAfter(at.plus(age));
@@ -79,8 +82,19 @@ final class MasterBalancer {
   private final Map<PartitionId, ManualMove> manualMoves = new HashMap<>();
   private final Map<PartitionId, Instant> cooldowns = new HashMap<>();
 
-  /** A request to return a master to its site. */
-  private record ReturnAttempt(NodeId to, Instant at) {}
+  /**
+   * A request to return a master to its site.
+   *
+   * @param failures the number of requests before it that had no effect
+   */
+  private record ReturnAttempt(NodeId to, Instant at, int failures) {
+    /**
+     * A failed hand-over pauses the partition, so retries become rare if the site cannot take over.
+     */
+    Instant retryAt() {
+      return at.plus(failures < QUICK_RETURN_ATTEMPTS ? RETURN_INTERVAL : SLOW_RETURN_INTERVAL);
+    }
+  }
 
   private final Map<PartitionId, ReturnAttempt> lastReturns = new HashMap<>();
 
@@ -135,6 +149,7 @@ final class MasterBalancer {
         PendingHandover successor = pendingHandovers.remove(p.partition());
         if (successor != null && p.master().equals(successor.to())) {
           cooldowns.put(p.partition(), now.plus(COOLDOWN));
+          lastReturns.remove(p.partition());
         } else if (successor == null && !p.master().equals(master)) {
           // With a pending hand-over, another member than the successor has won the election.
           resignations.merge(
@@ -193,7 +208,7 @@ final class MasterBalancer {
   List<PartitionStatus> currentReports(Instant now) {
     reports.values().removeIf(r -> r.isOlderThan(REPORT_RETENTION, now));
     manualMoves.values().removeIf(a -> now.isAfter(a.until()));
-    lastReturns.values().removeIf(r -> now.isAfter(r.at().plus(REPORT_RETENTION)));
+    lastReturns.values().removeIf(r -> now.isAfter(r.retryAt().plus(REPORT_RETENTION)));
 
     cooldowns.values().removeIf(now::isAfter);
     manualCooldowns.values().removeIf(now::isAfter);
@@ -259,8 +274,10 @@ final class MasterBalancer {
                 online.and(n -> mayReturnTo(p.partition(), n, now)))
             .ifPresent(
                 to -> {
-                  lastReturns.put(p.partition(), new ReturnAttempt(to, now));
-                  pendingHandovers.put(p.partition(), new PendingHandover(to, until));
+                  lastReturns.merge(
+                      p.partition(),
+                      new ReturnAttempt(to, now, 0),
+                      (last, first) -> new ReturnAttempt(to, now, last.failures() + 1));
                   handovers.add(new LeadershipTransferRequest(p.partition(), to));
                 });
       }
@@ -313,7 +330,7 @@ final class MasterBalancer {
 
   private boolean isReturnDue(PartitionId partition, Instant now) {
     ReturnAttempt last = lastReturns.get(partition);
-    return last == null || now.isAfter(last.at().plus(RETURN_INTERVAL));
+    return last == null || now.isAfter(last.retryAt());
   }
 
   /**
@@ -341,6 +358,7 @@ final class MasterBalancer {
           successor(policies, p, counts, online.and(n -> !hasResigned(p.partition(), n)));
       if (!cooldowns.containsKey(p.partition())
           && !manualCooldowns.containsKey(p.partition())
+          && !lastReturns.containsKey(p.partition())
           && !isBackfillingSet(p)
           && fewest.isPresent()
           && counts.getOrDefault(fewest.get(), 0L) + 2 <= masterLoad) {

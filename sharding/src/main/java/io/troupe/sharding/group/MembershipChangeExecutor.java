@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,6 +81,9 @@ final class MembershipChangeExecutor {
 
   private long probeSentAtNanos;
 
+  /** The index of the last probe that was evaluated; 0 if there is none. */
+  private long previousProbe;
+
   MembershipChangeExecutor(GroupMemberId self, Predicate<GroupMemberId> isWitness) {
     this.self = self;
     this.isWitness = isWitness;
@@ -114,6 +118,7 @@ final class MembershipChangeExecutor {
     learners = Set.of();
     waiting = false;
     probe = 0;
+    previousProbe = 0;
     successor = Optional.empty();
     handingOverSince = Optional.empty();
     closingSince = Optional.empty();
@@ -163,10 +168,11 @@ final class MembershipChangeExecutor {
       leaving = waiting || !idle ? leaving : Optional.empty();
       return;
     }
-    if (nowNanos - probeSentAtNanos < HAND_OVER_NANOS && successorLacksProbe(member, now)) {
-      return; // a majority commits the probe before a distant or busy successor has answered
+    if (nowNanos - probeSentAtNanos < HAND_OVER_NANOS && expectsProbeReply(member, now)) {
+      return; // a majority commits the probe before a distant or busy member has answered
     }
     long probeIndex = probe;
+    previousProbe = Math.max(previousProbe, probe);
     probe = 0;
     Predicate<GroupMemberId> responsive =
         m -> probeIndex > 0 && member.matchIndex(m).orElse(0L) >= probeIndex && ready.test(m);
@@ -216,10 +222,21 @@ final class MembershipChangeExecutor {
     }
   }
 
-  private boolean successorLacksProbe(ReplicationGroupMember member, VoterConfiguration now) {
-    return now.voters().stream()
-        .filter(v -> successor.filter(ReplicationGroupSpec.node(v)::equals).isPresent())
-        .anyMatch(v -> member.matchIndex(v).orElse(0L) < probe);
+  /**
+   * Whether the probe has yet to reach the successor, or a member that has the previous probe and
+   * so is alive.
+   */
+  private boolean expectsProbeReply(ReplicationGroupMember member, VoterConfiguration now) {
+    return Stream.concat(now.voters().stream(), learners.stream())
+        .filter(m -> !m.equals(self))
+        .anyMatch(
+            m -> {
+              long match = member.matchIndex(m).orElse(0L);
+              boolean isSuccessor =
+                  successor.filter(ReplicationGroupSpec.node(m)::equals).isPresent();
+              return match < probe
+                  && (isSuccessor || (previousProbe > 0 && match >= previousProbe));
+            });
   }
 
   private static Optional<NodeId> removedNode(VoterConfiguration now, VoterConfiguration next) {

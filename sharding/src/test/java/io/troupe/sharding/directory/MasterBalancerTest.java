@@ -408,6 +408,22 @@ final class MasterBalancerTest {
     assertThat(targets).containsExactly(node(0), node(2), node(0));
   }
 
+  @Test
+  void returnsBecomeRareWhileTheFirstSiteCannotTakeOver() {
+    int attemptsInSecondHour = 0;
+    for (int s = 0; s < 7_200; s++) {
+      now = now.plusSeconds(1);
+      reportThreePartitions(node(1));
+      int attempts =
+          masterBalancer
+              .handoversFor(
+                  oneNodePerSite(), node(1), partition(0)::equals, Map.of(), n -> true, now)
+              .size();
+      attemptsInSecondHour += s < 3_600 ? 0 : attempts;
+    }
+    assertThat(attemptsInSecondHour).isBetween(29, 30);
+  }
+
   private void reportThreePartitions(NodeId master) {
     epoch++;
     List<MemberStatus> members = NODES.stream().map(n -> new MemberStatus(n, true, 100)).toList();

@@ -83,10 +83,7 @@ final class MembershipChangeExecutorTest {
   void handsOverToASuccessorThatAnswersLaterThanTheMajority() throws Exception {
     stepAt(Duration.ofMillis(200));
     assertThat(isDeclined).isFalse();
-
-    holdsBack = false;
-    tasks.addAll(heldBack);
-    runUntil(() -> hasWholeLog(DISTANT));
+    deliverHeldBack();
     stepAt(Duration.ofMillis(400));
 
     assertThat(releasedTo).contains(DISTANT);
@@ -98,6 +95,32 @@ final class MembershipChangeExecutorTest {
 
     assertThat(isDeclined).isTrue();
     assertThat(releasedTo).isEmpty();
+  }
+
+  @Test
+  void aMembershipChangeWaitsForAMemberThatAnswersEachProbeLate() throws Exception {
+    stepAt(Duration.ofSeconds(2)); // declines the hand-over
+    executor.setDesiredMembers(
+        List.of(ReplicationGroupSpec.node(MASTER), ReplicationGroupSpec.node(DISTANT)));
+    deliverHeldBack();
+    holdsBack = true;
+    stepAt(Duration.ofMillis(2_200));
+    runUntil(() -> master().pendingProposals() == 0);
+    stepAt(Duration.ofMillis(2_400));
+    assertThat(master().membership().voters()).hasSize(3);
+
+    deliverHeldBack();
+    stepAt(Duration.ofMillis(2_600));
+
+    runUntil(() -> master().pendingProposals() == 0);
+    assertThat(master().membership().voters()).containsExactlyInAnyOrder(MASTER, DISTANT);
+  }
+
+  private void deliverHeldBack() throws InterruptedException {
+    holdsBack = false;
+    tasks.addAll(heldBack);
+    heldBack.clear();
+    runUntil(() -> hasWholeLog(DISTANT));
   }
 
   private ReplicationGroupMember master() {
