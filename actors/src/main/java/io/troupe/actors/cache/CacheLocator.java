@@ -86,7 +86,7 @@ public final class CacheLocator {
     double bestScore = 0;
     for (Cache cache : bySite.getOrDefault(site, List.of())) {
       double uniform = ((rank(cache.node(), file, object) >>> 12) + 0.5) / (1L << 52);
-      double score = RendezvousHashing.score(cache.sizeBytes(), uniform);
+      double score = RendezvousHashing.score((double) cache.sizeBytes(), uniform);
       if (score > bestScore && isCandidate.test(cache.node())) {
         best = Optional.of(cache.node());
         bestScore = score;

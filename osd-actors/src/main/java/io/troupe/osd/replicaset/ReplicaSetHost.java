@@ -365,7 +365,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       return;
     }
     handingOver.remove(set); // no other member has taken over
-    if (hasFailedRecently(set) || members.isStalled(set)) {
+    if (hasDiskFault(set)) {
       group.stepDown();
       return;
     }
@@ -403,14 +403,15 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     }
   }
 
-  private boolean hasFailedRecently(int set) {
+  private boolean hasDiskFault(int set) {
     return System.nanoTime() - failedAt.getOrDefault(set, Long.MIN_VALUE / 2)
-        < DISK_FAULT_BACKOFF.toNanos();
+            < DISK_FAULT_BACKOFF.toNanos()
+        || members.isStalled(set);
   }
 
   @Override
   public boolean declinesMastership(PartitionId id) {
-    return hasFailedRecently(OsdSet.ofLog(id));
+    return hasDiskFault(OsdSet.ofLog(id));
   }
 
   /** Syncs all acknowledged writes first, so that the next master has them. */

@@ -278,6 +278,8 @@ final class MasterBalancer {
                       p.partition(),
                       new ReturnAttempt(to, now, 0),
                       (last, first) -> new ReturnAttempt(to, now, last.failures() + 1));
+                  // The next choice counts this hand-over as load.
+                  pendingHandovers.put(p.partition(), new PendingHandover(to, until));
                   handovers.add(new LeadershipTransferRequest(p.partition(), to));
                 });
       }

@@ -81,9 +81,6 @@ final class MembershipChangeExecutor {
 
   private long probeSentAtNanos;
 
-  /** The index of the last probe that was evaluated; 0 if there is none. */
-  private long previousProbe;
-
   MembershipChangeExecutor(GroupMemberId self, Predicate<GroupMemberId> isWitness) {
     this.self = self;
     this.isWitness = isWitness;
@@ -118,7 +115,7 @@ final class MembershipChangeExecutor {
     learners = Set.of();
     waiting = false;
     probe = 0;
-    previousProbe = 0;
+
     successor = Optional.empty();
     handingOverSince = Optional.empty();
     closingSince = Optional.empty();
@@ -168,12 +165,7 @@ final class MembershipChangeExecutor {
       leaving = waiting || !idle ? leaving : Optional.empty();
       return;
     }
-    if (nowNanos - probeSentAtNanos < HAND_OVER_NANOS && expectsProbeReply(member, now)) {
-      return; // a majority commits the probe before a distant or busy member has answered
-    }
     long probeIndex = probe;
-    previousProbe = Math.max(previousProbe, probe);
-    probe = 0;
     Predicate<GroupMemberId> responsive =
         m -> probeIndex > 0 && member.matchIndex(m).orElse(0L) >= probeIndex && ready.test(m);
     MembershipChangePlan plan =
@@ -186,6 +178,10 @@ final class MembershipChangeExecutor {
             beforeHandOver.isPresent(),
             isWitness);
     setLearners(member, Set.copyOf(plan.learners()));
+    if (nowNanos - probeSentAtNanos < HAND_OVER_NANOS && needsProbeReply(member, now, plan)) {
+      return; // a majority commits the probe before a distant or busy member has answered
+    }
+    probe = 0;
     Optional<NodeId> before = leaving;
     if (probeIndex > 0) {
       leaving =
@@ -222,21 +218,15 @@ final class MembershipChangeExecutor {
     }
   }
 
-  /**
-   * Whether the probe has yet to reach the successor, or a member that has the previous probe and
-   * so is alive.
-   */
-  private boolean expectsProbeReply(ReplicationGroupMember member, VoterConfiguration now) {
-    return Stream.concat(now.voters().stream(), learners.stream())
-        .filter(m -> !m.equals(self))
-        .anyMatch(
-            m -> {
-              long match = member.matchIndex(m).orElse(0L);
-              boolean isSuccessor =
-                  successor.filter(ReplicationGroupSpec.node(m)::equals).isPresent();
-              return match < probe
-                  && (isSuccessor || (previousProbe > 0 && match >= previousProbe));
-            });
+  /** Whether a missing reply to the probe may be all that prevents the next step. */
+  private boolean needsProbeReply(
+      ReplicationGroupMember member, VoterConfiguration now, MembershipChangePlan plan) {
+    Stream<GroupMemberId> lacking =
+        Stream.concat(now.voters().stream(), learners.stream())
+            .filter(m -> !m.equals(self) && member.matchIndex(m).orElse(0L) < probe);
+    return successor.isPresent()
+        ? lacking.map(ReplicationGroupSpec::node).anyMatch(successor.get()::equals)
+        : plan.change().isEmpty() && plan.successor().isEmpty() && lacking.findAny().isPresent();
   }
 
   private static Optional<NodeId> removedNode(VoterConfiguration now, VoterConfiguration next) {

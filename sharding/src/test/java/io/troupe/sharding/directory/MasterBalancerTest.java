@@ -424,6 +424,19 @@ final class MasterBalancerTest {
     assertThat(attemptsInSecondHour).isBetween(29, 30);
   }
 
+  @Test
+  void returningMastersSpreadOverTheFirstSite() {
+    ClusterPolicies policies =
+        oneNodePerSite().with(new NodePolicies(node(2), List.of("troupe.site=a"), List.of()));
+    reportThreePartitions(node(1));
+
+    assertThat(
+            masterBalancer.handoversFor(policies, node(1), any -> true, Map.of(), n -> true, now))
+        .extracting(LeadershipTransferRequest::to)
+        .hasSize(3)
+        .containsOnly(node(0), node(2));
+  }
+
   private void reportThreePartitions(NodeId master) {
     epoch++;
     List<MemberStatus> members = NODES.stream().map(n -> new MemberStatus(n, true, 100)).toList();

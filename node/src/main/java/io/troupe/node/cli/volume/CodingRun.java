@@ -22,6 +22,9 @@ public final class CodingRun {
   /** Outlasts the restart of an OSD, during which a set may lack a quorum or a place for shards. */
   static final Duration MAX_BLOCKED = Duration.ofSeconds(30);
 
+  /** An older answer says nothing about the present state of a set. */
+  private static final Duration MAX_ANSWER_AGE = Duration.ofSeconds(10);
+
   private static final int MAX_REASONS = 3;
 
   /**
@@ -62,13 +65,15 @@ public final class CodingRun {
    */
   public void update(CodedSetsReport report, IntPredicate hasQuorum, Duration now) {
     failures.clear();
-    lastAnswers.putAll(report.answered());
     report.answered().forEach((set, status) -> onAnswer(set, status, now));
     report.unanswered().forEach((set, cause) -> onSilence(set, cause, hasQuorum.test(set), now));
   }
 
   private void onSilence(int set, String cause, boolean hasQuorum, Duration now) {
     SetState state = stateOf(set, now);
+    if (now.minus(state.answeredAt()).compareTo(MAX_ANSWER_AGE) > 0) {
+      lastAnswers.remove(set);
+    }
     if (hasQuorum) {
       noQuorumSince.remove(set);
     } else {
@@ -93,7 +98,8 @@ public final class CodingRun {
     int goal = isFirst ? status.openSegment() + 1 : before.goal();
     boolean isDone = before.isDone() || status.codedBelow() >= goal;
     boolean advances = status.waitingBytes() < before.waitingBytes();
-    Duration blockedSince = advances ? now : before.blockedSince().orElse(now);
+    boolean wasSilent = lastAnswers.put(set, status) == null;
+    Duration blockedSince = advances || wasSilent ? now : before.blockedSince().orElse(now);
     SetState state =
         new SetState(
             goal,
@@ -120,7 +126,8 @@ public final class CodingRun {
   }
 
   /**
-   * Completes a report with the last answers of the sets that are done but have missed that round.
+   * Completes a report with the recent answers of the sets that are done but have missed that
+   * round.
    */
   CodedSetsReport withFinishedSets(CodedSetsReport report) {
     Map<Integer, CodingStatus> answered = new HashMap<>(report.answered());

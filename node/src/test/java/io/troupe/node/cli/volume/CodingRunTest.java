@@ -59,6 +59,8 @@ final class CodingRunTest {
     run.update(SILENT, set -> true, Duration.ofSeconds(2));
 
     assertThat(run.withFinishedSets(SILENT)).isEqualTo(finished);
+    run.update(SILENT, set -> true, Duration.ofMinutes(1));
+    assertThat(run.withFinishedSets(SILENT)).as("an old answer is not reported").isEqualTo(SILENT);
   }
 
   @Test
@@ -87,7 +89,7 @@ final class CodingRunTest {
 
   @Test
   void doesNotCountAFailoverAsTimeThatTheNewMasterWasBlocked() {
-    run.update(report(100, 7, 5), set -> true, Duration.ZERO);
+    run.update(report(100, 7, 5, "add an OSD"), set -> true, Duration.ZERO);
     run.update(SILENT, set -> true, Duration.ofSeconds(40));
 
     run.update(report(100, 8, 0, "add an OSD"), set -> true, Duration.ofSeconds(41));
