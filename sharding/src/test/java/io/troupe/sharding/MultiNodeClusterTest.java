@@ -13,6 +13,7 @@ import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.sharding.joining.ArteryNodeInfoClient;
+import io.troupe.testkit.TestConditionPoller;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -30,6 +31,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.remote.RARP;
 import org.apache.pekko.remote.RemoteActorRefProvider;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 import org.junit.jupiter.api.AfterEach;
@@ -265,5 +268,24 @@ final class MultiNodeClusterTest {
     eventually("it is evicted", () -> !head.sees(2));
     eventually("it stops", cutOff::isTerminated);
     assertThat(head.isTerminated()).isFalse();
+  }
+
+  /** Both nodes still reach the DIR, so it evicts neither. */
+  @Test
+  void nodeThatHasQuarantinedARunningMemberStopsInOrderToRejoin() throws Exception {
+    String patient = "troupe.node { down-after = 10s, stuck-after = 10s }";
+    ClusterNodeFixture head = node(1, Set.of(Role.DIR), 0, patient);
+    ClusterNodeFixture first = node(2, Set.of(Role.OSD), 0, "", head.address());
+    ClusterNodeFixture second = node(3, Set.of(Role.OSD), 0, "", head.address());
+    eventually("the OSDs talk to each other", () -> first.getsReplyFrom(3));
+    var peer = Cluster.get(second.system.classicSystem()).selfUniqueAddress();
+
+    ((RARP) RARP.get(first.system.classicSystem()))
+        .provider()
+        .quarantine(peer.address(), scala.Option.apply(peer.longUid()), "a reset");
+
+    TestConditionPoller.holds("the first OSD stops", Duration.ofMinutes(2), first::isTerminated);
+    assertThat(head.isTerminated()).isFalse();
+    assertThat(second.isTerminated()).isFalse();
   }
 }

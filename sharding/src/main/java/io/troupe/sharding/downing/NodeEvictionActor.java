@@ -21,6 +21,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.remote.UniqueAddress;
+import org.apache.pekko.remote.artery.QuarantinedEvent;
 import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
 
 /**
@@ -55,6 +57,11 @@ final class NodeEvictionActor {
               .classicSystem()
               .eventStream()
               .subscribe(Adapter.toClassic(context.getSelf()), InboundPeerContactEvent.class);
+          context
+              .getSystem()
+              .classicSystem()
+              .eventStream()
+              .subscribe(Adapter.toClassic(context.getSelf()), QuarantinedEvent.class);
           return Behaviors.withTimers(
               timers -> {
                 timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
@@ -64,6 +71,12 @@ final class NodeEvictionActor {
                         tick -> {
                           evictFenced(context, cluster);
                           evictUnreachable(context, cluster, rule, probes);
+                          return Behaviors.same();
+                        })
+                    .onMessage(
+                        QuarantinedEvent.class,
+                        event -> {
+                          rule.onQuarantine(event.uniqueAddress(), System.nanoTime());
                           return Behaviors.same();
                         })
                     .onMessage(
@@ -115,6 +128,25 @@ final class NodeEvictionActor {
       context.getLog().warn("member={} event=taken-out reason=unreachable", evicted.hostPort());
       cluster.down(evicted);
     }
+    for (Address restarted :
+        rule.toRestart(
+            peers,
+            PekkoMemberInspector.dirMemberCount(cluster, dirMembers),
+            process -> isMember(cluster, process),
+            System.nanoTime())) {
+      context.getLog().warn("member={} event=taken-out reason=quarantine", restarted.hostPort());
+      cluster.down(restarted);
+    }
+  }
+
+  private static boolean isMember(Cluster cluster, UniqueAddress process) {
+    for (Member m : cluster.state().getMembers()) {
+      if (m.address().equals(process.address()) && m.uniqueAddress().longUid() == process.uid()) {
+        return List.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up())
+            .contains(m.status());
+      }
+    }
+    return false;
   }
 
   /**

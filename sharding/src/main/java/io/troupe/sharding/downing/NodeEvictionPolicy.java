@@ -6,10 +6,14 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.remote.UniqueAddress;
 
 /**
  * Decides which members this node evicts, without clock or I/O.
@@ -34,9 +38,15 @@ final class NodeEvictionPolicy {
   /** A joining node makes contact twice a second. */
   private static final Duration CONTACT_TTL = Duration.ofSeconds(3);
 
+  /** Exceeds the time in which the DIR notices that a member is unreachable. */
+  private static final Duration DETECTION_MARGIN = Duration.ofSeconds(30);
+
   private final Address self;
   private final Timeouts timeouts;
   private final Map<Address, Long> unreachableSince = new HashMap<>();
+
+  /** Since when this node has had contact with the DIR after quarantining each process. */
+  private final Map<UniqueAddress, Long> quarantinedSince = new HashMap<>();
 
   /** The time until which this node is known not to be isolated. */
   private Optional<Long> connectedUntil = Optional.empty();
@@ -81,6 +91,46 @@ final class NodeEvictionPolicy {
   /** Records that a node on another host has contacted this one. */
   void onRemoteContact(long nowNanos) {
     connectedUntil = Optional.of(nowNanos + CONTACT_TTL.toNanos());
+  }
+
+  /**
+   * Records that Pekko's remoting on this node will never talk to a process again, as it decides
+   * when a control connection is reset.
+   */
+  void onQuarantine(UniqueAddress process, long nowNanos) {
+    quarantinedSince.putIfAbsent(process, nowNanos);
+  }
+
+  /**
+   * Returns the members that must restart to end a quarantine between two running members. A
+   * process that had failed would have been evicted by now. The node that decides evictions
+   * restarts the peer. Any other node restarts itself, because a wrong verdict then harms no other
+   * node.
+   *
+   * @param isMember whether a process is a member that is not leaving
+   */
+  Set<Address> toRestart(
+      Collection<Peer> peers,
+      int dirMemberCount,
+      Predicate<UniqueAddress> isMember,
+      long nowNanos) {
+    if (reachableDirMembers(peers).size() <= dirMemberCount / 2 || areMostHostsUnreachable(peers)) {
+      quarantinedSince.replaceAll((process, since) -> nowNanos); // the DIR may be unable to evict
+      return Set.of();
+    }
+    long limitNanos =
+        Math.max(timeouts.hostUnreachable().toNanos(), timeouts.processHung().toNanos())
+            + DETECTION_MARGIN.toNanos();
+    List<UniqueAddress> overdue =
+        quarantinedSince.entrySet().stream()
+            .filter(e -> nowNanos - e.getValue() >= limitNanos)
+            .map(Map.Entry::getKey)
+            .toList();
+    overdue.forEach(quarantinedSince::remove);
+    return overdue.stream()
+        .filter(isMember)
+        .map(process -> decides(peers, dirMemberCount) ? process.address() : self)
+        .collect(Collectors.toSet());
   }
 
   /**

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.remote.UniqueAddress;
 import org.junit.jupiter.api.Test;
 
 final class NodeEvictionPolicyTest {
@@ -52,6 +53,40 @@ final class NodeEvictionPolicyTest {
     assertThat(dir.toEvict(peers, 1, 5 + 10 * SECOND)).containsExactly(address(2));
     assertThat(other.toEvict(peers, 1, 5)).isEmpty();
     assertThat(other.toEvict(peers, 1, 5 + 100 * SECOND)).isEmpty();
+  }
+
+  private static final UniqueAddress QUARANTINED = new UniqueAddress(address(2), 7);
+
+  private static NodeEvictionPolicy afterQuarantine(int self) {
+    NodeEvictionPolicy rule = rule(self);
+    rule.onQuarantine(QUARANTINED, 0);
+    return rule;
+  }
+
+  @Test
+  void aQuarantineBetweenRunningMembersRestartsOneThatDoesNotDecideEvictions() {
+    List<Peer> peers = List.of(dir(1, true), peer(2, "b", true), peer(3, "c", true));
+
+    assertThat(afterQuarantine(3).toRestart(peers, 1, QUARANTINED::equals, 69 * SECOND)).isEmpty();
+    assertThat(afterQuarantine(3).toRestart(peers, 1, QUARANTINED::equals, 70 * SECOND))
+        .containsExactly(address(3));
+    assertThat(afterQuarantine(1).toRestart(peers, 1, QUARANTINED::equals, 70 * SECOND))
+        .containsExactly(address(2));
+    assertThat(afterQuarantine(3).toRestart(peers, 1, process -> false, 70 * SECOND))
+        .as("the process was evicted")
+        .isEmpty();
+  }
+
+  @Test
+  void aQuarantineCausesNoRestartBeforeTheDirCouldEvictThePeer() {
+    NodeEvictionPolicy rule = afterQuarantine(3);
+    List<Peer> withoutDir = List.of(dir(1, false), peer(2, "b", true), peer(3, "c", true));
+    List<Peer> withDir = List.of(dir(1, true), peer(2, "b", true), peer(3, "c", true));
+
+    assertThat(rule.toRestart(withoutDir, 1, QUARANTINED::equals, 500 * SECOND)).isEmpty();
+    assertThat(rule.toRestart(withDir, 1, QUARANTINED::equals, 569 * SECOND)).isEmpty();
+    assertThat(rule.toRestart(withDir, 1, QUARANTINED::equals, 570 * SECOND))
+        .containsExactly(address(3));
   }
 
   private static Peer silent(TcpLivenessProbe.Outcome probe) {
