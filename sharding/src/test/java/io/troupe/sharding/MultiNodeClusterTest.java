@@ -273,10 +273,10 @@ final class MultiNodeClusterTest {
   /** Both nodes still reach the DIR, so it evicts neither. */
   @Test
   void nodeThatHasQuarantinedARunningMemberStopsInOrderToRejoin() throws Exception {
-    String patient = "troupe.node { down-after = 10s, stuck-after = 10s }";
+    String patient = "pekko.cluster.failure-detector.acceptable-heartbeat-pause = 15s";
     ClusterNodeFixture head = node(1, Set.of(Role.DIR), 0, patient);
-    ClusterNodeFixture first = node(2, Set.of(Role.OSD), 0, "", head.address());
-    ClusterNodeFixture second = node(3, Set.of(Role.OSD), 0, "", head.address());
+    ClusterNodeFixture first = node(2, Set.of(Role.OSD), 0, patient, head.address());
+    ClusterNodeFixture second = node(3, Set.of(Role.OSD), 0, patient, head.address());
     eventually("the OSDs talk to each other", () -> first.getsReplyFrom(3));
     var peer = Cluster.get(second.system.classicSystem()).selfUniqueAddress();
 
@@ -284,7 +284,7 @@ final class MultiNodeClusterTest {
         .provider()
         .quarantine(peer.address(), scala.Option.apply(peer.longUid()), "a reset");
 
-    TestConditionPoller.holds("the first OSD stops", Duration.ofMinutes(2), first::isTerminated);
+    TestConditionPoller.holds("the first OSD stops", Duration.ofMinutes(3), first::isTerminated);
     assertThat(head.isTerminated()).isFalse();
     assertThat(second.isTerminated()).isFalse();
   }

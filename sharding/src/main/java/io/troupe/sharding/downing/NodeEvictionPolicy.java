@@ -41,6 +41,9 @@ final class NodeEvictionPolicy {
   /** Exceeds the time in which the DIR notices that a member is unreachable. */
   private static final Duration DETECTION_MARGIN = Duration.ofSeconds(30);
 
+  /** About the time that a node needs to restart. */
+  private static final Duration RESTART_SPACING = Duration.ofSeconds(10);
+
   private final Address self;
   private final Timeouts timeouts;
   private final Map<Address, Long> unreachableSince = new HashMap<>();
@@ -103,9 +106,10 @@ final class NodeEvictionPolicy {
 
   /**
    * Returns the members that must restart to end a quarantine between two running members. A
-   * process that had failed would have been evicted by now. The node that decides evictions
-   * restarts the peer. Any other node restarts itself, because a wrong verdict then harms no other
-   * node.
+   * process that had failed would have been evicted by now. A DIR member restarts the peer, since
+   * the DIR may need its own vote; between two of them, only the one that decides evictions does.
+   * Any other node restarts itself. Nodes act in the order of their addresses, so that they do not
+   * restart together.
    *
    * @param isMember whether a process is a member that is not leaving
    */
@@ -120,7 +124,9 @@ final class NodeEvictionPolicy {
     }
     long limitNanos =
         Math.max(timeouts.hostUnreachable().toNanos(), timeouts.processHung().toNanos())
-            + DETECTION_MARGIN.toNanos();
+            + DETECTION_MARGIN.toNanos()
+            + RESTART_SPACING.toNanos()
+                * peers.stream().filter(p -> BY_ADDRESS.compare(p.address(), self) < 0).count();
     List<UniqueAddress> overdue =
         quarantinedSince.entrySet().stream()
             .filter(e -> nowNanos - e.getValue() >= limitNanos)
@@ -129,8 +135,18 @@ final class NodeEvictionPolicy {
     overdue.forEach(quarantinedSince::remove);
     return overdue.stream()
         .filter(isMember)
-        .map(process -> decides(peers, dirMemberCount) ? process.address() : self)
+        .map(UniqueAddress::address)
+        .map(
+            peer ->
+                decides(peers, dirMemberCount)
+                        || (isDirMember(peers, self) && !isDirMember(peers, peer))
+                    ? peer
+                    : self)
         .collect(Collectors.toSet());
+  }
+
+  private static boolean isDirMember(Collection<Peer> peers, Address address) {
+    return peers.stream().anyMatch(p -> p.isDirMember() && p.address().equals(address));
   }
 
   /**
@@ -179,11 +195,11 @@ final class NodeEvictionPolicy {
    * then isolated or about to stop.
    */
   boolean isEvictedBy(Address evictor, Collection<Peer> peers, int dirMemberCount) {
-    boolean isDirMember =
-        peers.stream().anyMatch(p -> p.isDirMember() && p.address().equals(evictor));
+
     Set<Address> others = reachableDirMembers(peers);
     others.remove(evictor);
-    return isDirMember && (dirMemberCount == 1 || others.size() <= dirMemberCount / 2);
+    return isDirMember(peers, evictor)
+        && (dirMemberCount == 1 || others.size() <= dirMemberCount / 2);
   }
 
   private static boolean areMostHostsUnreachable(Collection<Peer> peers) {

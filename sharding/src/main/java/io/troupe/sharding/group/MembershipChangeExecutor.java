@@ -157,12 +157,15 @@ final class MembershipChangeExecutor {
     boolean selfComplete = ready.test(self);
     if (!selfComplete && successor.isEmpty()) {
       leaving = waiting ? leaving : Optional.empty();
+      probe = 0;
       return; // this master is incomplete, so the others may have to continue without it
     }
     boolean idle =
         isDone(now) && learners.isEmpty() && announcements.isEmpty() && successor.isEmpty();
     if (waiting || idle || !now.equals(member.membership())) {
       leaving = waiting || !idle ? leaving : Optional.empty();
+      probe = 0; // a reply to it would say nothing about a member at a later step
+
       return;
     }
     long probeIndex = probe;

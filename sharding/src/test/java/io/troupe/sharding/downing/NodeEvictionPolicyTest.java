@@ -67,14 +67,22 @@ final class NodeEvictionPolicyTest {
   void aQuarantineBetweenRunningMembersRestartsOneThatDoesNotDecideEvictions() {
     List<Peer> peers = List.of(dir(1, true), peer(2, "b", true), peer(3, "c", true));
 
-    assertThat(afterQuarantine(3).toRestart(peers, 1, QUARANTINED::equals, 69 * SECOND)).isEmpty();
-    assertThat(afterQuarantine(3).toRestart(peers, 1, QUARANTINED::equals, 70 * SECOND))
+    assertThat(afterQuarantine(3).toRestart(peers, 1, QUARANTINED::equals, 89 * SECOND)).isEmpty();
+    assertThat(afterQuarantine(3).toRestart(peers, 1, QUARANTINED::equals, 90 * SECOND))
         .containsExactly(address(3));
     assertThat(afterQuarantine(1).toRestart(peers, 1, QUARANTINED::equals, 70 * SECOND))
         .containsExactly(address(2));
-    assertThat(afterQuarantine(3).toRestart(peers, 1, process -> false, 70 * SECOND))
+    assertThat(afterQuarantine(3).toRestart(peers, 1, process -> false, 90 * SECOND))
         .as("the process was evicted")
         .isEmpty();
+  }
+
+  @Test
+  void aDirMemberRestartsTheOsdThatItHasQuarantined() {
+    List<Peer> peers = List.of(dir(1, true), peer(2, "b", true), dir(3, true), dir(4, false));
+
+    assertThat(afterQuarantine(3).toRestart(peers, 3, QUARANTINED::equals, 90 * SECOND))
+        .containsExactly(address(2));
   }
 
   @Test
@@ -84,8 +92,8 @@ final class NodeEvictionPolicyTest {
     List<Peer> withDir = List.of(dir(1, true), peer(2, "b", true), peer(3, "c", true));
 
     assertThat(rule.toRestart(withoutDir, 1, QUARANTINED::equals, 500 * SECOND)).isEmpty();
-    assertThat(rule.toRestart(withDir, 1, QUARANTINED::equals, 569 * SECOND)).isEmpty();
-    assertThat(rule.toRestart(withDir, 1, QUARANTINED::equals, 570 * SECOND))
+    assertThat(rule.toRestart(withDir, 1, QUARANTINED::equals, 589 * SECOND)).isEmpty();
+    assertThat(rule.toRestart(withDir, 1, QUARANTINED::equals, 590 * SECOND))
         .containsExactly(address(3));
   }
 

@@ -99,7 +99,8 @@ public final class CodingRun {
     boolean isDone = before.isDone() || status.codedBelow() >= goal;
     boolean advances = status.waitingBytes() < before.waitingBytes();
     boolean wasSilent = lastAnswers.put(set, status) == null;
-    Duration blockedSince = advances || wasSilent ? now : before.blockedSince().orElse(now);
+    Duration silence = wasSilent ? now.minus(before.answeredAt()) : Duration.ZERO;
+    Duration blockedSince = advances ? now : before.blockedSince().map(silence::plus).orElse(now);
     SetState state =
         new SetState(
             goal,
