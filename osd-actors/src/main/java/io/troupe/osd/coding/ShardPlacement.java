@@ -56,6 +56,6 @@ final class ShardPlacement {
     double uniform =
         new SplittableRandom(host.osd().uuid().getLeastSignificantBits() + 31 * seed)
             .nextDouble(Double.MIN_NORMAL, 1);
-    return RendezvousHashing.score(host.freeBytes(), uniform);
+    return RendezvousHashing.score((double) host.freeBytes(), uniform);
   }
 }
