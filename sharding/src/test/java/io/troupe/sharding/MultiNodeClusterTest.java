@@ -19,7 +19,9 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -270,22 +272,29 @@ final class MultiNodeClusterTest {
     assertThat(head.isTerminated()).isFalse();
   }
 
-  /** Both nodes still reach the DIR, so it evicts neither. */
+  /** All nodes still reach the DIR, so it evicts none. */
   @Test
-  void nodeThatHasQuarantinedARunningMemberStopsInOrderToRejoin() throws Exception {
+  void nodeThatSeveralMembersHaveQuarantinedStopsInOrderToRejoin() throws Exception {
     String patient = "pekko.cluster.failure-detector.acceptable-heartbeat-pause = 15s";
     ClusterNodeFixture head = node(1, Set.of(Role.DIR), 0, patient);
-    ClusterNodeFixture first = node(2, Set.of(Role.OSD), 0, patient, head.address());
-    ClusterNodeFixture second = node(3, Set.of(Role.OSD), 0, patient, head.address());
-    eventually("the OSDs talk to each other", () -> first.getsReplyFrom(3));
-    var peer = Cluster.get(second.system.classicSystem()).selfUniqueAddress();
+    ClusterNodeFixture quarantined = node(2, Set.of(Role.OSD), 0, patient, head.address());
+    List<ClusterNodeFixture> others = new ArrayList<>();
+    for (int id = 3; id <= 5; id++) {
+      ClusterNodeFixture other = node(id, Set.of(Role.OSD), 0, patient, head.address());
+      eventually("the OSDs talk to each other", () -> other.getsReplyFrom(2));
+      others.add(other);
+    }
+    var peer = Cluster.get(quarantined.system.classicSystem()).selfUniqueAddress();
 
-    ((RARP) RARP.get(first.system.classicSystem()))
-        .provider()
-        .quarantine(peer.address(), scala.Option.apply(peer.longUid()), "a reset");
+    for (ClusterNodeFixture other : others) {
+      ((RARP) RARP.get(other.system.classicSystem()))
+          .provider()
+          .quarantine(peer.address(), scala.Option.apply(peer.longUid()), "a reset");
+    }
 
-    TestConditionPoller.holds("the first OSD stops", Duration.ofMinutes(3), first::isTerminated);
+    TestConditionPoller.holds(
+        "the quarantined OSD stops", Duration.ofMinutes(3), quarantined::isTerminated);
     assertThat(head.isTerminated()).isFalse();
-    assertThat(second.isTerminated()).isFalse();
+    assertThat(others).noneMatch(ClusterNodeFixture::isTerminated);
   }
 }

@@ -46,22 +46,17 @@ final class NodeEvictionActor {
           Cluster cluster = Cluster.get(Adapter.toClassic(context.getSystem()));
           NodeEvictionPolicy rule = new NodeEvictionPolicy(cluster.selfAddress(), timeouts);
           Map<Address, TcpLivenessProbe> probes = new HashMap<>();
-          context
-              .getSystem()
-              .classicSystem()
-              .eventStream()
-              .subscribe(
-                  Adapter.toClassic(context.getSelf()), ThisActorSystemQuarantinedEvent.class);
-          context
-              .getSystem()
-              .classicSystem()
-              .eventStream()
-              .subscribe(Adapter.toClassic(context.getSelf()), InboundPeerContactEvent.class);
-          context
-              .getSystem()
-              .classicSystem()
-              .eventStream()
-              .subscribe(Adapter.toClassic(context.getSelf()), QuarantinedEvent.class);
+          for (Class<?> event :
+              List.of(
+                  ThisActorSystemQuarantinedEvent.class,
+                  InboundPeerContactEvent.class,
+                  QuarantinedEvent.class)) {
+            context
+                .getSystem()
+                .classicSystem()
+                .eventStream()
+                .subscribe(Adapter.toClassic(context.getSelf()), event);
+          }
           return Behaviors.withTimers(
               timers -> {
                 timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
@@ -88,6 +83,7 @@ final class NodeEvictionActor {
                     .onMessage(
                         ThisActorSystemQuarantinedEvent.class,
                         event -> {
+                          rule.onQuarantine(event.remoteAddress(), System.nanoTime());
                           onQuarantined(context, cluster, rule, event.remoteAddress().address());
                           return Behaviors.same();
                         })
@@ -122,18 +118,14 @@ final class NodeEvictionActor {
     ClusterViewCache dirViewCache = ClusterViewCache.get(context.getSystem());
     List<NodeId> dirMembers = dirViewCache.dirMembers();
     List<NodeEvictionPolicy.Peer> peers = peers(cluster, dirViewCache, probes);
-    for (Address evicted :
-        rule.toEvict(
-            peers, PekkoMemberInspector.dirMemberCount(cluster, dirMembers), System.nanoTime())) {
+    int dirMemberCount = PekkoMemberInspector.dirMemberCount(cluster, dirMembers);
+    for (Address evicted : rule.toEvict(peers, dirMemberCount, System.nanoTime())) {
       context.getLog().warn("member={} event=taken-out reason=unreachable", evicted.hostPort());
       cluster.down(evicted);
     }
     for (Address restarted :
         rule.toRestart(
-            peers,
-            PekkoMemberInspector.dirMemberCount(cluster, dirMembers),
-            process -> isMember(cluster, process),
-            System.nanoTime())) {
+            peers, dirMemberCount, process -> isMember(cluster, process), System.nanoTime())) {
       context.getLog().warn("member={} event=taken-out reason=quarantine", restarted.hostPort());
       cluster.down(restarted);
     }

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.remote.UniqueAddress;
 
@@ -41,14 +40,17 @@ final class NodeEvictionPolicy {
   /** Exceeds the time in which the DIR notices that a member is unreachable. */
   private static final Duration DETECTION_MARGIN = Duration.ofSeconds(30);
 
-  /** About the time that a node needs to restart. */
-  private static final Duration RESTART_SPACING = Duration.ofSeconds(10);
+  /** Exceeds the time in which all members learn that one of them is restarting. */
+  private static final Duration RESTART_SPACING = Duration.ofSeconds(15);
+
+  /** Follows all results of {@link #turnToRestart}. */
+  private static final int LAST_TURN = 4;
 
   private final Address self;
   private final Timeouts timeouts;
   private final Map<Address, Long> unreachableSince = new HashMap<>();
 
-  /** Since when this node has had contact with the DIR after quarantining each process. */
+  /** By peer, since when a quarantine has lasted while this node had contact with the DIR. */
   private final Map<UniqueAddress, Long> quarantinedSince = new HashMap<>();
 
   /** The time until which this node is known not to be isolated. */
@@ -97,8 +99,8 @@ final class NodeEvictionPolicy {
   }
 
   /**
-   * Records that Pekko's remoting on this node will never talk to a process again, as it decides
-   * when a control connection is reset.
+   * Records that Pekko's remoting on this node has quarantined a process, or the reverse. It does
+   * so when a control connection is reset, and the two processes never talk again.
    */
   void onQuarantine(UniqueAddress process, long nowNanos) {
     quarantinedSince.putIfAbsent(process, nowNanos);
@@ -106,10 +108,8 @@ final class NodeEvictionPolicy {
 
   /**
    * Returns the members that must restart to end a quarantine between two running members. A
-   * process that had failed would have been evicted by now. A DIR member restarts the peer, since
-   * the DIR may need its own vote; between two of them, only the one that decides evictions does.
-   * Any other node restarts itself. Nodes act in the order of their addresses, so that they do not
-   * restart together.
+   * process that had failed would have been evicted by now. A node restarts itself, unless the DIR
+   * needs its vote; then it evicts its peers.
    *
    * @param isMember whether a process is a member that is not leaving
    */
@@ -118,31 +118,56 @@ final class NodeEvictionPolicy {
       int dirMemberCount,
       Predicate<UniqueAddress> isMember,
       long nowNanos) {
-    if (reachableDirMembers(peers).size() <= dirMemberCount / 2 || areMostHostsUnreachable(peers)) {
+    if (quarantinedSince.isEmpty()) {
+      return Set.of();
+    }
+    Set<Address> dirMembers = reachableDirMembers(peers);
+    if (dirMembers.size() <= dirMemberCount / 2 || areMostHostsUnreachable(peers)) {
       quarantinedSince.replaceAll((process, since) -> nowNanos); // the DIR may be unable to evict
       return Set.of();
     }
-    long limitNanos =
+    long evictionNanos =
         Math.max(timeouts.hostUnreachable().toNanos(), timeouts.processHung().toNanos())
-            + DETECTION_MARGIN.toNanos()
-            + RESTART_SPACING.toNanos()
-                * peers.stream().filter(p -> BY_ADDRESS.compare(p.address(), self) < 0).count();
-    List<UniqueAddress> overdue =
-        quarantinedSince.entrySet().stream()
-            .filter(e -> nowNanos - e.getValue() >= limitNanos)
-            .map(Map.Entry::getKey)
-            .toList();
-    overdue.forEach(quarantinedSince::remove);
-    return overdue.stream()
-        .filter(isMember)
-        .map(UniqueAddress::address)
-        .map(
-            peer ->
-                decides(peers, dirMemberCount)
-                        || (isDirMember(peers, self) && !isDirMember(peers, peer))
-                    ? peer
-                    : self)
-        .collect(Collectors.toSet());
+            + DETECTION_MARGIN.toNanos();
+    olderThan(evictionNanos, nowNanos).stream()
+        .filter(isMember.negate())
+        .forEach(quarantinedSince::remove);
+    List<Address> cutOff =
+        olderThan(evictionNanos, nowNanos).stream().map(UniqueAddress::address).toList();
+    if (cutOff.isEmpty()) {
+      return Set.of();
+    }
+    boolean isNeededByDir =
+        dirMembers.contains(self) && dirMembers.size() - 1 <= dirMemberCount / 2;
+    int turn = isNeededByDir ? LAST_TURN : turnToRestart(cutOff, dirMembers);
+    if (olderThan(evictionNanos + turn * RESTART_SPACING.toNanos(), nowNanos).isEmpty()) {
+      return Set.of();
+    }
+    quarantinedSince.keySet().removeIf(process -> cutOff.contains(process.address()));
+    return isNeededByDir ? Set.copyOf(cutOff) : Set.of(self);
+  }
+
+  private List<UniqueAddress> olderThan(long ageNanos, long nowNanos) {
+    return quarantinedSince.entrySet().stream()
+        .filter(e -> nowNanos - e.getValue() >= ageNanos)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /**
+   * The node with the most quarantines goes first, because its restart ends them all and the others
+   * then keep running. Of a single pair, a node outside the DIR goes first, or else the higher
+   * address. Its peer follows only if that node has missed the quarantine.
+   */
+  private int turnToRestart(List<Address> cutOff, Set<Address> dirMembers) {
+    Comparator<Address> order =
+        Comparator.<Address, Boolean>comparing(dirMembers::contains)
+            .thenComparing(BY_ADDRESS.reversed());
+    return switch (cutOff.size()) {
+      case 1 -> order.compare(self, cutOff.getFirst()) < 0 ? 2 : 3;
+      case 2 -> 1;
+      default -> 0;
+    };
   }
 
   private static boolean isDirMember(Collection<Peer> peers, Address address) {

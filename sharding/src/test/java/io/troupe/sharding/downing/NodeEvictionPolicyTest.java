@@ -1,13 +1,20 @@
 package io.troupe.sharding.downing;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.sharding.downing.NodeEvictionPolicy.Peer;
 import io.troupe.sharding.link.TcpLivenessProbe;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.remote.UniqueAddress;
 import org.junit.jupiter.api.Test;
@@ -55,45 +62,107 @@ final class NodeEvictionPolicyTest {
     assertThat(other.toEvict(peers, 1, 5 + 100 * SECOND)).isEmpty();
   }
 
-  private static final UniqueAddress QUARANTINED = new UniqueAddress(address(2), 7);
+  /** Two nodes of which one has quarantined the other. */
+  private record Quarantine(int by, int of, boolean isKnownToBoth) {
+    Quarantine(int by, int of) {
+      this(by, of, true);
+    }
+  }
 
-  private static NodeEvictionPolicy afterQuarantine(int self) {
-    NodeEvictionPolicy rule = rule(self);
-    rule.onQuarantine(QUARANTINED, 0);
-    return rule;
+  /**
+   * Runs the policy of each member for ten minutes, and returns the restarts as "PORT at SECOND".
+   * Members learn of a restart 5 s later.
+   */
+  private static List<String> restarts(
+      List<Peer> members, int dirMemberCount, Quarantine... quarantines) {
+    Map<Address, NodeEvictionPolicy> rules = new HashMap<>();
+    members.forEach(p -> rules.put(p.address(), rule(p.address().getPort().orElseThrow())));
+    for (Quarantine q : quarantines) {
+      requireNonNull(rules.get(address(q.by()))).onQuarantine(process(q.of()), 0);
+      if (q.isKnownToBoth()) {
+        requireNonNull(rules.get(address(q.of()))).onQuarantine(process(q.by()), 0);
+      }
+    }
+    Map<Address, Long> restartedAt = new LinkedHashMap<>();
+    for (long second = 0; second < 600; second++) {
+      long now = second;
+      Predicate<Address> isUp = a -> now < restartedAt.getOrDefault(a, now) + 5;
+      List<Peer> peers = members.stream().filter(p -> isUp.test(p.address())).toList();
+      for (Peer p : peers) {
+        requireNonNull(rules.get(p.address()))
+            .toRestart(peers, dirMemberCount, process -> isUp.test(process.address()), now * SECOND)
+            .forEach(a -> restartedAt.putIfAbsent(a, now));
+      }
+    }
+    return restartedAt.entrySet().stream()
+        .map(e -> e.getKey().getPort().orElseThrow() + " at " + e.getValue())
+        .toList();
+  }
+
+  private static UniqueAddress process(int port) {
+    return new UniqueAddress(address(port), 7);
+  }
+
+  /** The first members belong to the DIR. */
+  private static List<Peer> cluster(int dirMembers, int size) {
+    return IntStream.rangeClosed(1, size)
+        .mapToObj(port -> port <= dirMembers ? dir(port, true) : peer(port, "n" + port, true))
+        .toList();
   }
 
   @Test
-  void aQuarantineBetweenRunningMembersRestartsOneThatDoesNotDecideEvictions() {
-    List<Peer> peers = List.of(dir(1, true), peer(2, "b", true), peer(3, "c", true));
-
-    assertThat(afterQuarantine(3).toRestart(peers, 1, QUARANTINED::equals, 89 * SECOND)).isEmpty();
-    assertThat(afterQuarantine(3).toRestart(peers, 1, QUARANTINED::equals, 90 * SECOND))
-        .containsExactly(address(3));
-    assertThat(afterQuarantine(1).toRestart(peers, 1, QUARANTINED::equals, 70 * SECOND))
-        .containsExactly(address(2));
-    assertThat(afterQuarantine(3).toRestart(peers, 1, process -> false, 90 * SECOND))
-        .as("the process was evicted")
-        .isEmpty();
+  void aQuarantineRestartsOneNodeOfThePairWhateverTheSizeOfTheCluster() {
+    assertThat(restarts(cluster(1, 3), 1, new Quarantine(3, 2))).containsExactly("3 at 100");
+    assertThat(restarts(cluster(1, 50), 1, new Quarantine(49, 50))).containsExactly("50 at 100");
+    assertThat(restarts(cluster(1, 3), 1, new Quarantine(2, 3, false))).containsExactly("2 at 115");
   }
 
   @Test
-  void aDirMemberRestartsTheOsdThatItHasQuarantined() {
-    List<Peer> peers = List.of(dir(1, true), peer(2, "b", true), dir(3, true), dir(4, false));
+  void theNodeWithTheMostQuarantinesRestartsAndItsPeersDoNot() {
+    List<Peer> members = cluster(1, 6);
 
-    assertThat(afterQuarantine(3).toRestart(peers, 3, QUARANTINED::equals, 90 * SECOND))
-        .containsExactly(address(2));
+    assertThat(restarts(members, 1, new Quarantine(3, 2), new Quarantine(4, 2)))
+        .containsExactly("2 at 85");
+    assertThat(
+            restarts(members, 1, new Quarantine(2, 3), new Quarantine(2, 4), new Quarantine(2, 5)))
+        .containsExactly("2 at 70");
+    Quarantine[] threeAgainstTwo =
+        IntStream.of(4, 5, 6)
+            .boxed()
+            .flatMap(by -> Stream.of(new Quarantine(by, 2), new Quarantine(by, 3)))
+            .toArray(Quarantine[]::new);
+    assertThat(restarts(members, 1, threeAgainstTwo)).containsExactly("2 at 70", "3 at 70");
+  }
+
+  @Test
+  void aDirMemberRestartsOnlyIfThatSparesOtherNodesAndTheDirKeepsItsQuorum() {
+    Quarantine[] bothOsds = {new Quarantine(3, 4, false), new Quarantine(3, 5, false)};
+    List<Peer> degraded =
+        List.of(dir(1, true), dir(2, false), dir(3, true), peer(4, "a", true), peer(5, "b", true));
+
+    assertThat(restarts(cluster(3, 5), 3, new Quarantine(3, 4))).containsExactly("4 at 100");
+    assertThat(restarts(cluster(3, 5), 3, bothOsds)).containsExactly("3 at 85");
+    assertThat(restarts(degraded, 3, bothOsds)).containsExactlyInAnyOrder("4 at 130", "5 at 130");
+    assertThat(restarts(cluster(1, 3), 1, new Quarantine(1, 2, false))).containsExactly("2 at 130");
+  }
+
+  @Test
+  void aQuarantineOfAnEvictedProcessCausesNoRestart() {
+    NodeEvictionPolicy rule = rule(3);
+    rule.onQuarantine(process(2), 0);
+
+    assertThat(rule.toRestart(cluster(1, 3), 1, process -> false, 500 * SECOND)).isEmpty();
   }
 
   @Test
   void aQuarantineCausesNoRestartBeforeTheDirCouldEvictThePeer() {
-    NodeEvictionPolicy rule = afterQuarantine(3);
+    NodeEvictionPolicy rule = rule(3);
+    rule.onQuarantine(process(2), 0);
     List<Peer> withoutDir = List.of(dir(1, false), peer(2, "b", true), peer(3, "c", true));
-    List<Peer> withDir = List.of(dir(1, true), peer(2, "b", true), peer(3, "c", true));
 
-    assertThat(rule.toRestart(withoutDir, 1, QUARANTINED::equals, 500 * SECOND)).isEmpty();
-    assertThat(rule.toRestart(withDir, 1, QUARANTINED::equals, 589 * SECOND)).isEmpty();
-    assertThat(rule.toRestart(withDir, 1, QUARANTINED::equals, 590 * SECOND))
+    assertThat(rule.toRestart(withoutDir, 1, process -> true, 500 * SECOND)).isEmpty();
+    assertThat(rule.toRestart(cluster(1, 3), 1, process -> true, 599 * SECOND)).isEmpty();
+    assertThat(rule.toRestart(cluster(1, 3), 1, process -> true, 600 * SECOND))
         .containsExactly(address(3));
   }
 
