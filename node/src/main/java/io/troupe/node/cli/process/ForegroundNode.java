@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -62,9 +63,10 @@ final class ForegroundNode implements AutoCloseable {
   /**
    * Runs a node until it is stopped.
    *
+   * @param afterStart stages that follow each other. The actions of one stage are independent
    * @throws CommandFailedException with the reason, if the node failed
    */
-  static void run(NodeOptions options, List<StartAction> afterStart)
+  static void run(NodeOptions options, List<List<StartAction>> afterStart)
       throws IOException, InterruptedException {
     boolean rejoins = options.config().getBoolean("troupe.node.rejoin");
     for (boolean isRejoining = false; ; isRejoining = true) {
@@ -96,16 +98,18 @@ final class ForegroundNode implements AutoCloseable {
   }
 
   /** Runs and closes the node, and returns whether it is to start again. */
-  private boolean runOnce(List<StartAction> afterStart, boolean isRejoining)
+  private boolean runOnce(List<List<StartAction>> afterStart, boolean isRejoining)
       throws IOException, InterruptedException {
     // A failure to close ends the process, because the node may still hold files and ports.
     try (this) {
       try {
-        for (StartAction action : afterStart) {
+        for (List<StartAction> stage : afterStart) {
           if (isRejoining) {
-            repeatUntilDone(action);
+            repeatUntilDone(stage);
           } else {
-            action.run(runtime);
+            for (StartAction action : stage) {
+              action.run(runtime);
+            }
           }
         }
         awaitEnd();
@@ -120,16 +124,24 @@ final class ForegroundNode implements AutoCloseable {
   }
 
   /**
-   * Repeats an action until it succeeds or the node ends. The site may be cut off again, or a
+   * Repeats each action until it succeeds or the node ends. The site may be cut off again, or a
    * volume may still lack its quorum. The node keeps running, because that quorum may need it.
    */
-  private void repeatUntilDone(StartAction action) throws InterruptedException {
-    for (Backoff backoff = RETRY_BACKOFF; signalled.getCount() > 0; backoff = backoff.next()) {
-      try {
-        action.run(runtime);
-        return;
-      } catch (IOException | RuntimeException e) {
-        logRetry(e, backoff);
+  private void repeatUntilDone(List<StartAction> stage) throws InterruptedException {
+    List<StartAction> pending = new ArrayList<>(stage);
+    for (Backoff backoff = RETRY_BACKOFF; !pending.isEmpty(); backoff = backoff.next()) {
+      for (StartAction action : List.copyOf(pending)) {
+        if (signalled.getCount() == 0) {
+          return;
+        }
+        try {
+          action.run(runtime);
+          pending.remove(action);
+        } catch (IOException | RuntimeException e) {
+          logRetry(e, backoff);
+        }
+      }
+      if (!pending.isEmpty()) {
         var unused = signalled.await(backoff.delay().toMillis(), TimeUnit.MILLISECONDS);
       }
     }

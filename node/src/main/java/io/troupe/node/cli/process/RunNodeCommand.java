@@ -137,9 +137,9 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
       // After an outage a node waits for its peers indefinitely, which must not block the boot.
       var unused = systemd.notifyReadyAfter(Duration.ofMinutes(1));
     }
-    List<ForegroundNode.StartAction> actions = new ArrayList<>();
-    mounts.forEach(m -> actions.add(node -> m.mountOn(node, consistency.value())));
-    actions.add(
+    List<ForegroundNode.StartAction> mounting = new ArrayList<>();
+    mounts.forEach(m -> mounting.add(node -> m.mountOn(node, consistency.value())));
+    ForegroundNode.StartAction announcing =
         node -> {
           System.out.printf(
               "Node %s is running with roles %s on %s%n",
@@ -149,8 +149,8 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
           System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
           systemd.notifyReady("Running");
           CatchUpProgressPrinter.start(node);
-        });
-    ForegroundNode.run(options, actions);
+        };
+    ForegroundNode.run(options, List.of(mounting, List.of(announcing)));
     return 0;
   }
 

@@ -70,14 +70,18 @@ public final class SingleNodeUpCommand implements Callable<Integer> {
     ForegroundNode.run(
         options,
         List.of(
-            node -> node.makeVolumeIfMissing(volume),
-            node -> new VolumeMountArgument(volume, mount).mountOn(node, consistency.value()),
-            node -> {
-              System.out.printf("Its data is in %s%n", options.data().toAbsolutePath().normalize());
-              node.terminateWhenUnmounted();
-              System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
-              SystemdClient.ofThisProcess().notifyReady("Mounted");
-            }));
+            List.of(node -> node.makeVolumeIfMissing(volume)),
+            List.of(
+                node -> new VolumeMountArgument(volume, mount).mountOn(node, consistency.value())),
+            List.of(
+                node -> {
+                  System.out.printf(
+                      "Its data is in %s%n", options.data().toAbsolutePath().normalize());
+                  node.terminateWhenUnmounted();
+                  System.out.printf(
+                      "Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
+                  SystemdClient.ofThisProcess().notifyReady("Mounted");
+                })));
     return 0;
   }
 

@@ -12,6 +12,7 @@ import io.troupe.node.runtime.NodeRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,10 +59,33 @@ final class ForegroundNodeTest {
         };
 
     // Without mounts, the last action ends the node.
-    ForegroundNode.run(options(), List.of(mount, NodeRuntime::terminateWhenUnmounted));
+    ForegroundNode.run(
+        options(), List.of(List.of(mount), List.of(NodeRuntime::terminateWhenUnmounted)));
 
     assertThat(attempts).hasSize(3);
     assertThat(attempts.get(1)).isNotSameAs(attempts.get(0)).isSameAs(attempts.get(2));
+  }
+
+  @Test
+  void aFailingRemountDoesNotHoldUpTheOtherMounts() throws Exception {
+    List<String> attempts = new ArrayList<>();
+    ForegroundNode.StartAction failing =
+        node -> {
+          attempts.add("failing");
+          if (attempts.size() == 1) {
+            NodeEvictor.evict(node);
+          }
+          if (Collections.frequency(attempts, "failing") < 3) {
+            throw new IOException("no such volume");
+          }
+        };
+    ForegroundNode.StartAction healthy = node -> attempts.add("healthy");
+
+    ForegroundNode.run(
+        options(),
+        List.of(List.of(failing, healthy), List.of(NodeRuntime::terminateWhenUnmounted)));
+
+    assertThat(attempts).containsExactly("failing", "failing", "healthy", "failing");
   }
 
   @Test
@@ -73,9 +97,10 @@ final class ForegroundNodeTest {
                 ForegroundNode.run(
                     options(),
                     List.of(
-                        node -> {
-                          throw failure;
-                        })))
+                        List.of(
+                            node -> {
+                              throw failure;
+                            }))))
         .isSameAs(failure);
   }
 }
