@@ -723,7 +723,8 @@ public final class NodeRuntime implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    // Both stores have closed with the system, unless its shutdown has not finished.
+    // The port and both stores have closed with the system, unless its shutdown has not finished.
+    NodeConnectionListener.of(system).ifPresent(NodeConnectionListener::close);
     osd.ifPresent(OsdRole::close);
     try (data) {
       LsmStores.get(system).store().close();
