@@ -3,16 +3,23 @@ package io.troupe.node.it;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.node.cli.TroupeCommand;
+import io.troupe.node.runtime.ListenPortAvailabilityCheck;
+import io.troupe.testkit.TestConditionPoller;
 import io.troupe.testkit.TestSizeSelector;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -47,6 +54,8 @@ final class InJvmCommand extends Process {
           "share",
           "snapshot",
           "status");
+
+  private static final Pattern PORT_OPTION = Pattern.compile(" --port[ =](\\d+)");
 
   /** The command on whose behalf a thread runs. */
   private static final InheritableThreadLocal<@Nullable InJvmCommand> CURRENT =
@@ -94,18 +103,20 @@ final class InJvmCommand extends Process {
   private final CapturedOutput output = new CapturedOutput();
   private final Thread thread;
   private final boolean isNode;
+  private final List<String> args;
   private final AtomicBoolean isStopping = new AtomicBoolean();
   private volatile int status = 1;
   private volatile boolean hadFatalError;
 
   private InJvmCommand(List<String> args) {
+    this.args = args;
     isNode = args.getFirst().equals("node");
     thread =
         Thread.ofPlatform()
             .group(new CommandThreadGroup())
             .daemon()
             .name(args.getFirst())
-            .unstarted(() -> run(args));
+            .unstarted(this::run);
   }
 
   static boolean canRun(List<String> args) {
@@ -120,10 +131,10 @@ final class InJvmCommand extends Process {
     return command;
   }
 
-  private void run(List<String> args) {
+  private void run() {
     CURRENT.set(this);
     try {
-      status = isNode ? runNode(args) : TroupeCommand.run(args.toArray(String[]::new));
+      status = isNode ? runNode() : TroupeCommand.run(args.toArray(String[]::new));
     } catch (IOException | RuntimeException | Error e) {
       onUncaughtException(thread, e);
     } finally {
@@ -132,7 +143,7 @@ final class InJvmCommand extends Process {
   }
 
   /** With a stream directory of its own, no other client of this JVM calls its OSD directly. */
-  private int runNode(List<String> args) throws IOException {
+  private int runNode() throws IOException {
     Path streams = Files.createTempDirectory(Path.of("/dev/shm"), "test-node");
     try {
       String[] all =
@@ -150,6 +161,21 @@ final class InJvmCommand extends Process {
     if (why instanceof Error) {
       hadFatalError = true;
       destroy();
+    }
+  }
+
+  /**
+   * Waits until the port of a stopped node is free, as it is after the exit of a process. A child
+   * that any test is starting holds a copy of all descriptors of this JVM. It closes them in order,
+   * and blocks at a file in a stalled mount for as long as that stall lasts.
+   */
+  void awaitPortReleased(Duration limit) {
+    Matcher port = PORT_OPTION.matcher(String.join(" ", args));
+    if (isNode && port.find()) {
+      var address =
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), Integer.parseInt(port.group(1)));
+      TestConditionPoller.holds(
+          address + " is released", limit, () -> ListenPortAvailabilityCheck.isFree(address));
     }
   }
 

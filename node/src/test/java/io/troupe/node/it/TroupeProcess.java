@@ -322,6 +322,9 @@ final class TroupeProcess implements AutoCloseable {
         throw new AssertionError("did not end within " + seconds + " s\n" + output());
       }
       collector.join(OUTPUT_LIMIT); // a surviving child may keep the pipe open
+      if (process instanceof InJvmCommand command) {
+        command.awaitPortReleased(Duration.ofSeconds(READY_SECONDS));
+      }
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
