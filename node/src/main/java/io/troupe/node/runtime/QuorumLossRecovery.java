@@ -64,7 +64,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
             Behaviors.empty(),
             "recover",
             ConfigFactory.parseMap(Map.of("pekko.actor.provider", "local"))
-                .withFallback(NodeRuntime.withStore(config, data, "127.0.0.1")));
+                .withFallback(NodeStarter.withStore(config, data, "127.0.0.1")));
   }
 
   /**
