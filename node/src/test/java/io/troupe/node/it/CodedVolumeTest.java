@@ -96,7 +96,11 @@ final class CodedVolumeTest {
       assertThat(troupe("lsvol")).doesNotContain("two");
       startOsds(cluster, OWN_PROCESS, 2);
       assertThat(troupe("mkvol one --code 2+1")).contains("code 2+1 of content");
-      assertThat(retried("mkvol two --code 3+2")).contains("code 3+2 of content");
+      // The new OSDs may not count yet, and an attempt that times out may still create the volume.
+      TestConditionPoller.holds(
+          "volume two exists",
+          LIMIT,
+          () -> attempt("mkvol two --code 3+2").status() == 0 || troupe("lsvol").contains("two"));
       assertThat(troupe("lsvol --json")).contains("\"code\":\"3+2\"", "\"replicas\":5");
       try (TroupeClient client = cluster.connect();
           TroupeVolume one = get(client.openVolume("one"));
