@@ -10,6 +10,7 @@ import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.policy.NodeLabels;
+import io.troupe.actors.time.Backoff;
 import io.troupe.sharding.SiteRoundTripMeter;
 import java.time.Duration;
 import java.util.List;
@@ -29,13 +30,14 @@ public final class ClientSiteLocator {
   private static final Logger LOG = LoggerFactory.getLogger(ClientSiteLocator.class);
 
   /** Sites rarely change, and a laptop that moves is slow for at most a minute. */
-  private static final long INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
 
   /**
-   * Without sites, the interval doubles up to this limit. A node gets a site or a cache only when
-   * it starts, which the view shows; but its labels may reach the DIR a few heartbeats later.
+   * Without sites, the interval doubles. A node gets a site or a cache only when it starts, which
+   * the view shows; but its labels may reach the DIR a few heartbeats later.
    */
-  private static final long MAX_INTERVAL_NANOS = Duration.ofMinutes(10).toNanos();
+  private static final Backoff FIRST_INTERVAL_WITHOUT_SITES =
+      new Backoff(INTERVAL, Duration.ofMinutes(10));
 
   /** A node since its last start, whose time is part of the build. */
   private record RunningNode(NodeId node, Optional<Build> build) {}
@@ -45,7 +47,7 @@ public final class ClientSiteLocator {
   private final LongSupplier nanoClock;
   private volatile SiteTopology topology = SiteTopology.NONE;
   private long dueAt;
-  private long intervalWithoutSitesNanos = INTERVAL_NANOS;
+  private Backoff intervalWithoutSites = FIRST_INTERVAL_WITHOUT_SITES;
   private boolean isFetching;
 
   /** The online nodes at the last fetch. A node that starts may bring a site or a cache. */
@@ -69,7 +71,7 @@ public final class ClientSiteLocator {
     this.meter = meter;
     this.nanoClock = nanoClock;
     this.dueAt = nanoClock.getAsLong();
-    this.warnAt = dueAt + INTERVAL_NANOS;
+    this.warnAt = dueAt + INTERVAL.toNanos();
   }
 
   /**
@@ -114,7 +116,7 @@ public final class ClientSiteLocator {
     if (!online.equals(fetchedFor)) {
       fetchedFor = online;
       dueAt = nanoClock.getAsLong();
-      intervalWithoutSitesNanos = INTERVAL_NANOS;
+      intervalWithoutSites = FIRST_INTERVAL_WITHOUT_SITES;
     }
     isFetching = nanoClock.getAsLong() - dueAt >= 0;
     return isFetching;
@@ -145,11 +147,11 @@ public final class ClientSiteLocator {
     meter.measure(
         measures ? SiteRoundTripMeter.onlineBySite(view, policies) : Map.of(), this::chooseFastest);
     if (sites.isEmpty()) {
-      dueAt = nanoClock.getAsLong() + intervalWithoutSitesNanos;
-      intervalWithoutSitesNanos = Math.min(2 * intervalWithoutSitesNanos, MAX_INTERVAL_NANOS);
+      dueAt = nanoClock.getAsLong() + intervalWithoutSites.delay().toNanos();
+      intervalWithoutSites = intervalWithoutSites.next();
     } else {
       boolean isStarting = measures && ++rounds < SiteRoundTripMeter.SAMPLES;
-      dueAt = nanoClock.getAsLong() + (isStarting ? 0 : INTERVAL_NANOS);
+      dueAt = nanoClock.getAsLong() + (isStarting ? 0 : INTERVAL.toNanos());
     }
   }
 

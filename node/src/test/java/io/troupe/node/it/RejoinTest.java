@@ -1,6 +1,5 @@
 package io.troupe.node.it;
 
-
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Files;
