@@ -286,7 +286,8 @@ final class MultiNodeClusterTest {
     }
     var peer = Cluster.get(quarantined.system.classicSystem()).selfUniqueAddress();
 
-    for (ClusterNodeFixture other : others) {
+    // With most of its peers unreachable, a slow node could take itself for isolated.
+    for (ClusterNodeFixture other : others.subList(0, 2)) {
       ((RARP) RARP.get(other.system.classicSystem()))
           .provider()
           .quarantine(peer.address(), scala.Option.apply(peer.longUid()), "a reset");

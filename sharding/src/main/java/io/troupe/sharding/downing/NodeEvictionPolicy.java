@@ -43,8 +43,8 @@ final class NodeEvictionPolicy {
   /** Exceeds the time in which all members learn that one of them is restarting. */
   private static final Duration RESTART_SPACING = Duration.ofSeconds(15);
 
-  /** Follows all results of {@link #turnToRestart}. */
-  private static final int LAST_TURN = 4;
+  /** The wait of a node with one quarantine. Long, so that a node with more goes clearly first. */
+  private static final Duration SINGLE_QUARANTINE_DELAY = Duration.ofSeconds(45);
 
   private final Address self;
   private final Timeouts timeouts;
@@ -99,8 +99,8 @@ final class NodeEvictionPolicy {
   }
 
   /**
-   * Records that Pekko's remoting on this node has quarantined a process, or the reverse. It does
-   * so when a control connection is reset, and the two processes never talk again.
+   * Records a quarantine between this node and a process, in either direction. Pekko's remoting
+   * imposes one when a control connection is reset, and the two processes never talk again.
    */
   void onQuarantine(UniqueAddress process, long nowNanos) {
     quarantinedSince.putIfAbsent(process, nowNanos);
@@ -108,8 +108,8 @@ final class NodeEvictionPolicy {
 
   /**
    * Returns the members that must restart to end a quarantine between two running members. A
-   * process that had failed would have been evicted by now. A node restarts itself, unless the DIR
-   * needs its vote; then it evicts its peers.
+   * process that had failed would have been evicted by now. A node restarts itself. A DIR member
+   * evicts the other node of each quarantine instead, because the DIR may need its vote.
    *
    * @param isMember whether a process is a member that is not leaving
    */
@@ -121,8 +121,7 @@ final class NodeEvictionPolicy {
     if (quarantinedSince.isEmpty()) {
       return Set.of();
     }
-    Set<Address> dirMembers = reachableDirMembers(peers);
-    if (dirMembers.size() <= dirMemberCount / 2 || areMostHostsUnreachable(peers)) {
+    if (reachableDirMembers(peers).size() <= dirMemberCount / 2 || areMostHostsUnreachable(peers)) {
       quarantinedSince.replaceAll((process, since) -> nowNanos); // the DIR may be unable to evict
       return Set.of();
     }
@@ -137,14 +136,11 @@ final class NodeEvictionPolicy {
     if (cutOff.isEmpty()) {
       return Set.of();
     }
-    boolean isNeededByDir =
-        dirMembers.contains(self) && dirMembers.size() - 1 <= dirMemberCount / 2;
-    int turn = isNeededByDir ? LAST_TURN : turnToRestart(cutOff, dirMembers);
-    if (olderThan(evictionNanos + turn * RESTART_SPACING.toNanos(), nowNanos).isEmpty()) {
+    if (olderThan(evictionNanos + restartDelay(cutOff, peers).toNanos(), nowNanos).isEmpty()) {
       return Set.of();
     }
     quarantinedSince.keySet().removeIf(process -> cutOff.contains(process.address()));
-    return isNeededByDir ? Set.copyOf(cutOff) : Set.of(self);
+    return isDirMember(peers, self) ? Set.copyOf(cutOff) : Set.of(self);
   }
 
   private List<UniqueAddress> olderThan(long ageNanos, long nowNanos) {
@@ -156,18 +152,23 @@ final class NodeEvictionPolicy {
 
   /**
    * The node with the most quarantines goes first, because its restart ends them all and the others
-   * then keep running. Of a single pair, a node outside the DIR goes first, or else the higher
-   * address. Its peer follows only if that node has missed the quarantine.
+   * then keep running. Of a single pair, the higher address goes first, and the other node restarts
+   * only if the first has not. DIR members go last and one at a time.
    */
-  private int turnToRestart(List<Address> cutOff, Set<Address> dirMembers) {
-    Comparator<Address> order =
-        Comparator.<Address, Boolean>comparing(dirMembers::contains)
-            .thenComparing(BY_ADDRESS.reversed());
-    return switch (cutOff.size()) {
-      case 1 -> order.compare(self, cutOff.getFirst()) < 0 ? 2 : 3;
-      case 2 -> 1;
-      default -> 0;
-    };
+  private Duration restartDelay(List<Address> cutOff, Collection<Peer> peers) {
+    if (isDirMember(peers, self)) {
+      long earlier =
+          peers.stream()
+              .filter(p -> p.isDirMember() && BY_ADDRESS.compare(p.address(), self) < 0)
+              .count();
+      return SINGLE_QUARANTINE_DELAY.plus(RESTART_SPACING.multipliedBy(2 + earlier));
+    }
+    Address peer = cutOff.getFirst();
+    boolean isSecond =
+        cutOff.size() == 1 && !isDirMember(peers, peer) && BY_ADDRESS.compare(self, peer) < 0;
+    return isSecond
+        ? SINGLE_QUARANTINE_DELAY.plus(RESTART_SPACING)
+        : SINGLE_QUARANTINE_DELAY.dividedBy(cutOff.size());
   }
 
   private static boolean isDirMember(Collection<Peer> peers, Address address) {

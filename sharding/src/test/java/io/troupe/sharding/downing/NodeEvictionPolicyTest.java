@@ -7,6 +7,7 @@ import io.troupe.sharding.downing.NodeEvictionPolicy.Peer;
 import io.troupe.sharding.link.TcpLivenessProbe;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,25 +71,36 @@ final class NodeEvictionPolicyTest {
   }
 
   /**
-   * Runs the policy of each member for ten minutes, and returns the restarts as "PORT at SECOND".
-   * Members learn of a restart 5 s later.
+   * Runs the policy of each member for five minutes, and returns the restarts as "PORT at SECOND".
+   * Members learn of a restart 5 s later, and cannot reach the other node of a quarantine.
    */
   private static List<String> restarts(
       List<Peer> members, int dirMemberCount, Quarantine... quarantines) {
     Map<Address, NodeEvictionPolicy> rules = new HashMap<>();
     members.forEach(p -> rules.put(p.address(), rule(p.address().getPort().orElseThrow())));
+    Set<List<Address>> cut = new HashSet<>();
     for (Quarantine q : quarantines) {
+      cut.add(List.of(address(q.by()), address(q.of())));
+      cut.add(List.of(address(q.of()), address(q.by())));
       requireNonNull(rules.get(address(q.by()))).onQuarantine(process(q.of()), 0);
       if (q.isKnownToBoth()) {
         requireNonNull(rules.get(address(q.of()))).onQuarantine(process(q.by()), 0);
       }
     }
     Map<Address, Long> restartedAt = new LinkedHashMap<>();
-    for (long second = 0; second < 600; second++) {
+    for (long second = 0; second < 300; second++) {
       long now = second;
       Predicate<Address> isUp = a -> now < restartedAt.getOrDefault(a, now) + 5;
-      List<Peer> peers = members.stream().filter(p -> isUp.test(p.address())).toList();
-      for (Peer p : peers) {
+      List<Peer> up = members.stream().filter(p -> isUp.test(p.address())).toList();
+      for (Peer p : up) {
+        List<Peer> peers =
+            up.stream()
+                .map(
+                    other ->
+                        cut.contains(List.of(p.address(), other.address()))
+                            ? unreachable(other)
+                            : other)
+                .toList();
         requireNonNull(rules.get(p.address()))
             .toRestart(peers, dirMemberCount, process -> isUp.test(process.address()), now * SECOND)
             .forEach(a -> restartedAt.putIfAbsent(a, now));
@@ -97,6 +109,11 @@ final class NodeEvictionPolicyTest {
     return restartedAt.entrySet().stream()
         .map(e -> e.getKey().getPort().orElseThrow() + " at " + e.getValue())
         .toList();
+  }
+
+  private static Peer unreachable(Peer peer) {
+    return new Peer(
+        peer.address(), peer.node(), peer.isDirMember(), false, TcpLivenessProbe.Outcome.OPENED);
   }
 
   private static UniqueAddress process(int port) {
@@ -112,9 +129,9 @@ final class NodeEvictionPolicyTest {
 
   @Test
   void aQuarantineRestartsOneNodeOfThePairWhateverTheSizeOfTheCluster() {
-    assertThat(restarts(cluster(1, 3), 1, new Quarantine(3, 2))).containsExactly("3 at 100");
-    assertThat(restarts(cluster(1, 50), 1, new Quarantine(49, 50))).containsExactly("50 at 100");
-    assertThat(restarts(cluster(1, 3), 1, new Quarantine(2, 3, false))).containsExactly("2 at 115");
+    assertThat(restarts(cluster(1, 3), 1, new Quarantine(3, 2))).containsExactly("3 at 115");
+    assertThat(restarts(cluster(1, 50), 1, new Quarantine(49, 50))).containsExactly("50 at 115");
+    assertThat(restarts(cluster(1, 3), 1, new Quarantine(2, 3, false))).containsExactly("2 at 130");
   }
 
   @Test
@@ -122,28 +139,35 @@ final class NodeEvictionPolicyTest {
     List<Peer> members = cluster(1, 6);
 
     assertThat(restarts(members, 1, new Quarantine(3, 2), new Quarantine(4, 2)))
-        .containsExactly("2 at 85");
+        .containsExactly("2 at 93");
     assertThat(
             restarts(members, 1, new Quarantine(2, 3), new Quarantine(2, 4), new Quarantine(2, 5)))
-        .containsExactly("2 at 70");
-    Quarantine[] threeAgainstTwo =
-        IntStream.of(4, 5, 6)
+        .containsExactly("2 at 85");
+    Quarantine[] manyAgainstThree =
+        IntStream.rangeClosed(5, 44)
             .boxed()
-            .flatMap(by -> Stream.of(new Quarantine(by, 2), new Quarantine(by, 3)))
+            .flatMap(by -> Stream.of(2, 3, 4).map(of -> new Quarantine(by, of)))
             .toArray(Quarantine[]::new);
-    assertThat(restarts(members, 1, threeAgainstTwo)).containsExactly("2 at 70", "3 at 70");
+    assertThat(restarts(cluster(1, 44), 1, manyAgainstThree))
+        .containsExactly("2 at 72", "3 at 72", "4 at 72");
   }
 
   @Test
-  void aDirMemberRestartsOnlyIfThatSparesOtherNodesAndTheDirKeepsItsQuorum() {
-    Quarantine[] bothOsds = {new Quarantine(3, 4, false), new Quarantine(3, 5, false)};
-    List<Peer> degraded =
-        List.of(dir(1, true), dir(2, false), dir(3, true), peer(4, "a", true), peer(5, "b", true));
+  void quarantinesNeverCostTheDirItsQuorum() {
+    List<Peer> members = cluster(3, 7);
 
-    assertThat(restarts(cluster(3, 5), 3, new Quarantine(3, 4))).containsExactly("4 at 100");
-    assertThat(restarts(cluster(3, 5), 3, bothOsds)).containsExactly("3 at 85");
-    assertThat(restarts(degraded, 3, bothOsds)).containsExactlyInAnyOrder("4 at 130", "5 at 130");
-    assertThat(restarts(cluster(1, 3), 1, new Quarantine(1, 2, false))).containsExactly("2 at 130");
+    assertThat(restarts(members, 3, new Quarantine(3, 2))).containsExactly("3 at 160");
+    assertThat(
+            restarts(members, 3, new Quarantine(2, 4), new Quarantine(2, 5), new Quarantine(3, 6)))
+        .containsExactly("4 at 115", "5 at 115", "6 at 115");
+    assertThat(restarts(members, 3, new Quarantine(3, 4, false))).containsExactly("4 at 175");
+  }
+
+  @Test
+  void anOsdRestartsBeforeADirMemberWithAHigherAddress() {
+    List<Peer> members = List.of(peer(1, "a", true), dir(2, true), dir(3, true), dir(4, true));
+
+    assertThat(restarts(members, 3, new Quarantine(1, 4))).containsExactly("1 at 115");
   }
 
   @Test
@@ -161,8 +185,8 @@ final class NodeEvictionPolicyTest {
     List<Peer> withoutDir = List.of(dir(1, false), peer(2, "b", true), peer(3, "c", true));
 
     assertThat(rule.toRestart(withoutDir, 1, process -> true, 500 * SECOND)).isEmpty();
-    assertThat(rule.toRestart(cluster(1, 3), 1, process -> true, 599 * SECOND)).isEmpty();
-    assertThat(rule.toRestart(cluster(1, 3), 1, process -> true, 600 * SECOND))
+    assertThat(rule.toRestart(cluster(1, 3), 1, process -> true, 614 * SECOND)).isEmpty();
+    assertThat(rule.toRestart(cluster(1, 3), 1, process -> true, 615 * SECOND))
         .containsExactly(address(3));
   }
 
