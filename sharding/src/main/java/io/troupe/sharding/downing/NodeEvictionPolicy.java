@@ -109,7 +109,8 @@ final class NodeEvictionPolicy {
   /**
    * Returns the members that must restart to end a quarantine between two running members. A
    * process that had failed would have been evicted by now. A node restarts itself. A DIR member
-   * evicts the other node of each quarantine instead, because the DIR may need its vote.
+   * evicts the other node of each quarantine instead, because the DIR may need its vote, unless the
+   * DIR would lose its majority with those nodes.
    *
    * @param isMember whether a process is a member that is not leaving
    */
@@ -140,7 +141,11 @@ final class NodeEvictionPolicy {
       return Set.of();
     }
     quarantinedSince.keySet().removeIf(process -> cutOff.contains(process.address()));
-    return isDirMember(peers, self) ? Set.copyOf(cutOff) : Set.of(self);
+    Set<Address> remaining = reachableDirMembers(peers);
+    cutOff.forEach(remaining::remove);
+    return remaining.contains(self) && remaining.size() > dirMemberCount / 2
+        ? Set.copyOf(cutOff)
+        : Set.of(self);
   }
 
   private List<UniqueAddress> olderThan(long ageNanos, long nowNanos) {
@@ -151,9 +156,9 @@ final class NodeEvictionPolicy {
   }
 
   /**
-   * The node with the most quarantines goes first, because its restart ends them all and the others
-   * then keep running. Of a single pair, the higher address goes first, and the other node restarts
-   * only if the first has not. DIR members go last and one at a time.
+   * The node with the most quarantines goes first, because its restart ends them all. Other nodes
+   * keep running if they learn of it in time. Of a single pair, the higher address goes first, and
+   * the other node restarts only if the first has not. DIR members go last and one at a time.
    */
   private Duration restartDelay(List<Address> cutOff, Collection<Peer> peers) {
     if (isDirMember(peers, self)) {
@@ -208,7 +213,13 @@ final class NodeEvictionPolicy {
       boolean replaced = p.node().filter(reachableNodes::contains).isPresent();
       long silent = nowNanos - unreachableSince.getOrDefault(p.address(), nowNanos);
       boolean mayBeOurFault = mayBeIsolated && p.probe() == TcpLivenessProbe.Outcome.NONE;
-      if (replaced || (decides && !mayBeOurFault && silent >= timeouts.nanosWith(p.probe()))) {
+      // A running DIR member with a lower address may decide too, and be about to evict this node.
+      boolean mayDecideToo =
+          p.isDirMember()
+              && p.probe() == TcpLivenessProbe.Outcome.OPENED
+              && BY_ADDRESS.compare(p.address(), self) < 0;
+      long limit = timeouts.nanosWith(p.probe()) + (mayDecideToo ? RESTART_SPACING.toNanos() : 0);
+      if (replaced || (decides && !mayBeOurFault && silent >= limit)) {
         toEvict.add(p.address());
       }
     }

@@ -101,8 +101,10 @@ final class NodeEvictionPolicyTest {
                             ? unreachable(other)
                             : other)
                 .toList();
-        requireNonNull(rules.get(p.address()))
-            .toRestart(peers, dirMemberCount, process -> isUp.test(process.address()), now * SECOND)
+        NodeEvictionPolicy rule = requireNonNull(rules.get(p.address()));
+        rule.toEvict(peers, dirMemberCount, now * SECOND)
+            .forEach(a -> restartedAt.putIfAbsent(a, now));
+        rule.toRestart(peers, dirMemberCount, process -> isUp.test(process.address()), now * SECOND)
             .forEach(a -> restartedAt.putIfAbsent(a, now));
       }
     }
@@ -156,11 +158,23 @@ final class NodeEvictionPolicyTest {
   void quarantinesNeverCostTheDirItsQuorum() {
     List<Peer> members = cluster(3, 7);
 
+    assertThat(restarts(members, 3, new Quarantine(2, 1))).containsExactly("2 at 40");
     assertThat(restarts(members, 3, new Quarantine(3, 2))).containsExactly("3 at 160");
     assertThat(
             restarts(members, 3, new Quarantine(2, 4), new Quarantine(2, 5), new Quarantine(3, 6)))
         .containsExactly("4 at 115", "5 at 115", "6 at 115");
     assertThat(restarts(members, 3, new Quarantine(3, 4, false))).containsExactly("4 at 175");
+  }
+
+  /** In a large cluster, members that do not monitor each other look reachable. */
+  @Test
+  void aDirMemberRestartsItselfRatherThanEvictTheMajority() {
+    NodeEvictionPolicy rule = rule(1);
+    rule.onQuarantine(process(2), 0);
+    rule.onQuarantine(process(3), 0);
+
+    assertThat(rule.toRestart(cluster(3, 20), 3, process -> true, 500 * SECOND))
+        .containsExactly(address(1));
   }
 
   @Test
