@@ -10,6 +10,7 @@ import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.node.runtime.ShutdownBlocker;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +28,7 @@ final class IncompleteShutdownTest {
 
   @Test
   void releasesThePort() throws Exception {
-    var address = new InetSocketAddress("127.0.0.1", FreePortFinder.find());
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePortFinder.find());
     Config config =
         ConfigurationLoader.load(
             Optional.empty(),
@@ -35,7 +36,7 @@ final class IncompleteShutdownTest {
                 "troupe.security",
                 "none",
                 "troupe.node.host",
-                address.getHostString(),
+                address.getAddress().getHostAddress(),
                 "troupe.node.port",
                 Integer.toString(address.getPort())),
             ConfigFactory.empty());
