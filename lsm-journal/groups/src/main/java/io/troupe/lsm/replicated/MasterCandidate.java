@@ -150,7 +150,8 @@ final class MasterCandidate {
   }
 
   /**
-   * Passes the lease to an up-to-date voter if catching up would take long. Returns whether it did.
+   * Releases the lease, to an up-to-date voter if it knows one, when catching up would take long.
+   * Returns whether it did.
    */
   private boolean tryHandOver() {
     if (catchUpAnyway) {
@@ -163,7 +164,10 @@ final class MasterCandidate {
                 m ->
                     !slow.isEmpty()
                         || last(m).index() - state.logSummary.lastIndex() > state.window());
-    return complete.isPresent() && release(complete);
+    // A non-voter may know only former voters. It must not keep the lease from the current ones
+    // while it waits for a snapshot.
+    boolean isStuckNonVoter = !slow.isEmpty() && !state.isVoter();
+    return (complete.isPresent() || isStuckNonVoter) && release(complete);
   }
 
   /** Releases the lease at most once. Returns whether this call did. */

@@ -387,6 +387,10 @@ public final class ReplicatedLog {
       throw new IllegalArgumentException(
           "a snapshot of " + position + " is older than what is committed");
     }
+    if (position.epoch() > epoch()) { // a later master exists
+      seenEpoch = Math.max(seenEpoch, position.epoch());
+      stepDown();
+    }
     state.installed(position, membership);
     follower.onInstalled();
     if (masterCandidate != null) {

@@ -1,6 +1,7 @@
 package io.troupe.lsm.replicated;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.troupe.testkit.SeededSimulationRunner;
 import java.util.concurrent.atomic.LongAdder;
@@ -44,6 +45,20 @@ final class ReplicatedLogSimTest {
       assertThat(committed.sum()).isGreaterThan(5 * seeds.sum());
       assertThat(served.sum()).isGreaterThan(seeds.sum());
     }
+  }
+
+  /** In this run, the lease holder knows only a former voter, which must send it a snapshot. */
+  @Test
+  void aNonVoterReleasesTheLeaseWhileItWaitsForASnapshot() {
+    assertThatCode(() -> run(2106, LogProtocolMutant.NONE)).doesNotThrowAnyException();
+  }
+
+  /**
+   * In this run, a deposed master installs a snapshot of a later epoch and then gets a proposal.
+   */
+  @Test
+  void aMasterStepsDownForASnapshotOfALaterEpoch() {
+    assertThatCode(() -> run(20_209, LogProtocolMutant.NONE)).doesNotThrowAnyException();
   }
 
   @ParameterizedTest
