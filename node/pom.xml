@@ -14,7 +14,7 @@
 
   <properties>
     <!-- The version that nodes report and packages carry. The Maven version differs because programs depend on it. -->
-    <troupe.release>0.3.0-SNAPSHOT</troupe.release>
+    <troupe.release>0.4.0-SNAPSHOT</troupe.release>
   </properties>
 
   <dependencies>

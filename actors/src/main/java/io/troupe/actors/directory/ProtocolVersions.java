@@ -78,7 +78,10 @@ public final class ProtocolVersions {
   /** Adds sites and read-only replicas. */
   public static final int SITES = 21;
 
-  public static final int NEWEST = SITES;
+  /** Release 0.4. Adds the replay of buffered changes, and EIO for blocks that were lost. */
+  public static final int SAFE_WRITE_BACK = 22;
+
+  public static final int NEWEST = SAFE_WRITE_BACK;
 
   private ProtocolVersions() {}
 }
