@@ -30,7 +30,10 @@ public interface Destination extends AutoCloseable {
   /** Reads a range, which is cut short at the end of the file; empty if the file does not exist. */
   Optional<byte[]> read(String name, long offset, int length);
 
-  /** Lists the files at any depth below a folder, ordered by name. */
+  /**
+   * Lists the files in a folder and in its direct subfolders, ordered by name. The result may
+   * include deeper files, and files that Troupe did not write.
+   */
   List<StoredFile> list(String folder);
 
   /** Deletes a file durably, if it exists. */

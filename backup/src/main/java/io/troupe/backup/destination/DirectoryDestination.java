@@ -7,14 +7,17 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.nio.file.FileSystemLoopException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * A destination in a directory. A file is written and synced in {@code tmp}, and then gets its
@@ -31,6 +35,14 @@ import java.util.UUID;
  */
 public final class DirectoryDestination implements Destination {
   private static final String TEMPORARY = "tmp";
+  private static final String TEMPORARY_PREFIX = "troupe-";
+  private static final String RANDOM_UUID =
+      "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}";
+  private static final Set<PosixFilePermission> OWNER_ONLY =
+      PosixFilePermissions.fromString("rwx------");
+
+  /** The depth of {@code XX/ID} in {@code packs}. Deeper trees are not part of a repository. */
+  private static final int MAX_LISTED_DEPTH = 2;
 
   /** The JDK copies heap buffers through a native buffer of the same size, which it then keeps. */
   private static final int MAX_TRANSFER_BYTES = 1 << 20;
@@ -67,7 +79,7 @@ public final class DirectoryDestination implements Destination {
   }
 
   private boolean writeAndPublish(Path target, byte[] content, int length) throws IOException {
-    Path temporary = root.resolve(TEMPORARY).resolve(UUID.randomUUID().toString());
+    Path temporary = root.resolve(TEMPORARY).resolve(TEMPORARY_PREFIX + UUID.randomUUID());
     createDirectory(parentOf(temporary));
     try {
       try (FileChannel file =
@@ -109,9 +121,7 @@ public final class DirectoryDestination implements Destination {
     }
     createDirectory(parentOf(directory));
     if (directory.startsWith(root)) {
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
     } else {
       Files.createDirectories(directory);
     }
@@ -162,17 +172,19 @@ public final class DirectoryDestination implements Destination {
       Files.walkFileTree(
           root.resolve(folder),
           Set.of(FileVisitOption.FOLLOW_LINKS),
-          Integer.MAX_VALUE,
+          MAX_LISTED_DEPTH,
           new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-              files.add(new StoredFile(root.relativize(file).toString(), attributes.size()));
+              if (attributes.isRegularFile()) {
+                files.add(new StoredFile(root.relativize(file).toString(), attributes.size()));
+              }
               return FileVisitResult.CONTINUE;
             }
 
             @Override
             public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-              if (e instanceof NoSuchFileException) {
+              if (e instanceof NoSuchFileException || e instanceof FileSystemLoopException) {
                 return FileVisitResult.CONTINUE;
               }
               throw e;
@@ -197,9 +209,36 @@ public final class DirectoryDestination implements Destination {
     }
   }
 
+  /**
+   * The destination may share {@code tmp} with its user, so only the name proves that Troupe wrote
+   * a file. Release 0.3 used bare UUIDs, as other programs do. These count as Troupe's only in a
+   * {@code tmp} that has the mode that Troupe gives it, and holds nothing else.
+   */
   @Override
   public void deleteIncompleteFiles() {
-    list(TEMPORARY).forEach(file -> delete(file.name()));
+    Path folder = root.resolve(TEMPORARY);
+    if (!Files.isDirectory(folder)) {
+      return;
+    }
+    try (Stream<Path> listing = Files.list(folder)) {
+      List<Path> entries = listing.toList();
+      String anyRelease = "(" + TEMPORARY_PREFIX + ")?" + RANDOM_UUID;
+      boolean isExclusive =
+          Files.getPosixFilePermissions(folder, LinkOption.NOFOLLOW_LINKS).equals(OWNER_ONLY)
+              && entries.stream().allMatch(entry -> isFileNamed(entry, anyRelease));
+      for (Path entry : entries) {
+        if (isExclusive || isFileNamed(entry, TEMPORARY_PREFIX + RANDOM_UUID)) {
+          Files.deleteIfExists(entry);
+        }
+      }
+    } catch (IOException e) {
+      throw failure("clean " + TEMPORARY + " in", e);
+    }
+  }
+
+  private static boolean isFileNamed(Path entry, String pattern) {
+    return String.valueOf(entry.getFileName()).matches(pattern)
+        && Files.isRegularFile(entry, LinkOption.NOFOLLOW_LINKS);
   }
 
   private BackupException failure(String action, IOException e) {

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 public record PackId(long high, long low) {
   public static final String FOLDER = "packs";
   private static final Pattern FILE =
-      Pattern.compile("packs/[0-9a-f]{2}/([0-9a-f]{16})([0-9a-f]{16})");
+      Pattern.compile("packs/([0-9a-f]{2})/(\\1[0-9a-f]{14})([0-9a-f]{16})");
 
   static PackId random() {
     UUID random = UUID.randomUUID();
@@ -23,8 +23,8 @@ public record PackId(long high, long low) {
     return parts.matches()
         ? Optional.of(
             new PackId(
-                HexFormat.fromHexDigitsToLong(parts.group(1)),
-                HexFormat.fromHexDigitsToLong(parts.group(2))))
+                HexFormat.fromHexDigitsToLong(parts.group(2)),
+                HexFormat.fromHexDigitsToLong(parts.group(3))))
         : Optional.empty();
   }
 
