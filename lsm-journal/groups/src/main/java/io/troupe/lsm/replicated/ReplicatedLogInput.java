@@ -50,6 +50,9 @@ public sealed interface ReplicatedLogInput {
    */
   record HandOver() implements ReplicatedLogInput {}
 
-  /** Stop accepting proposals, and hand the lease to the given voter once it has caught up. */
+  /**
+   * Stop accepting proposals, and hand the lease to the given voter once it has caught up. The
+   * sender must cancel a transfer that takes too long, with a transfer to this member itself.
+   */
   record Transfer(GroupMemberId to) implements ReplicatedLogInput {}
 }

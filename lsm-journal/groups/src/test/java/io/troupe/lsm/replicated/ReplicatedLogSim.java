@@ -25,6 +25,9 @@ final class ReplicatedLogSim {
   /** In steps; ten steps are one retry interval. */
   private static final int MAX_FAILOVER_STEPS = 1_000;
 
+  /** Ten retry intervals, the 2 s after which a node cancels the hand-over that it requested. */
+  private static final int HAND_OVER_STEPS = 100;
+
   private record Envelope(GroupMemberId from, GroupMemberId to, LogReplicationMessage message) {}
 
   private record Shipment(GroupMemberId from, GroupMemberId to, SimSnapshot snapshot) {}
@@ -125,6 +128,9 @@ final class ReplicatedLogSim {
     for (int i = 0; i < MAX_FAILOVER_STEPS && !isServedByMajority(); i++) {
       giveLease();
       faultFreeStep(false);
+      if (i == HAND_OVER_STEPS) {
+        cancelHandOvers();
+      }
       for (GroupMemberId id : hanging) {
         if (i % 10 == 0 && member(id).core().isServing()) {
           // a hung disk goes unnoticed without writes
@@ -135,6 +141,15 @@ final class ReplicatedLogSim {
     if (!isServedByMajority()) {
       throw new AssertionError(
           "nobody serves while " + unavailable() + " are away or hang: " + members());
+    }
+  }
+
+  /** The log waits for a requested successor without a limit, so the requester must set one. */
+  private void cancelHandOvers() {
+    for (GroupMemberId id : ids) {
+      if (member(id).isUp()) {
+        input(member(id), new ReplicatedLogInput.Transfer(id));
+      }
     }
   }
 

@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Many seeds of {@link ReplicatedLogSim}: {@link SeededSimulationRunner} says how to replay one, or
@@ -59,6 +60,16 @@ final class ReplicatedLogSimTest {
   @Test
   void aMasterStepsDownForASnapshotOfALaterEpoch() {
     assertThatCode(() -> run(20_209, LogProtocolMutant.NONE)).doesNotThrowAnyException();
+  }
+
+  /**
+   * In these runs, a master's disk hangs while it hands over to a member that has failed. The
+   * hand-over blocks all writes, so the master notices its disk only after the cancellation.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {37_118, 77_027})
+  void aMasterWithAHungDiskStepsDownAfterACancelledHandOver(long seed) {
+    assertThatCode(() -> run(seed, LogProtocolMutant.NONE)).doesNotThrowAnyException();
   }
 
   @ParameterizedTest
