@@ -22,6 +22,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.session.SessionLease;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
@@ -273,6 +274,11 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
     return new Attributes(INODE, mode, 1, 0, 0, 0, size, epoch, CREATION_TIME, mtime, mtime);
   }
 
+  private PartitionServerIncarnation currentIncarnation() {
+    return new PartitionServerIncarnation(new MasterEpoch(1), incarnation)
+        .toldAt(sim.instant().plus(clockAhead));
+  }
+
   private AttributesAndLayout description() {
     return new AttributesAndLayout(attributes(), Optional.of(xlocs), pending);
   }
@@ -422,11 +428,9 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
         }
         yield now(Result.ok(Done.DONE));
       }
-      case VolumeCommand.GetIncarnation g ->
-          now(
-              Result.ok(
-                  new PartitionServerIncarnation(new MasterEpoch(1), incarnation)
-                      .toldAt(sim.instant().plus(clockAhead))));
+      case VolumeCommand.GetIncarnation g -> now(Result.ok(currentIncarnation()));
+      case VolumeCommand.RenewSession r ->
+          now(Result.ok(new SessionLease(currentIncarnation(), incarnation, 0, List.of(), false)));
       case VolumeCommand.Reopen r -> {
         if (r.incarnation().number() != incarnation) {
           yield now(Result.failed(Errno.ESTALE, "restarted"));

@@ -54,6 +54,7 @@ final class ReplicatedPartitionSim {
   static final LeaseTimingParameters TIMING = new LeaseTimingParameters(800_000, 95_000, 20_000, 3);
   static final LeaseResourceLimits LIMITS = new LeaseResourceLimits(2, 2, 100, 8);
   static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(1, 2)), 0);
+  static final VolumePolicy POLICY = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
   static final LeasedResourceId CELL = LeasedResourceId.ofPartition(PARTITION);
 
   /** A file that is created and unlinked while clients have it open. */
@@ -133,7 +134,7 @@ final class ReplicatedPartitionSim {
     NamespaceWriter volume =
         new NamespaceWriter(
             PARTITION, emptyVolume, new FileTime(1, 0), i -> Result.ok(SimPartitionProcess.XLOCS));
-    volume.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0));
+    volume.initialize(POLICY);
     volume.createFile(FileId.ROOT_INODE, Name.of("lasting"), 0644, Caller.ROOT, true);
     for (int i = 0; i < NODES; i++) {
       SimMrcMachine machine = new SimMrcMachine(i, events::epochMicros);

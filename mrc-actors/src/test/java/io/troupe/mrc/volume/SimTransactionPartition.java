@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
@@ -31,7 +32,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 final class SimTransactionPartition {
   static final VolumeId VOLUME = new VolumeId(new UUID(7, 7));
-  private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
+  private static final VolumePolicy POLICY =
+      new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
   private static final int TICK = 1_000;
 
   private final CrossPartitionSim sim;
@@ -56,7 +58,7 @@ final class SimTransactionPartition {
     UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
     new NamespaceWriter(
             id, overlay, new FileTime(sim.now(), 0), inode -> Result.ok(SimPartitionProcess.XLOCS))
-        .initialize(new VolumePolicy(STRIPING, 0755, 0, 0))
+        .initialize(POLICY)
         .orThrow();
     records.commit(overlay);
     this.process = new MrcProcess(new CommitOrderRecorder(records));
@@ -99,6 +101,7 @@ final class SimTransactionPartition {
       super(sim.events, Setup.withoutOsds(id, 256, sim), outcomes);
       this.outcomes = outcomes;
       server.snapshots().followOnly(sim.workload.snapshotRules());
+      server.applyPolicy(POLICY, ProtocolVersions.NEWEST);
       server.batches().recovered(0);
       server.opens().graceOver();
     }

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.session.PartitionServerIncarnation;
@@ -51,6 +52,7 @@ final class SimVolumeEntity extends SimPartitionProcess {
     this.epoch = leadership.epoch();
     this.number = incarnation.number();
     this.startMicros = sim.now();
+    server.applyPolicy(ReplicatedPartitionSim.POLICY, ProtocolVersions.NEWEST);
     boolean waits = sim.isEnabled(ReplicatedPartitionSafetyRule.RECOVER_BEFORE_READING);
     node.journal()
         .recover(

@@ -3,7 +3,6 @@ package io.troupe.gateway.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.cache.VersionList;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -52,10 +51,7 @@ final class CacheScenarioSimTest {
     Scenario(long seed, String disabledRule, int sites, int cachesPerSite) throws IOException {
       sim =
           new ScriptedClusterSim(
-              seed,
-              true,
-              new ClusterSimSafetyRules(disabledRule),
-              ClusterSimSettings.withProtocol(ProtocolVersions.SITES));
+              seed, true, new ClusterSimSafetyRules(disabledRule), ClusterSimSettings.DEFAULT);
       caches = sim.cluster.addCaches(sites, cachesPerSite);
       sim.pass(5);
     }

@@ -3,7 +3,6 @@ package io.troupe.gateway.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.cache.CacheSafetyRule;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.gateway.cache.ReplicaCompleteness;
 import io.troupe.osd.cache.CacheCounters;
 import io.troupe.osd.cache.SimCaches;
@@ -23,9 +22,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * shrink, are damaged and are cut off with their site.
  */
 final class CacheSimTest {
-  private static final ClusterSimSettings SETTINGS =
-      ClusterSimSettings.withProtocol(ProtocolVersions.SITES);
-
   @Test
   void readsThroughCachesReturnWhatTheMasterHas() {
     AtomicLong served = new AtomicLong();
@@ -46,7 +42,6 @@ final class CacheSimTest {
                   seed,
                   ClusterSimSafetyRules.ALL,
                   SnapshotSimFocus.of(seed),
-                  ProtocolVersions.SITES,
                   cluster -> caches.add(addFaultyCaches(cluster)))
               .run();
           served.addAndGet(caches.getFirst().counters.servedBytes());
@@ -84,7 +79,7 @@ final class CacheSimTest {
   }
 
   private static CacheCounters run(long seed, ClusterSimSafetyRules rules) throws IOException {
-    ClusterSim cluster = new ClusterSim(seed, rules, SETTINGS, CacheSimTest::draw);
+    ClusterSim cluster = new ClusterSim(seed, rules, CacheSimTest::draw);
     SimCaches caches = addFaultyCaches(cluster);
     fillNowAndThen(cluster, caches);
     if (seed % 4 == 0) {

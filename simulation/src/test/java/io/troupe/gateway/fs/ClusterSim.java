@@ -2,7 +2,6 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -180,7 +179,7 @@ final class ClusterSim
   /** Only the scans of snapshots look for OSDs in the view. */
   private List<ServiceStatus> services() {
     return osdIds.stream()
-        .filter(osd -> !osd.isSet() && settings.protocol() >= ProtocolVersions.SNAPSHOTS)
+        .filter(osd -> !osd.isSet())
         .map(
             osd ->
                 new ServiceRecord(

@@ -16,10 +16,10 @@ record ClusterSimSettings(
     Duration dataTimeout,
     Duration slowOsdTimeout,
     int objectBytes) {
-  /**
-   * Without snapshots: the polls of their participants would change the run of every recorded seed.
-   */
-  static final ClusterSimSettings DEFAULT = withProtocol(ProtocolVersions.RESILIENCE);
+  static final ClusterSimSettings DEFAULT = withProtocol(ProtocolVersions.NEWEST);
+
+  /** The protocol of a cluster that still has a node of release 0.2: no session is durable. */
+  static final int RELEASE_0_2 = ProtocolVersions.GRANTS;
 
   ClusterSimSettings(
       int protocol, Duration metadataTimeout, Duration dataTimeout, Duration slowOsdTimeout) {
@@ -38,6 +38,6 @@ record ClusterSimSettings(
   /** Short timeouts let a few lost messages fail a call. */
   static ClusterSimSettings withTimeouts(int seconds) {
     Duration timeout = Duration.ofSeconds(seconds);
-    return new ClusterSimSettings(ProtocolVersions.RESILIENCE, timeout, timeout, timeout);
+    return new ClusterSimSettings(ProtocolVersions.NEWEST, timeout, timeout, timeout);
   }
 }

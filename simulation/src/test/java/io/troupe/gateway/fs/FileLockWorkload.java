@@ -48,13 +48,13 @@ final class FileLockWorkload {
   private int grantCount;
 
   FileLockWorkload(long seed, ClusterSimSafetyRules rules) throws IOException {
-    hasDurableSessions = seed % 3 == 0;
+    hasDurableSessions = seed % 2 == 0;
     sim =
         new ClusterSimDriver(
             seed,
             rules,
             ClusterSimSettings.withProtocol(
-                hasDurableSessions ? ProtocolVersions.RESILIENCE : ProtocolVersions.RESILIENCE - 1),
+                hasDurableSessions ? ProtocolVersions.NEWEST : ClusterSimSettings.RELEASE_0_2),
             ClusterSimDriver.javaClients(CLIENTS, MetadataDurability.INTERVAL, 0, 0));
     random = sim.events.random;
   }

@@ -152,6 +152,7 @@ final class FlushSim {
               sim,
               rules,
               new WriteMemoryBudget(memory, timeout, sim));
+      fs.quiesce().exempt(); // the model of the MRC coordinates no snapshots
       open();
     }
 

@@ -1,5 +1,8 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -38,6 +41,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class SimClusterWithRealOsds extends FakeSingleFileCluster {
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_DELAY_MILLIS = 1_000;
+
+  private static final DirectoryView VIEW =
+      new DirectoryView(
+          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
 
   static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), INODE);
 
@@ -81,6 +88,11 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
     for (OsdId id : ids) {
       real.add(new SimOsd(id, eventScheduler, Random.from(sim.random), disabledRule));
     }
+  }
+
+  @Override
+  public DirectoryView view() {
+    return VIEW;
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.troupe.gateway.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
@@ -75,7 +74,6 @@ final class SnapshotScenarioSimTest {
           new ClusterSim(
               1,
               rules,
-              ClusterSimSettings.withProtocol(ProtocolVersions.SNAPSHOTS),
               _ ->
                   ClusterSimScenario.quiet(
                       MetadataDurability.INTERVAL, 1, 0, 1 << 20, kinds, true));

@@ -2,7 +2,6 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -106,24 +105,17 @@ final class SnapshotSim {
   private int names;
 
   SnapshotSim(long seed, ClusterSimSafetyRules rules, SnapshotSimFocus focus) throws IOException {
-    this(seed, rules, focus, ProtocolVersions.SNAPSHOTS, cluster -> {});
+    this(seed, rules, focus, cluster -> {});
   }
 
   /** Starts a run on a cluster that the caller may extend first. */
   SnapshotSim(
-      long seed,
-      ClusterSimSafetyRules rules,
-      SnapshotSimFocus focus,
-      int protocol,
-      Consumer<ClusterSim> extend)
+      long seed, ClusterSimSafetyRules rules, SnapshotSimFocus focus, Consumer<ClusterSim> extend)
       throws IOException {
     this.focus = focus;
     cluster =
         new ClusterSim(
-            seed,
-            rules,
-            ClusterSimSettings.withProtocol(protocol).withObjectBytes(OBJECT_BYTES),
-            focus::draw);
+            seed, rules, ClusterSimSettings.DEFAULT.withObjectBytes(OBJECT_BYTES), focus::draw);
     extend.accept(cluster);
     events = cluster.events;
     history = new SnapshotHistoryChecker(events);

@@ -345,6 +345,6 @@ final class VolumeFileSystemSimTest {
 
   /** Half of the seeds have no durable sessions. */
   private static int protocol(long seed) {
-    return seed % 2 == 0 ? ProtocolVersions.RESILIENCE : ProtocolVersions.RESILIENCE - 1;
+    return seed % 2 == 0 ? ProtocolVersions.NEWEST : ClusterSimSettings.RELEASE_0_2;
   }
 }

@@ -52,7 +52,7 @@ final class SimCachingMount extends StubClusterRpcClient
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final DirectoryView VIEW =
       new DirectoryView(
-          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.RESILIENCE);
+          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
 
   private final SimTimer events;
   private final SimMrc server;

@@ -1,7 +1,6 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.directory.ProtocolVersions;
-import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -31,7 +30,6 @@ import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
 import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
-import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
@@ -122,7 +120,7 @@ public final class SimMrc {
 
   private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
   private Duration tickDelay = DelegationTable.TICK;
-  private int protocol = ProtocolVersions.RESILIENCE;
+  private int protocol = ProtocolVersions.NEWEST;
   private Set<SnapshotSafetyRule> snapshotRules = EnumSet.allOf(SnapshotSafetyRule.class);
   private int slowCommitMillis = 100;
   private int starts;
@@ -361,7 +359,7 @@ public final class SimMrc {
       server.snapshots().followOnly(snapshotRules);
       server.applyPolicy(policy, protocol);
       server.batches().recovered(disk.batches());
-      if (protocol >= ProtocolVersions.SNAPSHOTS) {
+      if (!cluster.stores().isEmpty()) {
         new SimDeletedFileReaper(this, events, hasServed ? settings.reopenGrace() : Duration.ZERO)
             .begin();
       }
@@ -407,33 +405,6 @@ public final class SimMrc {
       disk.append(inFlight, syncs);
       inFlight = List.of();
       cluster.written();
-    }
-
-    /**
-     * Deletes the objects once the removal is durable, as the {@link DeletedFileReaper} does, but
-     * tries once. With snapshots, a {@link SimDeletedFileReaper} does this instead.
-     */
-    @Override
-    public void discarded(List<PartitionMetadataReader.DeletedFile> garbage) {
-      if (protocol >= ProtocolVersions.SNAPSHOTS) {
-        return;
-      }
-      schedule(
-          Duration.ofMillis(events.random.nextInt(2_000)),
-          () ->
-              server.change(
-                  QueuedMetadataChange.sync(
-                      synced -> {
-                        if (synced instanceof Result.Ok<Done>) {
-                          garbage.forEach(this::delete);
-                        }
-                      })));
-    }
-
-    private void delete(PartitionMetadataReader.DeletedFile file) {
-      for (OsdId osd : file.xlocs().first().osds()) {
-        tellReplica(osd, fileId(file.inode()), new ReplicaCommand.Delete(ignoreRef()));
-      }
     }
 
     private FileId fileId(long inode) {

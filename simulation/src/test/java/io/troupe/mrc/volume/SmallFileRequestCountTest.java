@@ -75,7 +75,7 @@ final class SmallFileRequestCountTest {
           1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
   private static final DirectoryView VIEW =
       new DirectoryView(
-          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.RESILIENCE);
+          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
 
   private final SimTimer events = new SimTimer(new SplittableRandom(1));
   private final SimMrc server =
