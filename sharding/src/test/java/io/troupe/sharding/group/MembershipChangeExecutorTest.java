@@ -6,6 +6,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
+import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupMemberOutputListener;
 import io.troupe.lsm.group.GroupMemberStorageLifecycle;
 import io.troupe.lsm.group.GroupRanges;
@@ -27,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -93,6 +95,26 @@ final class MembershipChangeExecutorTest {
   void declinesASuccessorThatStaysSilent() {
     stepAt(Duration.ofSeconds(2));
 
+    assertThat(isDeclined).isTrue();
+    assertThat(releasedTo).isEmpty();
+  }
+
+  @Test
+  void cancelsAHandOverToASuccessorThatFailsAfterTheProbe() throws Exception {
+    deliverHeldBack();
+    holdsBack = true;
+    CompletableFuture<Long> missed = master().propose(new WriteBatch()).toCompletableFuture();
+    runUntil(missed::isDone);
+    stepAt(Duration.ofMillis(200));
+    CompletableFuture<Long> during = master().propose(new WriteBatch()).toCompletableFuture();
+    runUntil(during::isDone);
+
+    stepAt(Duration.ofMillis(2_400));
+    CompletableFuture<Long> after = master().propose(new WriteBatch()).toCompletableFuture();
+    runUntil(after::isDone);
+
+    assertThat(during).isCompletedExceptionally();
+    assertThat(after).isCompleted();
     assertThat(isDeclined).isTrue();
     assertThat(releasedTo).isEmpty();
   }
