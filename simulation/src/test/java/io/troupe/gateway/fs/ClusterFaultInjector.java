@@ -18,8 +18,11 @@ final class ClusterFaultInjector {
   /** Longer than a delegation lease, and shorter than a session's timeout. */
   private static final int MAX_OUTAGE_MILLIS = 6_000;
 
-  /** Longer than the timeouts of calls. Only servers have outages this long. */
+  /** Longer than the timeouts of calls. */
   private static final int LONG_OUTAGE_MILLIS = 90_000;
+
+  /** Longer than the MRC waits for the buffered changes of a mount. */
+  private static final int LONG_SILENCE_MILLIS = 60_000;
 
   private static final int ELECTION_MILLIS = 4_000;
 
@@ -58,6 +61,7 @@ final class ClusterFaultInjector {
   private int count;
   private boolean isStopped;
   private boolean isRepaired;
+  private boolean prefersLongOutages;
 
   ClusterFaultInjector(ClusterSim cluster) {
     this.cluster = cluster;
@@ -68,6 +72,11 @@ final class ClusterFaultInjector {
 
   void setWorkload(Workload other) {
     workload = other;
+  }
+
+  /** Makes long outages frequent, and lets mounts have them too. */
+  void preferLongOutages() {
+    prefersLongOutages = true;
   }
 
   int count() {
@@ -110,11 +119,11 @@ final class ClusterFaultInjector {
       case MOUNT_LOSES_POWER -> losePower(mount, outage);
       case CUT_OFF_MOUNT -> {
         consistencyModel.mountUnreachable();
-        mount.link.cutUntil(within(MAX_OUTAGE_MILLIS));
+        mount.link.cutUntil(within(mountOutage()));
       }
       case PAUSE_MOUNT -> {
         consistencyModel.mountUnreachable();
-        mount.pauseUntil(within(MAX_OUTAGE_MILLIS));
+        mount.pauseUntil(within(mountOutage()));
       }
       case DISK_FAULT -> failDisk(cluster.osds.get(osd), serverOutage(outage));
       case STALL_KERNEL -> mount.stallKernelUntil(within(MAX_OUTAGE_MILLIS));
@@ -149,8 +158,28 @@ final class ClusterFaultInjector {
     }
   }
 
+  /** Pauses or cuts off a mount for a long time, unless the faults have ended. */
+  void silence(SimMount mount) {
+    if (isStopped) {
+      return;
+    }
+    count++;
+    consistencyModel.mountUnreachable();
+    long until = within(LONG_SILENCE_MILLIS);
+    events.trace("FAULT", mount, "is silent until", Duration.ofNanos(until));
+    if (events.oneIn(2)) {
+      mount.pauseUntil(until);
+    } else {
+      mount.link.cutUntil(until);
+    }
+  }
+
+  private int mountOutage() {
+    return prefersLongOutages && events.oneIn(2) ? LONG_SILENCE_MILLIS : MAX_OUTAGE_MILLIS;
+  }
+
   private int serverOutage(int usualMillis) {
-    if (!events.oneIn(25)) {
+    if (!events.oneIn(prefersLongOutages ? 4 : 25)) {
       return usualMillis;
     }
     consistencyModel.writesMayFail();

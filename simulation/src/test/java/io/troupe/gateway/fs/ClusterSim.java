@@ -243,6 +243,13 @@ final class ClusterSim
     osds.forEach(osd -> osd.set().ifPresent(SimReplicaSet::healNetwork));
   }
 
+  /** Whether all outages of servers and clients have ended. */
+  boolean isEverythingUp() {
+    return mrc.isRunning()
+        && osdIds.stream().allMatch(this::isRunning)
+        && mounts.stream().allMatch(SimMount::isResponsive);
+  }
+
   private void readEverything() {
     AtomicBoolean isDone = new AtomicBoolean();
     workload.readEverything(events.oneOf(mounts), () -> isDone.set(true));

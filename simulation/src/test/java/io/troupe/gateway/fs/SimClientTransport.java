@@ -100,9 +100,13 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
     pausedUntilNanos = nanos;
   }
 
+  boolean isPaused() {
+    return nanos() < pausedUntilNanos;
+  }
+
   /** Runs an action now, or after the pause of the process, or never if the process is dead. */
   void run(Runnable action) {
-    if (isAlive && nanos() < pausedUntilNanos) {
+    if (isAlive && isPaused()) {
       after(Duration.ofNanos(pausedUntilNanos - nanos() + events.random.nextInt(50_000)), action);
     } else if (isAlive) {
       action.run();

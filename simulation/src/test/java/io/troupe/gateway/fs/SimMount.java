@@ -190,6 +190,11 @@ final class SimMount implements OuterCache {
     return server.ports.isAlive();
   }
 
+  /** Whether the process is serving, and neither paused nor cut off. */
+  boolean isResponsive() {
+    return isServing() && !server.ports.isPaused() && !link.isCut();
+  }
+
   boolean isHolder(long holder) {
     return server.holder.id() == holder;
   }
