@@ -39,7 +39,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -70,7 +69,9 @@ public final class FuseMount implements AutoCloseable {
   private final PausableRequestHandler gate;
   private final CompletableFuture<MountSupervisor> supervisor = new CompletableFuture<>();
   private final AtomicInteger readersLeft;
+  private final CompletableFuture<Void> disconnected = new CompletableFuture<>();
   private final CompletableFuture<Void> unmounted = new CompletableFuture<>();
+  private volatile Result<Done> flushed = Result.failed(Errno.EIO, "the flush has not finished");
 
   private FuseMount(
       Path directory,
@@ -243,7 +244,7 @@ public final class FuseMount implements AutoCloseable {
       FuseInitRequest kernel = fuseOperationDispatcher.offer();
       MountHandoverState.MountParameters agreed =
           new MountHandoverState.MountParameters(
-              path, connection.minor(), kernel.minor(), kernel.flags(), rootInodeMapping);
+              path, connection.device(), kernel.minor(), kernel.flags(), rootInodeMapping);
       Optional<HandoverFileDescriptors> inherited =
           successor.isPresent()
               ? Optional.of(createHandoverState(fuseOperationDispatcher, agreed, channels))
@@ -273,8 +274,8 @@ public final class FuseMount implements AutoCloseable {
       return mount;
     } finally {
       if (!serving) {
+        channels.forEach(FuseChannel::close); // first, or umount(2) may wait for a reply
         mounter.unmount(at, true);
-        channels.forEach(FuseChannel::close);
         pool.close();
       }
     }
@@ -407,7 +408,6 @@ public final class FuseMount implements AutoCloseable {
             settings.unmountTimeout());
       }
       drained &= fuseOperationDispatcher.shutDown(settings.unmountTimeout());
-      flushAndReleaseAll();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
@@ -419,29 +419,33 @@ public final class FuseMount implements AutoCloseable {
       } else {
         channels.forEach(FuseChannel::disconnect);
       }
-      LOG.info("unmounted volume={} directory={}", settings.volume(), directory);
-      unmounted.complete(null);
+      disconnected.complete(null);
+      flushAndReleaseAll();
     }
   }
 
-  private void flushAndReleaseAll() throws InterruptedException {
-    try {
-      List<Result<Done>> results =
-          fuseOperationDispatcher
-              .flushAndReleaseAll()
-              .get(settings.unmountTimeout().toNanos(), TimeUnit.NANOSECONDS);
-      for (Result<Done> result : results) {
-        if (result instanceof Result.Failed<Done>(Errno errno, String detail)) {
-          LOG.error("some changes could not be synced at unmount: {} {}", errno, detail);
-        }
-      }
-    } catch (TimeoutException e) {
-      LOG.error(
-          "some changes could not be synced at unmount: no answer within {} s; are all nodes running?",
-          settings.unmountTimeout().toSeconds());
-    } catch (ExecutionException | CompletionException e) {
-      LOG.error("some changes could not be synced at unmount", e);
-    }
+  private void flushAndReleaseAll() {
+    var unused =
+        fuseOperationDispatcher
+            .flushAndReleaseAll()
+            .thenAcceptAsync(
+                result -> {
+                  flushed = result;
+                  flushFailure().ifPresent(LOG::error);
+                  LOG.info("unmounted volume={} directory={}", settings.volume(), directory);
+                  unmounted.complete(null);
+                },
+                Thread.ofPlatform().daemon().name("fuse-unmount")::start);
+  }
+
+  /** Returns one line for the user, unless the volume is unmounted and its changes are flushed. */
+  public Optional<String> flushFailure() {
+    return flushed instanceof Result.Failed<Done>(Errno errno, String detail)
+        ? Optional.of(
+            ("some changes in %s could not be flushed (%s %s); check troupe status, and mount the"
+                    + " volume again before this machine restarts, to send those that it has kept")
+                .formatted(directory, errno, detail))
+        : Optional.empty();
   }
 
   /** Returns the mount point, with symbolic links resolved. */
@@ -451,7 +455,7 @@ public final class FuseMount implements AutoCloseable {
 
   /**
    * Returns a future that completes, on a thread of the mount, once the volume is unmounted, all
-   * requests in flight are answered and the remaining open files are flushed.
+   * requests in flight are answered and the last flush has succeeded or failed.
    */
   public CompletableFuture<Void> onUnmounted() {
     return unmounted.copy();
@@ -460,13 +464,20 @@ public final class FuseMount implements AutoCloseable {
   /**
    * Unmounts the volume. Waits up to the configured timeout while the mount is busy, then detaches
    * it and closes the connection, so that calls on open files fail with ENOTCONN. Data written
-   * until then is flushed. Does nothing if the volume is already unmounted, also from outside.
+   * until then is flushed, however long that takes. Unmounts nothing if the volume is already
+   * unmounted, also from outside.
    *
-   * @throws IOException if it cannot be unmounted
+   * @throws IOException if it cannot be unmounted, or with the {@link #flushFailure}
    */
   @Override
   public void close() throws IOException {
+    close(Duration.ofNanos(Long.MAX_VALUE));
+  }
+
+  /** Like {@link #close()}, but the flush counts as failed if it exceeds a time limit. */
+  public void close(Duration flushLimit) throws IOException {
     stopSupervisor(); // a kill during shutdown must not trigger a takeover
+    fuseOperationDispatcher.beginOwnUnmount();
     try {
       if (!unmountedInTime()) {
         LOG.warn(
@@ -475,15 +486,28 @@ public final class FuseMount implements AutoCloseable {
             settings.unmountTimeout());
         detach();
       }
-      if (!hasEndedWithin(settings.unmountTimeout().multipliedBy(3))) {
+      if (isDoneWithin(disconnected, settings.unmountTimeout().multipliedBy(3))) {
+        isDoneWithin(unmounted, flushLimit);
+      } else {
         LOG.error(
             "directory={} is unmounted, but its FUSE session has not ended; a program may still have files open in it",
             directory);
+        flushed = flushWithin(flushLimit);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while " + directory + " was being unmounted", e);
     }
+    Optional<String> failure = flushFailure();
+    if (failure.isPresent()) {
+      throw new MountException(failure.get());
+    }
+  }
+
+  /** Flushes a mount that is still served, for example in another mount namespace. */
+  private Result<Done> flushWithin(Duration limit) throws InterruptedException {
+    CompletableFuture<Result<Done>> flush = fuseOperationDispatcher.flush();
+    return isDoneWithin(flush, limit) ? flush.join() : flushed;
   }
 
   /**
@@ -496,7 +520,7 @@ public final class FuseMount implements AutoCloseable {
       mounter.unmount(directory, true);
       readers.forEach(FuseRequestReader::stop);
       int answer = root < 0 ? root : 0;
-      while ((answer == 0 || answer == -Errno.EAGAIN.code()) && !unmounted.isDone()) {
+      while ((answer == 0 || answer == -Errno.EAGAIN.code()) && !disconnected.isDone()) {
         answer = MountSyscalls.probe(root);
       }
     } finally {
@@ -508,7 +532,7 @@ public final class FuseMount implements AutoCloseable {
 
   private boolean unmountedInTime() throws IOException, InterruptedException {
     Deadline deadline = Deadline.after(settings.unmountTimeout());
-    while (!unmounted.isDone() && connection.isMountedOn(directory)) {
+    while (!disconnected.isDone() && connection.isMountedOn(directory)) {
       try {
         mounter.unmount(directory, false);
         return true;
@@ -517,14 +541,15 @@ public final class FuseMount implements AutoCloseable {
           return false;
         }
       }
-      hasEndedWithin(BUSY_RETRY);
+      isDoneWithin(disconnected, BUSY_RETRY);
     }
     return true;
   }
 
-  private boolean hasEndedWithin(Duration limit) throws InterruptedException {
+  private static boolean isDoneWithin(CompletableFuture<?> step, Duration limit)
+      throws InterruptedException {
     try {
-      unmounted.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+      step.get(limit.toNanos(), TimeUnit.NANOSECONDS);
       return true;
     } catch (TimeoutException e) {
       return false;

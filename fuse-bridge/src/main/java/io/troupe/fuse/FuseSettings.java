@@ -2,6 +2,7 @@ package io.troupe.fuse;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import io.troupe.fuse.mount.BlockDeviceMount;
 import io.troupe.fuse.mount.MountFlag;
 import io.troupe.fuse.mount.MountOptions;
 import io.troupe.fuse.protocol.RootInodeMapping;
@@ -104,7 +105,10 @@ public record FuseSettings(
           }
         });
     return new MountOptions(
-        source.isEmpty() ? "troupe:" + volume : source, choice(fuse, "allow-other"), restrictions);
+        source.isEmpty() ? "troupe:" + volume : source,
+        choice(fuse, "allow-other"),
+        restrictions,
+        choice(fuse, "block-device").orElseGet(BlockDeviceMount::kernelPassesOnSync));
   }
 
   /** Whether reads update access times. They never do on a read-only mount. */

@@ -2,14 +2,19 @@ package io.troupe.fuse;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.fuse.memory.MemoryFileSystem;
 import io.troupe.fuse.memory.MemoryMountLauncher;
+import io.troupe.fuse.mount.BlockDeviceMount;
 import io.troupe.fuse.mount.MountException;
 import io.troupe.fuse.mount.MountPointValidator;
 import io.troupe.fuse.mount.ProcMountInfo;
+import io.troupe.fuse.mount.UnmountFlush;
+import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.VolumeStatistics;
 import io.troupe.testkit.RequiresTestPrerequisite;
 import io.troupe.testkit.TestConditionPoller;
@@ -35,12 +40,15 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests mounting, unmounting and their failures. */
 @Timeout(60)
@@ -76,7 +84,7 @@ class FuseMountTest {
           .hasValueSatisfying(
               e -> {
                 assertThat(e.source()).isEqualTo("troupe:v");
-                assertThat(e.type()).isEqualTo(MountPointValidator.TYPE);
+                assertThat(e.type()).isIn(MountPointValidator.TYPE, BlockDeviceMount.TYPE);
               });
     }
     assertThat(ProcMountInfo.read().at(directory)).isEmpty();
@@ -170,6 +178,80 @@ class FuseMountTest {
     mount.onUnmounted().get(10, TimeUnit.SECONDS);
     assertThat(fs.openHandles()).isZero();
     mount.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sync -f", "sync", "umount"})
+  void commandWaitsForTheFlush(String command) throws Exception {
+    CompletableFuture<Void> asked = new CompletableFuture<>();
+    CompletableFuture<Result<Done>> synced = new CompletableFuture<>();
+    try (FuseMount mount = FuseMount.mount(syncing(asked, synced), directory, settings(""))) {
+      assumeTrue(command.equals("sync") || isOnBlockDevice(), "needs Linux 6.18 and a loop device");
+      Files.writeString(mount.directory().resolve("a"), "x");
+
+      Future<String> run =
+          executor.submit(() -> ShellCommandRunner.run(parent, command + " 'mount point'"));
+
+      try {
+        asked.get(20, TimeUnit.SECONDS);
+        assertThatThrownBy(() -> run.get(100, TimeUnit.MILLISECONDS))
+            .isInstanceOf(TimeoutException.class);
+      } finally {
+        synced.complete(Result.ok(Done.DONE));
+      }
+      run.get(20, TimeUnit.SECONDS);
+    } finally {
+      synced.complete(Result.ok(Done.DONE));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"block-device = auto", "block-device = false", "source = /not/relative"})
+  void reportsAFailedFlush(String setting) throws IOException {
+    var full =
+        CompletableFuture.completedFuture(Result.<Done>failed(Errno.ENOSPC, "OSD 1 is full"));
+    FuseMount mount =
+        FuseMount.mount(syncing(new CompletableFuture<>(), full), directory, settings(setting));
+    assertThat(UnmountFlush.request(directory)).isEqualTo(new UnmountFlush.Outcome.Flushed());
+    Files.writeString(directory.resolve("a"), "x");
+
+    assertThat(ShellCommandRunner.outcome(directory, "sync .").exitCode()).isEqualTo(1);
+    assertThat(UnmountFlush.request(directory))
+        .isEqualTo(new UnmountFlush.Outcome.Failed("ENOSPC OSD 1 is full"));
+    assertThatThrownBy(mount::close)
+        .hasMessageContaining("could not be flushed (ENOSPC OSD 1 is full)");
+    assertThat(ProcMountInfo.read().at(directory)).isEmpty();
+  }
+
+  @Test
+  void mountAllRecognisesTheMountOfAnFstabLine() throws IOException {
+    String source = "127.0.0.1,127.0.0.2:2551/v";
+    Files.writeString(
+        parent.resolve("fstab"),
+        source + " " + directory.toString().replace(" ", "\\040") + " troupe defaults 0 0\n");
+
+    try (FuseMount _ = FuseMount.mount(fs, directory, settings("source = \"" + source + "\""))) {
+      assertThat(ShellCommandRunner.run(parent, "LC_ALL=C mount -afv -T fstab"))
+          .contains("already mounted");
+    }
+  }
+
+  private boolean isOnBlockDevice() throws IOException {
+    return ProcMountInfo.read().at(directory).orElseThrow().type().equals(BlockDeviceMount.TYPE);
+  }
+
+  private InodeFileSystem syncing(
+      CompletableFuture<Void> asked, CompletableFuture<Result<Done>> synced) {
+    return new FileSystemInterceptor(
+            fs,
+            (m, a) -> {
+              if (m.equals("sync")) {
+                asked.complete(null);
+                return Optional.of(synced);
+              }
+              return Optional.empty();
+            })
+        .fs();
   }
 
   @Test

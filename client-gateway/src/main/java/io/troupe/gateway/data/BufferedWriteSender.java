@@ -257,6 +257,10 @@ final class BufferedWriteSender {
 
   // ---- errors
 
+  Optional<Result.Failed<Done>> peekError() {
+    return error;
+  }
+
   /** Returns the error of discarded writes once. */
   Optional<Result.Failed<Done>> takeError() {
     Optional<Result.Failed<Done>> pendingError = error;

@@ -171,6 +171,16 @@ public final class OpenInode {
     return sender.flatMap(BufferedWriteSender::takeError).<Result<Done>>map(f -> f).orElse(result);
   }
 
+  /**
+   * Like {@link #withWriteError}, for a sync of the whole volume. A program that has the file open
+   * must still get the error, because any user may call sync(2), which ignores it.
+   */
+  public Result<Done> withWriteErrorForVolumeSync(Result<Done> result) {
+    return handles == 0
+        ? withWriteError(result)
+        : sender.flatMap(BufferedWriteSender::peekError).<Result<Done>>map(f -> f).orElse(result);
+  }
+
   // ---- handles
 
   public void handleAdded() {

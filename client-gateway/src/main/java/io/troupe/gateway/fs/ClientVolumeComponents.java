@@ -316,6 +316,11 @@ final class ClientVolumeComponents {
     return opener.isDone() && metadataWriteBack.dirtyPartitions().isEmpty();
   }
 
+  boolean hasUnflushedChanges() {
+    return !metadataWriteBack.dirtyPartitions().isEmpty()
+        || files.all().stream().anyMatch(open -> !open.isClean());
+  }
+
   /**
    * Flushes the metadata twice: first because that sends small files in batches, and then for the
    * sizes that the data flush has queued.

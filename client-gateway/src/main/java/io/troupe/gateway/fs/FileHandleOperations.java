@@ -268,7 +268,10 @@ record FileHandleOperations(
   CompletionStage<Result<Done>> sync() {
     List<CompletionStage<Result<Done>>> flushed = new ArrayList<>();
     for (OpenInode open : files.all()) {
-      flushed.add(flush.flush(open, FlushDurabilityLevel.FSYNC).thenApply(open::withWriteError));
+      flushed.add(
+          flush
+              .flush(open, FlushDurabilityLevel.FSYNC)
+              .thenApply(open::withWriteErrorForVolumeSync));
     }
     return allOf(flushed)
         .thenCompose(

@@ -22,6 +22,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -206,6 +207,11 @@ public interface InodeFileSystem {
 
   /** Makes all data and metadata durable that were acknowledged to this client. */
   CompletionStage<Result<Done>> sync();
+
+  /** Whether this client holds acknowledged changes that it has yet to flush. Asks no server. */
+  default CompletionStage<Boolean> hasUnflushedChanges() {
+    return CompletableFuture.completedFuture(false);
+  }
 
   /**
    * Flushes and releases the handle. If the flush fails, the handle is still released, and the

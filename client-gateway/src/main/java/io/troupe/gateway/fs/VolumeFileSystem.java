@@ -57,6 +57,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -765,6 +766,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> sync() {
     return flushAfterChanges(parts.syncs::syncVolume);
+  }
+
+  @Override
+  public CompletionStage<Boolean> hasUnflushedChanges() {
+    return gateway.call(() -> CompletableFuture.completedFuture(parts.hasUnflushedChanges()));
   }
 
   /**

@@ -105,8 +105,13 @@ public final class FileDescriptorSyscalls {
   /** An ioctl whose argument is a pointer to an int. */
   public static int ioctl(int fd, long request, int argument) {
     try (Arena arena = Arena.ofConfined()) {
+      return ioctl(fd, request, arena.allocateFrom(JAVA_INT, argument));
+    }
+  }
+
+  static int ioctl(int fd, long request, MemorySegment value) {
+    try (Arena arena = Arena.ofConfined()) {
       ErrnoBuffer state = ErrnoBuffer.allocate(arena);
-      MemorySegment value = arena.allocateFrom(JAVA_INT, argument);
       int r = (int) IOCTL.invokeExact(state.memory(), fd, request, value);
       return r < 0 ? -state.errno() : r;
     } catch (Throwable t) {

@@ -6,11 +6,11 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Calls mount(2), umount2(2), statfs(2), geteuid(2) and getegid(2). Failures are returned as {@code
- * -errno}.
+ * Calls mount(2), umount2(2) and the calls around them. Failures are returned as {@code -errno}.
  */
 public final class MountSyscalls {
   /** Lazy unmount: detaches the mount at once, and ends it when it is no longer busy. */
@@ -18,6 +18,8 @@ public final class MountSyscalls {
 
   // struct statfs is 120 bytes on 64-bit Linux; its content does not matter here.
   private static final long STATFS_BYTES = 256;
+
+  private static final int CLONE_FS = 0x200;
 
   private static final MethodHandle MOUNT =
       LibcLinker.withErrno(
@@ -28,6 +30,13 @@ public final class MountSyscalls {
       LibcLinker.withErrno("statfs", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
   private static final MethodHandle FSTATFS =
       LibcLinker.withErrno("fstatfs", FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS));
+  private static final MethodHandle UNSHARE =
+      LibcLinker.withErrno("unshare", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+  private static final MethodHandle CHDIR =
+      LibcLinker.withErrno("chdir", FunctionDescriptor.of(JAVA_INT, ADDRESS));
+  private static final MethodHandle GETXATTR =
+      LibcLinker.withErrno(
+          "getxattr", FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG));
   private static final MethodHandle GETEUID =
       LibcLinker.plain("geteuid", FunctionDescriptor.of(JAVA_INT));
   private static final MethodHandle GETEGID =
@@ -84,6 +93,40 @@ public final class MountSyscalls {
       ErrnoBuffer state = ErrnoBuffer.allocate(arena);
       int r = (int) FSTATFS.invokeExact(state.memory(), fd, arena.allocate(STATFS_BYTES, 8));
       return r < 0 ? -state.errno() : 0;
+    } catch (Throwable t) {
+      throw LibcLinker.unexpected(t);
+    }
+  }
+
+  /** Gives the calling platform thread a working directory of its own, for the rest of its life. */
+  public static int changeDirectoryOfThisThread(String directory) {
+    try (Arena arena = Arena.ofConfined()) {
+      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
+      int r = (int) UNSHARE.invokeExact(state.memory(), CLONE_FS);
+      if (r == 0) {
+        r = (int) CHDIR.invokeExact(state.memory(), arena.allocateFrom(directory));
+      }
+      return r < 0 ? -state.errno() : 0;
+    } catch (Throwable t) {
+      throw LibcLinker.unexpected(t);
+    }
+  }
+
+  /** Reads an extended attribute without opening the file, and returns the length of its value. */
+  public static int getXattr(String path, String name, byte[] value) {
+    try (Arena arena = Arena.ofConfined()) {
+      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
+      MemorySegment buffer = arena.allocate(value.length);
+      long length =
+          (long)
+              GETXATTR.invokeExact(
+                  state.memory(),
+                  arena.allocateFrom(path),
+                  arena.allocateFrom(name),
+                  buffer,
+                  buffer.byteSize());
+      MemorySegment.ofArray(value).copyFrom(buffer);
+      return length < 0 ? -state.errno() : (int) length;
     } catch (Throwable t) {
       throw LibcLinker.unexpected(t);
     }

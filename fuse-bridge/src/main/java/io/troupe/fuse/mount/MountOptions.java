@@ -10,9 +10,10 @@ import java.util.Set;
  * @param source the source shown in the mount table
  * @param allowOther whether other users may access the mount; if empty, only when root mounts
  * @param restrictions the mount flags; nosuid and nodev always apply unless root mounts
+ * @param blockDevice whether root mounts as a {@link BlockDeviceMount} where it can
  */
 public record MountOptions(
-    String source, Optional<Boolean> allowOther, Set<MountFlag> restrictions) {
+    String source, Optional<Boolean> allowOther, Set<MountFlag> restrictions, boolean blockDevice) {
   public MountOptions {
     restrictions = Set.copyOf(restrictions);
   }

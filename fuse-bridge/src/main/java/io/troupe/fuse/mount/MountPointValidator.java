@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /** Makes sure that a directory can be mounted on. */
 public final class MountPointValidator {
-  /** The file system type of Troupe mounts in the mount table. */
+  /** The file system type in the mount table, unless it is a {@link BlockDeviceMount}. */
   public static final String TYPE = "fuse.troupe";
 
   private static final int ENOTCONN = 107;
@@ -21,6 +21,11 @@ public final class MountPointValidator {
   private static final Logger LOG = LoggerFactory.getLogger(MountPointValidator.class);
 
   private MountPointValidator() {}
+
+  /** Whether a file system type in the mount table is that of a Troupe mount. */
+  public static boolean isTroupe(String type) {
+    return type.equals(TYPE) || type.equals(BlockDeviceMount.TYPE);
+  }
 
   /**
    * Validates a mount point and returns its real path. It need not be empty: the mount hides its
@@ -32,7 +37,7 @@ public final class MountPointValidator {
   public static Path prepare(Path directory, Mounter mounter) throws IOException {
     Path path = withoutLinks(directory);
     Optional<ProcMountInfo.Entry> mounted = ProcMountInfo.read().at(path);
-    while (mounted.isPresent() && mounted.get().type().equals(TYPE)) {
+    while (mounted.isPresent() && isTroupe(mounted.get().type())) {
       int answer = MountSyscalls.probe(path.toString());
       if (answer != -ENOTCONN && answer != -ECONNABORTED) {
         throw new MountException(

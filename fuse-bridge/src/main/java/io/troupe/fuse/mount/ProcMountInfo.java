@@ -13,12 +13,15 @@ import java.util.Optional;
  * no mounted file system, so dead mounts do not affect it.
  */
 public record ProcMountInfo(List<Entry> entries) {
+  static final int MINOR_BITS = 20;
+
   /**
    * One mount.
    *
-   * @param minor the minor device number, which names the FUSE connection in sysfs
+   * @param device the device number in the kernel's encoding, which names the FUSE connection in
+   *     sysfs
    */
-  public record Entry(int minor, String directory, String type, String source) {}
+  public record Entry(int device, String directory, String type, String source) {}
 
   public static ProcMountInfo read() throws IOException {
     return parse(Files.readAllLines(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1));
@@ -33,10 +36,10 @@ public record ProcMountInfo(List<Entry> entries) {
         dash++;
       }
       if (dash + 2 < fields.length) {
-        String device = fields[2];
+        String[] device = fields[2].split(":", -1);
         entries.add(
             new Entry(
-                Integer.parseInt(device.substring(device.indexOf(':') + 1)),
+                (Integer.parseInt(device[0]) << MINOR_BITS) | Integer.parseInt(device[1]),
                 unescape(fields[4]),
                 fields[dash + 1],
                 unescape(fields[dash + 2])));

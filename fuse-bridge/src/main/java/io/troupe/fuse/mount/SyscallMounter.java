@@ -4,9 +4,13 @@ import io.troupe.fuse.libc.MountSyscalls;
 import io.troupe.fuse.transport.FuseDeviceChannel;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Mounts with mount(2) and umount2(2), which requires root. */
 final class SyscallMounter implements Mounter {
+  private static final Logger LOG = LoggerFactory.getLogger(SyscallMounter.class);
+
   private static final int EPERM = 1;
   private static final int EBUSY = 16;
   private static final int ENODEV = 19;
@@ -16,21 +20,27 @@ final class SyscallMounter implements Mounter {
 
   @Override
   public FuseDeviceChannel mount(Path directory, MountOptions options) throws IOException {
+    long flags = MountFlag.flags(options.restrictions());
+    if (options.blockDevice()) {
+      FuseDeviceChannel channel = FuseDeviceChannel.open();
+      try {
+        BlockDeviceMount.mount(options.source(), directory, flags, data(channel, options));
+        return channel;
+      } catch (IOException e) {
+        channel.close();
+        LOG.info(
+            "event=no-block-device cause=\"{}\" effect=\"sync(2) does not flush this mount\"",
+            e.getMessage());
+      }
+    }
     FuseDeviceChannel channel = FuseDeviceChannel.open();
     int r =
         MountSyscalls.mount(
             options.source(),
             directory.toString(),
             MountPointValidator.TYPE,
-            MountFlag.flags(options.restrictions()),
-            "fd="
-                + channel.fd()
-                + ",rootmode=40000,user_id="
-                + MountSyscalls.effectiveUser()
-                + ",group_id="
-                + MountSyscalls.effectiveGroup()
-                + ",default_permissions"
-                + (options.allowOther().orElse(true) ? ",allow_other" : ""));
+            flags,
+            data(channel, options));
     if (r < 0) {
       channel.close();
       throw new MountException(
@@ -45,6 +55,17 @@ final class SyscallMounter implements Mounter {
               });
     }
     return channel;
+  }
+
+  private static String data(FuseDeviceChannel channel, MountOptions options) {
+    return "fd="
+        + channel.fd()
+        + ",rootmode=40000,user_id="
+        + MountSyscalls.effectiveUser()
+        + ",group_id="
+        + MountSyscalls.effectiveGroup()
+        + ",default_permissions"
+        + (options.allowOther().orElse(true) ? ",allow_other" : "");
   }
 
   @Override

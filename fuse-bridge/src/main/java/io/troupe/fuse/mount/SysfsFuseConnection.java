@@ -9,9 +9,9 @@ import org.slf4j.LoggerFactory;
 /**
  * A mounted FUSE connection, as sysfs identifies it.
  *
- * @param minor the minor device number of the mount
+ * @param device see {@link ProcMountInfo.Entry}
  */
-public record SysfsFuseConnection(int minor) {
+public record SysfsFuseConnection(int device) {
   private static final Logger LOG = LoggerFactory.getLogger(SysfsFuseConnection.class);
 
   /** Returns the connection mounted on the directory, which must be a mount point. */
@@ -20,14 +20,14 @@ public record SysfsFuseConnection(int minor) {
         ProcMountInfo.read()
             .at(directory)
             .orElseThrow(() -> new MountException("nothing is mounted on " + directory))
-            .minor());
+            .device());
   }
 
   /** Whether this connection is the topmost mount on the directory. */
   public boolean isMountedOn(Path directory) throws IOException {
     return ProcMountInfo.read()
         .at(directory)
-        .filter(e -> e.minor() == minor && e.type().equals(MountPointValidator.TYPE))
+        .filter(e -> e.device() == device && MountPointValidator.isTroupe(e.type()))
         .isPresent();
   }
 
@@ -38,7 +38,10 @@ public record SysfsFuseConnection(int minor) {
    * @return whether it was set
    */
   public boolean setReadAhead(long bytes) {
-    Path sysfsFile = Path.of("/sys/class/bdi/0:" + minor + "/read_ahead_kb");
+    int major = device >>> ProcMountInfo.MINOR_BITS;
+    int minor = device - (major << ProcMountInfo.MINOR_BITS);
+    String name = major + ":" + minor + (major == 0 ? "" : "-fuseblk");
+    Path sysfsFile = Path.of("/sys/class/bdi", name, "read_ahead_kb");
     try {
       Files.writeString(sysfsFile, Long.toString(bytes / 1024));
       return true;

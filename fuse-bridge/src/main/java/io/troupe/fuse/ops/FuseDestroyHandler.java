@@ -1,11 +1,36 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
 import io.troupe.fuse.transport.FuseRequest;
 
-/** DESTROY: the last request of some mounts; the channel ends after it. */
+/** DESTROY: the last request of a mount of type fuseblk. umount(2) waits for the reply. */
 final class FuseDestroyHandler implements FuseOpcodeHandler {
+  private final VolumeSyncer syncer;
+  private volatile boolean flushes = true;
+  private volatile Result<Done> outcome = Result.ok(Done.DONE);
+
+  FuseDestroyHandler(VolumeSyncer syncer) {
+    this.syncer = syncer;
+  }
+
+  /** Makes the reply immediate. */
+  void skipFlush() {
+    flushes = false;
+  }
+
+  /** Returns the result of the flush, which the kernel ignores and a later sync may not repeat. */
+  Result<Done> outcome() {
+    return outcome;
+  }
+
   @Override
   public void handle(FuseRequest r) {
-    r.replyDone();
+    if (flushes) {
+      r.replyWhenDone(
+          syncer.syncForUnmount().thenApply(result -> outcome = result), FuseReplyWriter.DONE);
+    } else {
+      r.replyDone();
+    }
   }
 }

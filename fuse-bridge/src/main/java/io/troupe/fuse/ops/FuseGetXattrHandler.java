@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
+import io.troupe.fuse.mount.UnmountFlush;
 import io.troupe.fuse.protocol.FuseXattrRequest;
 import io.troupe.fuse.transport.FuseRequest;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +28,11 @@ final class FuseGetXattrHandler implements FuseOpcodeHandler {
           session.fs().describe(r.nodeId()),
           (request, text) ->
               FuseReplyWriter.xattr(request, text.getBytes(StandardCharsets.UTF_8), capacity));
+    } else if (name.equals(XattrNames.FLUSH)) {
+      r.replyWhenDone(
+          session.syncer().syncForUnmount().thenApply(Result::ok),
+          (request, flushed) ->
+              FuseReplyWriter.xattr(request, UnmountFlush.answer(flushed), capacity));
     } else if (name.equals(XattrNames.MOUNT)) {
       mountProperties(r, capacity);
     } else if (name.equals(XattrNames.SERVER) || XattrNames.isRemount(name)) {

@@ -49,7 +49,8 @@ final class FuseInitHandler implements FuseOpcodeHandler {
           | FuseInitFlags.HANDLE_KILLPRIV_V2
           | FuseInitFlags.SETXATTR_EXT
           | FuseInitFlags.INIT_EXT
-          | FuseInitFlags.DIRECT_IO_ALLOW_MMAP;
+          | FuseInitFlags.DIRECT_IO_ALLOW_MMAP
+          | FuseInitFlags.HAS_SYNCFS;
 
   /** Marks a recorded offer whose DIRECT_IO_ALLOW_MMAP was accepted; release 0.2 declined it. */
   private static final long ACCEPTED_MMAP = 1L << 63;

@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -21,9 +22,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,7 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
   private final FuseSession session;
   private final IntConsumer staleListener;
   private final FuseInitHandler init;
+  private final FuseDestroyHandler destroy;
   private final long root;
   private final KilledCallerWatchdog killed = new KilledCallerWatchdog();
   private final @Nullable FuseOpcodeHandler[] table =
@@ -53,10 +55,12 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
     session = new FuseSession(fs, kernelCachePolicy, clock, setsAccessTimes);
     staleListener = session.preopener()::onStaleReply;
     init = session.init();
+    destroy = new FuseDestroyHandler(session.syncer());
     root = fs.root();
     session.notifier().setRootInode(root);
     table[FuseOpcode.INIT] = init;
-    table[FuseOpcode.DESTROY] = new FuseDestroyHandler();
+    table[FuseOpcode.DESTROY] = destroy;
+    table[FuseOpcode.SYNCFS] = new FuseSyncFsHandler(session);
     table[FuseOpcode.INTERRUPT] = new FuseInterruptHandler(session);
     table[FuseOpcode.LOOKUP] = new FuseLookupHandler(session);
     table[FuseOpcode.FORGET] = new FuseForgetHandler(session);
@@ -108,7 +112,9 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
     FuseOpcodeHandler operation = opcode > 0 && opcode < table.length ? table[opcode] : null;
     if (operation == null) {
       r.fail(Errno.ENOSYS);
-    } else if (r.targetsFirstRoot() && session.notifier().roots() == RootInodeMapping.TWO) {
+    } else if (r.targetsFirstRoot()
+        && session.notifier().roots() == RootInodeMapping.TWO
+        && opcode != FuseOpcode.SYNCFS) {
       new HiddenMountRootHandler().handle(r);
     } else {
       r.onStale(staleListener);
@@ -117,6 +123,7 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
           .handover()
           .takeUndeliveredHandle(r)
           .ifPresent(file -> session.release(file.inode(), file.handle()));
+      session.syncer().track(r);
       killed.watch(r);
       session.handover().handle(r, operation);
     }
@@ -153,6 +160,7 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
   public void takeOver(MountHandoverState state, Duration cachesExpireIn)
       throws InterruptedException {
     setRoots(state.mount().rootInodeMapping());
+    session.syncer().takeOver();
     init.restore(state.mount().minor(), state.mount().flags());
     session.removed().recordTo(state.removals());
     for (HandoverHandleTable.Handle h : session.handover().takeOver(state, cachesExpireIn)) {
@@ -204,26 +212,40 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
     return session.notifier().stop(limit);
   }
 
+  /** Flushes all changes as for an unmount, but keeps serving. */
+  public CompletableFuture<Result<Done>> flush() {
+    return session.syncer().syncForUnmount();
+  }
+
+  /**
+   * Announces that this process unmounts, and flushes afterwards. A thread that waited in umount(2)
+   * for its own process to flush could never be killed.
+   */
+  public void beginOwnUnmount() {
+    destroy.skipFlush();
+  }
+
   /**
    * Flushes and releases the handles that the kernel will never release, and syncs all other
-   * changes. Completes when everything is done, with any failures in the results.
+   * changes. Completes with the first failure, and not while changes are still being sent.
    */
-  public CompletableFuture<List<Result<Done>>> flushAndReleaseAll() {
+  public CompletableFuture<Result<Done>> flushAndReleaseAll() {
     InodeFileSystem fs = session.fs();
-    List<CompletableFuture<Result<Done>>> ends = new ArrayList<>();
+    List<CompletionStage<Result<Done>>> ends = new ArrayList<>();
     for (long handle : session.handles().handles()) {
       boolean unused = session.handles().released(handle);
       ends.add(
           fs.flush(handle)
-              .thenCompose(flushed -> fs.release(handle).thenApply(released -> flushed))
-              .toCompletableFuture());
+              .thenCompose(flushed -> fs.release(handle).thenApply(released -> flushed)));
     }
-    return CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new))
-        .thenCompose(all -> fs.sync())
-        .thenCompose(synced -> fs.delegations().end().thenApply(none -> synced))
-        .thenApply(
-            synced ->
-                Stream.concat(ends.stream().map(CompletableFuture::join), Stream.of(synced))
-                    .toList());
+    var closed = AsyncResultCombinators.allOf(ends);
+    var synced =
+        closed
+            .thenCompose(all -> session.syncer().sync())
+            .thenCompose(result -> fs.delegations().end().thenApply(none -> result));
+    return session
+        .syncer()
+        .awaitForUnmount(AsyncResultCombinators.both(closed, synced))
+        .thenApply(result -> result instanceof Result.Failed<Done> ? result : destroy.outcome());
   }
 }

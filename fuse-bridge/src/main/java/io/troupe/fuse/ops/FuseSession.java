@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 /** The state that the operations of one mount share. */
 final class FuseSession {
   private static final int TASK_DELAY_MILLIS = 500;
+  private static final int UNMOUNT_PATIENCE_SECONDS = 5;
 
   private final InodeFileSystem fs;
   private final KernelCachePolicy cachePolicy;
@@ -45,6 +46,7 @@ final class FuseSession {
   private final HandoverStateRecorder handover;
   private final NegativeCapabilityXattrCache createdFiles;
   private final NegativeAclCache negativeAcls;
+  private final VolumeSyncer syncer;
 
   FuseSession(
       InodeFileSystem fs,
@@ -71,6 +73,9 @@ final class FuseSession {
     this.locking = new FuseFileLockCoordinator(fs.locks(), handover, pageInvalidator);
     this.createdFiles = new NegativeCapabilityXattrCache(clock, cachePolicy.attributes());
     this.negativeAcls = new NegativeAclCache(clock);
+    this.syncer =
+        new VolumeSyncer(
+            fs, CompletableFuture.delayedExecutor(UNMOUNT_PATIENCE_SECONDS, TimeUnit.SECONDS));
   }
 
   InodeFileSystem fs() {
@@ -79,6 +84,10 @@ final class FuseSession {
 
   HandoverStateRecorder handover() {
     return handover;
+  }
+
+  VolumeSyncer syncer() {
+    return syncer;
   }
 
   FuseInitHandler init() {

@@ -57,6 +57,7 @@ final class KilledCallerWatchdog {
           FuseOpcode.GETXATTR,
           FuseOpcode.LISTXATTR,
           FuseOpcode.FSYNC,
+          FuseOpcode.SYNCFS,
           FuseOpcode.FSYNCDIR ->
           true;
       case FuseOpcode.OPEN ->

@@ -3,6 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Name;
+import io.troupe.fuse.mount.UnmountFlush;
 import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.fuse.takeover.RemountProtocol;
 import io.troupe.fuse.transport.FuseRequest;
@@ -13,7 +14,7 @@ import java.util.List;
  * Validates extended attribute names, and defines the special ones.
  *
  * <p>{@code user.troupe.info} is readable on every inode, but never listed. In {@code system.*},
- * only ACLs are supported, and the kernel enforces them.
+ * only ACLs are stored, and the kernel enforces them.
  */
 final class XattrNames {
   /** The attribute that {@code troupe info} prints. */
@@ -24,6 +25,9 @@ final class XattrNames {
 
   /** See {@link MountProperties}. */
   static final Name MOUNT = Name.of("user." + MountProperties.ATTRIBUTE);
+
+  /** See {@link UnmountFlush}. */
+  static final Name FLUSH = Name.of(UnmountFlush.ATTRIBUTE);
 
   private static final String REMOUNT = "user." + RemountProtocol.ATTRIBUTE;
   private static final String TRUSTED = "trusted.";
@@ -48,7 +52,7 @@ final class XattrNames {
         return name;
       }
     }
-    if (ACLS.contains(name)) {
+    if (ACLS.contains(name) || name.equals(FLUSH)) {
       return name;
     }
     throw new FsException(Errno.EOPNOTSUPP, "");
@@ -75,7 +79,7 @@ final class XattrNames {
    */
   static Name readForChange(FuseRequest r, int offset) {
     Name name = read(r, offset);
-    if (name.equals(INFO) || name.equals(SERVER) || isRemount(name)) {
+    if (name.equals(INFO) || name.equals(SERVER) || name.equals(FLUSH) || isRemount(name)) {
       throw new FsException(Errno.EPERM, "");
     }
     return name;

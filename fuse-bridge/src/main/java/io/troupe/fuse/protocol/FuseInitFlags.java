@@ -34,5 +34,8 @@ public final class FuseInitFlags {
   /** The kernel can resend unanswered requests. Only offered, never requested. From Linux 6.9. */
   public static final long HAS_RESEND = 1L << 39;
 
+  /** The kernel sends SYNCFS to a privileged server of any mount type. From FUSE 7.47. */
+  public static final long HAS_SYNCFS = 1L << 44;
+
   private FuseInitFlags() {}
 }

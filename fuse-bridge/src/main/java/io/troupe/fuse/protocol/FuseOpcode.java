@@ -43,6 +43,7 @@ public final class FuseOpcode {
   public static final int RENAME2 = 45;
   public static final int LSEEK = 46;
   public static final int COPY_FILE_RANGE = 47;
+  public static final int SYNCFS = 50;
   public static final int TMPFILE = 51;
   public static final int STATX = 52;
 
@@ -95,6 +96,7 @@ public final class FuseOpcode {
       case RENAME2 -> "rename2";
       case LSEEK -> "lseek";
       case COPY_FILE_RANGE -> "copy_file_range";
+      case SYNCFS -> "syncfs";
       case TMPFILE -> "tmpfile";
       case STATX -> "statx";
       default -> Integer.toString(opcode);

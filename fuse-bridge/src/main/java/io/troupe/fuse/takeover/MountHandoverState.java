@@ -32,7 +32,7 @@ public final class MountHandoverState {
   /**
    * Identifies the mount and the protocol negotiated with the kernel.
    *
-   * @param device the minor device number of the mount
+   * @param device the device number of the mount
    */
   public record MountParameters(
       Path directory, int device, int minor, long flags, RootInodeMapping rootInodeMapping) {}

@@ -2,6 +2,7 @@ package io.troupe.fuse.takeover;
 
 import io.troupe.fuse.libc.MemfdFile;
 import io.troupe.fuse.mount.MountException;
+import io.troupe.fuse.mount.MountNamespacePin;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -172,6 +173,7 @@ public final class MountSupervisor implements AutoCloseable {
   private List<Integer> descriptors() {
     List<Integer> all = new ArrayList<>(inherited);
     all.add(handover.fd());
+    MountNamespacePin.descriptor().ifPresent(all::add);
     mountRestartCommand.files().forEach(file -> all.add(file.fd()));
     return all;
   }

@@ -22,7 +22,8 @@ class FusermountMounterTest {
       new MountOptions(
           "troupe:a,b\\c",
           Optional.empty(),
-          Set.of(MountFlag.READ_ONLY, MountFlag.NO_SETUID, MountFlag.NO_DEVICES));
+          Set.of(MountFlag.READ_ONLY, MountFlag.NO_SETUID, MountFlag.NO_DEVICES),
+          false);
 
   @TempDir Path directory;
 

@@ -120,6 +120,7 @@ class FuseOperationDispatcherTest {
     assertThat(calls.calls("fsync")).isEqualTo(1);
     assertThat(kernel.call(FuseOpcode.FSYNCDIR, 1, 0L, 0, 0).error()).isZero();
     assertThat(calls.calls("fsyncDirectory")).isEqualTo(1);
+    assertThat(kernel.call(FuseOpcode.UNLINK, 1, "f").error()).isZero();
     assertThat(fuseOperationDispatcher.flushAndReleaseAll()).isCompleted();
     assertThat(calls.calls("sync")).isEqualTo(1);
   }

@@ -65,6 +65,12 @@ public final class NodeRuntime implements AutoCloseable {
   /** On a busy machine, two phases of Pekko's shutdown may each run into their timeout of 10 s. */
   static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
+  /** Leaves a stopping node the time to close its stores. Its next start sends what remains. */
+  private static final Duration FLUSH_LIMIT = Duration.ofSeconds(20);
+
+  /** An evicted node can hardly flush before it has joined again. */
+  private static final Duration EVICTED_FLUSH_LIMIT = Duration.ofSeconds(5);
+
   static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration DIR_TIMEOUT = Duration.ofSeconds(10);
 
@@ -82,6 +88,7 @@ public final class NodeRuntime implements AutoCloseable {
   private final Optional<TroupeClient> client;
   private final ServerSideCopier copier;
   private final Deque<FuseMount> mounts = new ArrayDeque<>();
+  private volatile Optional<String> flushFailure = Optional.empty();
   private final CompletableFuture<Optional<String>> ended;
   private final MountBufferFiles bufferFiles;
   private Optional<MetricsServer> metrics = Optional.empty();
@@ -308,6 +315,11 @@ public final class NodeRuntime implements AutoCloseable {
                 });
   }
 
+  /** After {@link #close}, describes the first mount whose changes could not be flushed. */
+  public Optional<String> flushFailure() {
+    return flushFailure;
+  }
+
   /** Makes the node terminate once all its volumes are unmounted. */
   public void terminateWhenUnmounted() {
     var unused =
@@ -341,10 +353,12 @@ public final class NodeRuntime implements AutoCloseable {
     ended.complete(Optional.empty());
     metrics.ifPresent(MetricsServer::close);
     while (!mounts.isEmpty()) {
+      FuseMount mount = mounts.pop();
       try {
-        mounts.pop().close();
+        mount.close(wasEvicted() ? EVICTED_FLUSH_LIMIT : FLUSH_LIMIT);
       } catch (IOException e) {
-        LOG.warn("event=unmount-failed", e);
+        LOG.warn("event=unmount-failed cause=\"{}\"", e.getMessage());
+        flushFailure = flushFailure.or(mount::flushFailure);
       }
     }
     client.ifPresent(TroupeClient::close);

@@ -18,7 +18,7 @@ final class PackageScriptTest {
         """
         mkdir bin docs examples
         touch application.conf LICENSE README.md CHANGELOG.md troupe-node-1-all.jar
-        touch bin/mount.troupe bin/jlink
+        touch bin/mount.troupe bin/umount.troupe bin/jlink
         echo "echo java.home = $PWD" >bin/troupe
         echo 'shift 2; mkdir META-INF; touch "$@"' >bin/jar
         echo 'exit 1' >bin/train

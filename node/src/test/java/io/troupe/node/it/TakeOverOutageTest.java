@@ -66,17 +66,17 @@ final class TakeOverOutageTest {
           ShellRunner.attempt(mount, "getfattr -n user." + MountProcessId.ATTRIBUTE + " .").status()
               == 0,
           "needs Linux 6.9");
+      // An fsync of the root directory would also make the data durable.
+      Path file = Files.createDirectory(mount.resolve("sub")).resolve("f");
+      ShellRunner.run(dir, "sync " + mount);
       // Another process holds the file: each child of this JVM would flush an inherited descriptor.
-      Process writer =
-          new ProcessBuilder("dd", "of=" + mount.resolve("f"), "bs=4k", "conv=fsync").start();
+      Process writer = new ProcessBuilder("dd", "of=" + file, "bs=4k", "conv=fsync").start();
       try {
         writer.getOutputStream().write('x');
         writer.getOutputStream().flush();
         TestConditionPoller.holds(
-            "the write has returned",
-            Duration.ofMinutes(1),
-            () -> mount.resolve("f").toFile().length() == 1);
-        ShellRunner.run(dir, "sync " + mount);
+            "the write has returned", Duration.ofMinutes(1), () -> file.toFile().length() == 1);
+        ShellRunner.run(dir, "sync " + file.getParent());
         ProcessHandle.of(MountProcessId.of(mount).pid()).orElseThrow().destroyForcibly();
         node.kill();
 

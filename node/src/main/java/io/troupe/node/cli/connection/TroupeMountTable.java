@@ -1,5 +1,7 @@
 package io.troupe.node.cli.connection;
 
+import io.troupe.fuse.mount.BlockDeviceMount;
+import io.troupe.fuse.mount.MountPointValidator;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -34,6 +36,13 @@ public record TroupeMountTable(List<Mount> mounts) {
         .anyMatch(line -> List.of(line.split(" ", -1)[3].split(",", -1)).contains(option));
   }
 
+  /** Whether a mount has the type fuseblk; see {@link BlockDeviceMount}. */
+  public static boolean isOnBlockDevice(Mount mount) throws IOException {
+    return lines().stream()
+        .filter(line -> parse(List.of(line)).mounts().contains(mount))
+        .anyMatch(line -> line.split(" ", -1)[2].equals(BlockDeviceMount.TYPE));
+  }
+
   private static List<String> lines() throws IOException {
     return Files.readAllLines(Path.of("/proc/self/mounts"), StandardCharsets.ISO_8859_1);
   }
@@ -42,7 +51,7 @@ public record TroupeMountTable(List<Mount> mounts) {
     List<Mount> found = new ArrayList<>();
     for (String line : lines) {
       String[] fields = line.split(" ", -1);
-      if (fields.length > 3 && fields[2].equals("fuse.troupe")) {
+      if (fields.length > 3 && MountPointValidator.isTroupe(fields[2])) {
         found.add(new Mount(unescape(fields[0]), Path.of(unescape(fields[1]))));
       }
     }

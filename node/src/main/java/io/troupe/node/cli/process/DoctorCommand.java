@@ -5,6 +5,8 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.fuse.mount.BlockDeviceMount;
+import io.troupe.fuse.mount.MountPointValidator;
 import io.troupe.node.cli.cluster.ClusterHealthWarnings;
 import io.troupe.node.cli.cluster.CodedSetsReport;
 import io.troupe.node.cli.connection.CliConnection;
@@ -24,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -115,7 +118,29 @@ public final class DoctorCommand implements Callable<Integer> {
           Files.isReadable(m.directory()),
           "mount " + m.directory() + " (" + m.volume() + ")",
           "its process has exited: restart troupe up, or run umount -l " + m.directory());
+      prerequisiteChecks.recommend(
+          TroupeMountTable.isOnBlockDevice(m) && BlockDeviceMount.kernelPassesOnSync(),
+          "sync and umount flush " + m.directory(),
+          "only on root's mounts of type fuseblk, from Linux 6.18; use sync DIR and troupe umount DIR");
     }
+    flushing(prerequisiteChecks, "root".equals(user));
+  }
+
+  private static void flushing(HostPrerequisiteChecks checks, boolean isRoot) {
+    checks.recommend(
+        isRoot && BlockDeviceMount.kernelPassesOnSync() && BlockDeviceMount.hasLoopDevices(),
+        "sync and umount can flush new mounts",
+        (!isRoot
+                ? "only if root mounts"
+                : BlockDeviceMount.hasLoopDevices()
+                    ? "needs Linux 6.18"
+                    : "needs loop devices (modprobe loop)")
+            + "; use sync DIR and troupe umount DIR");
+    checks.recommend(
+        Stream.of(MountPointValidator.TYPE, BlockDeviceMount.TYPE)
+            .allMatch(type -> Files.isExecutable(Path.of("/sbin/umount." + type))),
+        "umount reports a failed flush",
+        "link bin/umount.troupe to /sbin/umount.fuse.troupe and /sbin/umount.fuseblk.troupe, or use troupe umount");
   }
 
   /**

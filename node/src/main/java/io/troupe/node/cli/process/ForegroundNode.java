@@ -120,7 +120,14 @@ final class ForegroundNode implements AutoCloseable {
         }
       }
     }
-    return mustRejoin() && !isStopRequested;
+    if (mustRejoin() && !isStopRequested) {
+      return true;
+    }
+    Optional<String> unflushed = runtime.flushFailure();
+    if (unflushed.isPresent()) {
+      throw new CommandFailedException(unflushed.get());
+    }
+    return false;
   }
 
   /**
@@ -204,6 +211,9 @@ final class ForegroundNode implements AutoCloseable {
     isStopRequested = true;
     signalled.countDown();
     var unused = awaitClosed(STOP_SECONDS);
+    if (runtime.flushFailure().isPresent()) {
+      Runtime.getRuntime().halt(1); // the exit status after a signal counts as success
+    }
   }
 
   private boolean awaitClosed(long seconds) {

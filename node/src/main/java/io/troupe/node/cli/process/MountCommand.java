@@ -360,7 +360,7 @@ public final class MountCommand implements Callable<Integer> {
     CountDownLatch end = new CountDownLatch(1);
     try (mount) {
       var unused = mount.onUnmounted().thenRun(end::countDown);
-      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(end, closed)));
+      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(mount, end)));
       String mounted =
           String.format(
               "%s mounted on %s%nStop with%s: kill %d%n",
@@ -438,7 +438,8 @@ public final class MountCommand implements Callable<Integer> {
     return Stream.concat(Stream.of(launcher), words.stream()).toList();
   }
 
-  private static void stop(CountDownLatch end, CountDownLatch closed) {
+  /** The exit status after a signal counts as success, so a failed flush must replace it. */
+  private void stop(FuseMount mount, CountDownLatch end) {
     end.countDown();
     try {
       if (!closed.await(STOP_SECONDS, TimeUnit.SECONDS)) {
@@ -446,6 +447,13 @@ public final class MountCommand implements Callable<Integer> {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+    Optional<String> failure = mount.flushFailure();
+    if (failure.isPresent()) {
+      if (!mount.onUnmounted().isDone()) { // otherwise the mount has logged it
+        System.err.println("troupe: " + failure.get());
+      }
+      Runtime.getRuntime().halt(1);
     }
   }
 }
