@@ -24,16 +24,6 @@ final class ClusterSimTest {
     assertThat(fsyncs).hasPositiveValue();
   }
 
-  /**
-   * In this seed, a dead mount's lease expires, and another mount syncs a write. A takeover then
-   * gets a new lease and dies, and the MRC restarts. The next takeover must not send the old
-   * writes.
-   */
-  @Test
-  void takeoverKeepsAWriteThatWasSyncedAfterTheLeaseExpired() throws IOException {
-    assertThat(run(8249, ClusterSimSafetyRules.ALL).fsyncs()).isPositive();
-  }
-
   @Test
   void aSeedRepeatsItsRun() throws IOException {
     for (long seed = 1; seed <= 10; seed++) {

@@ -52,6 +52,35 @@ final class TakeoverSimTest {
     assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(2);
   }
 
+  /**
+   * The first takeover gets a new lease, and dies at some point. The restarted MRC continues that
+   * lease, which the next takeover must not mistake for the expired lease of the buffered write.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 5, 34})
+  void aSecondTakeoverKeepsAWriteThatWasSyncedAfterTheLeaseExpired(long millis) throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    run.pass(120);
+    ScriptedClusterSim.File file = run.open(run.second);
+    file.store(1);
+    run.pass(1);
+    file.store(1);
+    run.await(file.write(2)).orThrow();
+    long takeoverNanos = run.in(10);
+    run.second.killFor(Duration.ofSeconds(10));
+    ScriptedClusterSim.File other = run.open(run.first);
+    other.store(3);
+    run.await(other.close()).orThrow();
+
+    run.cluster.events.runFor(Duration.ofMillis(millis).plusNanos(takeoverNanos - run.in(0)));
+    run.second.killFor(Duration.ofMillis(500));
+    run.cluster.events.runFor(Duration.ofMillis(200));
+    run.restartMrc();
+    run.pass(20);
+
+    assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(3);
+  }
+
   @Test
   void writesAreRecoveredWhileTheKernelCacheExpires() throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);
