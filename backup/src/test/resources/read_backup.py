@@ -11,10 +11,12 @@ import io
 import os
 import stat
 import sys
+import unicodedata
 from collections import defaultdict
 from pathlib import Path
 
 import zstandard
+from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 CHUNK_BYTES = 1 << 20
@@ -77,6 +79,7 @@ class Repository:
 
     def blob(self, ref):
         pack, offset, stored_bytes, content_bytes, digest = ref
+        require(int(pack, 16) != 0, "the volume could not read a chunk when the backup was made")
         with open(self.root / "packs" / pack[:2] / pack, "rb") as file:
             file.seek(offset)
             content = self.decode(file.read(stored_bytes), content_bytes)
@@ -136,7 +139,11 @@ def extract(repository, catalog, inode, path, extracted):
 
 def main(destination, target, password_file=None):
     password = Path(password_file).read_bytes().splitlines()[0] if password_file else b""
-    repository = Repository(Path(destination), password)
+    normalized = unicodedata.normalize("NFC", password.decode("utf-8-sig").strip()).encode()
+    try:
+        repository = Repository(Path(destination), normalized)
+    except InvalidTag:
+        repository = Repository(Path(destination), password)
     extract(repository, read_catalog(repository), ROOT_INODE, os.fsencode(target), {})
 
 

@@ -1,6 +1,7 @@
 package io.troupe.backup;
 
 import io.troupe.actors.errors.Result;
+import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
@@ -18,5 +19,15 @@ public final class Futures {
 
   public static <T> T await(CompletionStage<Result<T>> stage) {
     return join(stage).orThrow();
+  }
+
+  /** Sleeps between two attempts. */
+  public static void pause(Duration time) {
+    try {
+      Thread.sleep(time);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new BackupException("the command was interrupted", e);
+    }
   }
 }

@@ -14,12 +14,18 @@ import io.troupe.backup.catalog.Share;
 import io.troupe.backup.create.BackupCreator;
 import io.troupe.backup.create.BackupOptions;
 import io.troupe.backup.destination.DestinationFullException;
+import io.troupe.backup.repository.RepositoryLock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class BackupCreatorTest {
   private final MemoryVolume volume = BackupFixture.sampleVolume();
@@ -139,12 +145,11 @@ final class BackupCreatorTest {
   void continuesWithinAFileAfterTheDestinationWasFull() {
     volume.addFile(ROOT, "large", randomBytes(1, 12 * MIB));
     BackupOptions options = BackupFixture.options(Share.WHOLE, Duration.ZERO);
-    for (int runs = 1; ; runs++) {
+    for (int runs = 1; destination.list("manifests").isEmpty(); runs++) {
       destination.failAfter(23);
       volume.readBytes.set(0);
       try {
         assertThat(backups.backUp(options).isResumed()).isTrue();
-        break;
       } catch (DestinationFullException e) {
         assertThat(e).hasMessageStartingWith("DEST is full; earlier backups are intact");
         assertThat(runs).isLessThan(100);
@@ -156,16 +161,29 @@ final class BackupCreatorTest {
   }
 
   @Test
-  void aFullBackupReplacesAMissingPack() {
+  void aFullBackupReplacesADamagedPack() {
+    volume.addFile(ROOT, "large", randomBytes(1, MIB));
     backups.backUp();
-    destination.list("packs").forEach(pack -> destination.delete(pack.name()));
-    volume.unlink(ROOT, "hard");
+    destination.flipBit(destination.largestPack());
 
-    assertThatThrownBy(backups::backUp)
-        .hasMessageContaining("is missing")
-        .hasMessageEndingWith("--full");
     backups.backUp(new BackupOptions(Share.WHOLE, true));
 
+    assertThat(backups.tree("2")).isEqualTo(volume.tree());
+  }
+
+  @Test
+  void readsNoDataWhenOnlyAccessTimesHaveChanged() {
+    long read = volume.addFile(ROOT, "read", randomBytes(1, 5_000));
+    long written = volume.addFile(ROOT, "written", randomBytes(2, 700));
+    backups.backUp();
+    volume.touchAccessTime(read);
+    volume.touchAccessTime(written);
+    volume.write(written, 5, new byte[] {1, 2, 3});
+    volume.readBytes.set(0);
+
+    backups.backUp();
+
+    assertThat(volume.readBytes).hasValue(700);
     assertThat(backups.tree("2")).isEqualTo(volume.tree());
   }
 
@@ -206,12 +224,83 @@ final class BackupCreatorTest {
   }
 
   @Test
-  void reportsThatItHasCompletedAMuchEarlierBackup() {
+  void theLastShareOfAMuchEarlierBackupMakesAnotherOne() {
     Instant first = backups.backUp(new Share(1, 2)).snapshot().created().toInstant();
+    volume.unlink(ROOT, "sparse");
 
-    BackupCreator.Outcome outcome = backups.backUp(new Share(2, 2));
+    backups.backUp(
+        BackupFixture.options(new Share(2, 2), Duration.ofHours(1)),
+        InstantSource.fixed(first.plus(Duration.ofDays(1))),
+        _ -> {});
 
-    assertThat(outcome.isOutdated(first.plusSeconds(60))).isFalse();
-    assertThat(outcome.isOutdated(first.plus(Duration.ofDays(1)))).isTrue();
+    assertThat(backups.tree("1")).containsKey("/sparse");
+    assertThat(backups.tree("latest")).isEqualTo(volume.tree());
+  }
+
+  @Test
+  void sharesThatAreRunAgainIncludeLaterChanges() {
+    backups.backUp(new Share(1, 2));
+    volume.unlink(ROOT, "sparse");
+
+    backups.backUp(new Share(1, 2));
+    backups.backUp(new Share(2, 2));
+
+    assertThat(backups.tree("latest")).isEqualTo(volume.tree());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRunAfterAFailureAtAnyStepIncludesLaterChanges(boolean isFull) {
+    for (int steps = 0; steps < 5; steps++) {
+      destination.failAfter(steps);
+      volume.addFile(ROOT, "before" + steps, randomBytes(steps, 100));
+      assertThatThrownBy(backups::backUp).isInstanceOf(DestinationFullException.class);
+      destination.failAfter(Long.MAX_VALUE);
+      volume.addFile(ROOT, "after" + steps, randomBytes(steps, 200));
+
+      BackupCreator.Outcome outcome = backups.backUp(new BackupOptions(Share.WHOLE, isFull));
+
+      assertThat(backups.tree(outcome.manifest().orElseThrow().name())).isEqualTo(volume.tree());
+      assertThat(volume.snapshotNames()).containsExactly(outcome.snapshot().name());
+      // The fourth step writes the checkpoint.
+      assertThat(outcome.isResumed()).isEqualTo(steps == 4 && !isFull);
+    }
+  }
+
+  @Test
+  void aCopyOfTheDestinationGetsItsOwnSnapshot() {
+    backups.backUp();
+    BackupFixture otherDisk = new BackupFixture(volume, destination.copy());
+
+    for (int day = 2; day <= 3; day++) {
+      backups.backUp();
+      volume.addFile(ROOT, "day" + day, randomBytes(day, 100));
+      otherDisk.backUp();
+
+      assertThat(otherDisk.tree(Integer.toString(day))).isEqualTo(volume.tree());
+    }
+    assertThat(volume.snapshotNames()).hasSize(1);
+  }
+
+  @Test
+  void waitsForAPrune() {
+    List<String> notices = new ArrayList<>();
+    RepositoryLock prune =
+        RepositoryLock.acquire(destination, RepositoryLock.Operation.PRUNE, BackupFixture.CLOCK);
+
+    backups.backUp(
+        new BackupOptions(Share.WHOLE, false),
+        BackupFixture.CLOCK,
+        notice -> {
+          notices.add(notice);
+          assertThat(volume.snapshotNames()).isEmpty();
+          prune.close();
+        });
+
+    assertThat(notices)
+        .singleElement()
+        .asString()
+        .startsWith("DEST is locked by troupe backup prune");
+    assertThat(backups.tree("1")).isEqualTo(volume.tree());
   }
 }

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Backs up a {@link MemoryVolume} with small packs and leaves, and reads backups through {@link
@@ -73,7 +74,12 @@ record BackupFixture(MemoryVolume volume, Repository repository) {
   }
 
   BackupCreator.Outcome backUp(BackupOptions options) {
-    return new BackupCreator(repository, volume, CLOCK)
+    return backUp(options, CLOCK, _ -> {});
+  }
+
+  BackupCreator.Outcome backUp(
+      BackupOptions options, InstantSource clock, Consumer<String> notices) {
+    return new BackupCreator(repository, volume, clock, notices)
         .run(MemoryVolume.DESCRIPTION, options, new Progress());
   }
 

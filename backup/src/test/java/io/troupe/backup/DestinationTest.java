@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.destination.DirectoryDestination;
 import io.troupe.backup.destination.S3Destination;
+import io.troupe.backup.destination.S3RetryPolicy;
 import io.troupe.backup.destination.S3Settings;
 import io.troupe.backup.repository.Repository;
 import io.troupe.testkit.RequiresTestPrerequisite;
@@ -22,6 +23,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -30,6 +32,8 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 
 final class DestinationTest {
+  private static final S3RetryPolicy NO_RETRIES = new S3RetryPolicy(Duration.ZERO, _ -> {});
+
   @TempDir Path dir;
 
   private static void checkContract(Destination destination) {
@@ -46,6 +50,8 @@ final class DestinationTest {
     assertThat(destination.list("a"))
         .containsExactly(
             new Destination.StoredFile("a/b/c", 3), new Destination.StoredFile("a/empty", 0));
+    destination.replace("a/b/c", new byte[] {7});
+    assertThat(destination.read("a/b/c").orElseThrow()).containsExactly(7);
     destination.delete("a/b/c");
     destination.delete("a/b/c");
     assertThat(destination.list("a")).hasSize(1);
@@ -81,11 +87,14 @@ final class DestinationTest {
       server.createBucket("backups");
       try (Destination destination =
               new S3Destination(
-                  "s3://backups/some/prefix/", settings(server.port(), SeaweedFsServer.SECRET));
+                  "s3://backups/some/prefix/",
+                  settings(server.port(), SeaweedFsServer.SECRET),
+                  NO_RETRIES);
           Destination noBucket =
-              new S3Destination("s3://missing/x", settings(server.port(), SeaweedFsServer.SECRET));
+              new S3Destination(
+                  "s3://missing/x", settings(server.port(), SeaweedFsServer.SECRET), NO_RETRIES);
           Destination denied =
-              new S3Destination("s3://backups/x", settings(server.port(), "wrong"))) {
+              new S3Destination("s3://backups/x", settings(server.port(), "wrong"), NO_RETRIES)) {
         checkContract(destination);
         assertThatThrownBy(() -> Repository.open(noBucket, Optional.empty()))
             .hasMessageEndingWith("has no bucket missing; create the bucket first");
@@ -101,7 +110,8 @@ final class DestinationTest {
     try (Socket reserved = new Socket()) {
       reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       try (Destination destination =
-          new S3Destination("s3://backups/x", settings(reserved.getLocalPort(), "secret"))) {
+          new S3Destination(
+              "s3://backups/x", settings(reserved.getLocalPort(), "secret"), NO_RETRIES)) {
         assertThatThrownBy(() -> Repository.open(destination, Optional.empty()))
             .isInstanceOf(BackupException.class)
             .hasMessageStartingWith("cannot reach s3://backups/x at http://127.0.0.1:")

@@ -14,6 +14,7 @@ import io.troupe.backup.catalog.Leaf;
 import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.destination.DestinationFullException;
+import io.troupe.backup.destination.S3RetryPolicy;
 import io.troupe.backup.maintenance.BackupPruner;
 import io.troupe.backup.maintenance.BackupVerifier;
 import io.troupe.backup.mount.BackupFileSystem;
@@ -171,7 +172,10 @@ final class MaintenanceTest {
   void pruneAndCreateExcludeEachOther() {
     try (var _ =
         RepositoryLock.acquire(destination, RepositoryLock.Operation.PRUNE, BackupFixture.CLOCK)) {
-      assertThatThrownBy(backups::backUp)
+      assertThatThrownBy(
+              () ->
+                  RepositoryLock.acquire(
+                      destination, RepositoryLock.Operation.CREATE, BackupFixture.CLOCK))
           .hasMessageStartingWith("DEST is locked by troupe backup prune");
     }
     try (var _ =
@@ -192,7 +196,9 @@ final class MaintenanceTest {
             RepositoryLock.Operation.CREATE,
             () -> Objects.requireNonNull(now.get()))) {
       lock.checkHeld();
-      now.set(Instant.parse("2020-01-01T00:07:00Z"));
+      now.set(Instant.parse("2020-01-01T00:02:00Z").plus(S3RetryPolicy.JOB_LIMIT));
+      lock.checkHeld();
+      now.set(Instant.parse("2020-01-01T00:17:00Z"));
 
       assertThatThrownBy(lock::checkHeld).hasMessageContaining("could not be renewed");
       backups.prune("1");

@@ -63,6 +63,12 @@ final class MemoryDestination implements Destination {
   }
 
   @Override
+  public void replace(String name, byte[] content) {
+    change(name);
+    files.put(name, content.clone());
+  }
+
+  @Override
   public Optional<byte[]> read(String name) {
     return Optional.ofNullable(files.get(name)).map(byte[]::clone);
   }

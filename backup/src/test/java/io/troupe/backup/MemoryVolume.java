@@ -50,6 +50,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
@@ -95,6 +96,15 @@ final class MemoryVolume implements VolumeSnapshots {
   private long lastInode = 100;
   private long ticks;
   final AtomicLong readBytes = new AtomicLong();
+
+  /** For each damaged file, the offset of a byte whose read fails. */
+  final Map<Long, Long> badBytes = new ConcurrentHashMap<>();
+
+  /** The files whose objects cannot be listed. */
+  final Set<Long> unlistable = ConcurrentHashMap.newKeySet();
+
+  /** Whether a failed read is caused by an outage. */
+  volatile boolean isOffline;
 
   MemoryVolume() {
     nodes.put(
@@ -169,6 +179,18 @@ final class MemoryVolume implements VolumeSnapshots {
             old.parent(),
             old.content(),
             List.of(new SnapshotInode.Xattr(Name.of(name), value.getBytes(UTF_8)))));
+  }
+
+  void touchAccessTime(long inode) {
+    Node old = node(inode);
+    Attributes a = old.attributes();
+    nodes.put(
+        inode,
+        new Node(
+            a.withTimes(new FileTime(++ticks, 0), a.mtime(), a.ctime()),
+            old.parent(),
+            old.content(),
+            old.xattrs()));
   }
 
   byte[] content(long inode) {
@@ -317,6 +339,37 @@ final class MemoryVolume implements VolumeSnapshots {
     }
 
     @Override
+    public Iterator<ScannedInode> scanInodes(int since, long fromInode) {
+      Map<Long, Node> before = since == 0 ? Map.of() : state(since).nodes();
+      List<ScannedInode> all = new ArrayList<>();
+      inodes(since, fromInode)
+          .forEachRemaining(
+              change -> {
+                Node old = before.get(change.inode());
+                Node now = state.nodes().get(change.inode());
+                all.add(
+                    new ScannedInode(
+                        change,
+                        old == null
+                            || now == null
+                            || !Arrays.equals(old.content(), now.content())));
+              });
+      return all.iterator();
+    }
+
+    @Override
+    public void requireOnline(SnapshotInode file) {
+      if (isOffline) {
+        throw new FsException(Errno.EIO, "an OSD is offline");
+      }
+    }
+
+    private boolean isBad(SnapshotInode file, long offset, long length) {
+      long bad = badBytes.getOrDefault(file.attributes().inode(), -1L);
+      return bad >= offset && bad < offset + length;
+    }
+
+    @Override
     public Iterator<SnapshotEntryChange> entries(int since, long fromDirectory) {
       return changedKeys(since == 0 ? Map.of() : state(since).entries(), state.entries())
           .filter(p -> p.directory() >= fromDirectory)
@@ -349,6 +402,13 @@ final class MemoryVolume implements VolumeSnapshots {
     /** Reports as little as the contract allows: nothing beyond the smaller size. */
     @Override
     public Iterator<Long> objects(SnapshotInode file, int since) {
+      if (unlistable.contains(file.attributes().inode())) {
+        return Stream.<Long>generate(
+                () -> {
+                  throw new FsException(Errno.EIO, "the index is lost");
+                })
+            .iterator();
+      }
       byte[] now = contentIn(state, file);
       byte[] before = since == 0 ? new byte[now.length] : contentIn(state(since), file);
       int common = Math.min(now.length, before.length);
@@ -367,6 +427,9 @@ final class MemoryVolume implements VolumeSnapshots {
         SnapshotInode file, long offset, MemorySegment destination) {
       byte[] content = contentIn(state, file);
       int count = (int) Math.min(destination.byteSize(), content.length - offset);
+      if (isBad(file, offset, count)) {
+        return AsyncResultCombinators.failed(Errno.EIO);
+      }
       destination.copyFrom(MemorySegment.ofArray(content).asSlice(offset, count));
       readBytes.addAndGet(count);
       return AsyncResultCombinators.ok(count);
@@ -376,7 +439,13 @@ final class MemoryVolume implements VolumeSnapshots {
     public List<CompletionStage<Result<byte[]>>> readSmallFiles(List<SnapshotInode> files) {
       assertThat(files).hasSizeLessThanOrEqualTo(256);
       files.forEach(file -> readBytes.addAndGet(file.attributes().sizeBytes()));
-      return files.stream().map(file -> AsyncResultCombinators.ok(contentIn(state, file))).toList();
+      return files.stream()
+          .map(
+              file ->
+                  isBad(file, 0, Long.MAX_VALUE)
+                      ? AsyncResultCombinators.<byte[]>failed(Errno.EIO)
+                      : AsyncResultCombinators.ok(contentIn(state, file)))
+          .toList();
     }
   }
 }

@@ -5,6 +5,7 @@ import static io.troupe.backup.BackupFixture.randomBytes;
 import static io.troupe.backup.MemoryVolume.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.backup.catalog.CheckpointStore;
 import io.troupe.backup.catalog.ManifestStore;
 import io.troupe.backup.catalog.Share;
 import io.troupe.backup.create.BackupOptions;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.LongStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -37,11 +39,11 @@ final class RandomHistoryTest {
     List<Long> directories = new ArrayList<>(List.of(ROOT));
     Map<Long, Map<String, String>> expected = new HashMap<>();
     ManifestStore manifests = new ManifestStore(backups.repository());
-    for (long sequence = 1; sequence <= 6; sequence++) {
+    for (int round = 1; round <= 6; round++) {
+      long sequence = newestSequence(manifests) + 1;
       for (int changes = random.nextInt(60); changes > 0; changes--) {
-        change(volume, files, directories, random, sequence + "-" + changes);
+        change(volume, files, directories, random, round + "-" + changes);
       }
-      expected.put(sequence, volume.tree());
       int count = 1 + random.nextInt(3);
       for (int number = 1; number <= count; number++) {
         BackupOptions options =
@@ -52,14 +54,22 @@ final class RandomHistoryTest {
         if (random.nextInt(3) == 0) {
           crashing(destination, random.nextInt(20), () -> backups.prune("2"));
         }
-        if (manifests.list().isEmpty() || manifests.list().getLast().sequence() < sequence) {
+        if (newestSequence(manifests) < sequence) {
           if (random.nextInt(6) == 0 && volume.snapshotNames().size() > 1) {
             Futures.await(volume.remove(volume.snapshotNames().getFirst()));
           }
           backups.backUp(options);
         }
       }
-      assertThat(manifests.list().getLast().sequence()).isEqualTo(sequence);
+      // A run that completes an interrupted backup makes a second one, which may crash in turn.
+      if (!new CheckpointStore(backups.repository())
+          .starts(newestSequence(manifests) + 1)
+          .isEmpty()) {
+        backups.backUp();
+      }
+      assertThat(newestSequence(manifests)).isBetween(sequence, sequence + 2);
+      LongStream.rangeClosed(sequence, newestSequence(manifests))
+          .forEach(made -> expected.put(made, volume.tree()));
     }
 
     manifests
@@ -69,6 +79,10 @@ final class RandomHistoryTest {
                 assertThat(backups.tree(Long.toString(id.sequence())))
                     .isEqualTo(expected.get(id.sequence())));
     assertThat(backups.verify().problems()).isEmpty();
+  }
+
+  private static long newestSequence(ManifestStore manifests) {
+    return manifests.list().stream().mapToLong(ManifestStore.Id::sequence).max().orElse(0);
   }
 
   private static void crashing(MemoryDestination destination, int changes, Runnable operation) {

@@ -65,4 +65,25 @@ final class RepositoryTest {
     assertThatThrownBy(() -> Repository.openOrCreate(destination, Optional.empty(), "volume-1"))
         .hasMessageContaining("no file named config");
   }
+
+  @Test
+  void changesThePasswordOfExistingBackups() {
+    MemoryVolume volume = BackupFixture.sampleVolume();
+    new BackupFixture(volume, Repository.openOrCreate(destination, Optional.of("old"), "v"))
+        .backUp();
+
+    Repository.changePassword(
+        destination, Optional.of("old"), "\uFEFFKo\u0308ln ", BackupFixture.CLOCK);
+
+    assertThat(
+            new BackupFixture(volume, Repository.open(destination, Optional.of("K\u00f6ln")))
+                .tree("1"))
+        .isEqualTo(volume.tree());
+    assertThatThrownBy(
+            () ->
+                Repository.changePassword(
+                    destination, Optional.of("old"), "other", BackupFixture.CLOCK))
+        .hasMessageStartingWith("wrong password");
+    assertThat(destination.list("locks")).isEmpty();
+  }
 }

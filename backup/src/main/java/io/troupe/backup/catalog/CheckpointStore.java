@@ -1,8 +1,10 @@
 package io.troupe.backup.catalog;
 
+import io.troupe.backup.destination.Destination;
 import io.troupe.backup.repository.DamagedFileException;
 import io.troupe.backup.repository.Decoder;
 import io.troupe.backup.repository.Repository;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -10,12 +12,29 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** The checkpoints of a repository, named {@code checkpoints/SEQUENCE-KofN-COUNTER}. */
+/**
+ * The state of a repository's unfinished backups: checkpoints, named {@code
+ * checkpoints/SEQUENCE-KofN-COUNTER}, and empty files that record each {@link Start}.
+ */
 public record CheckpointStore(Repository repository) {
   private static final String FOLDER = "checkpoints";
   private static final Pattern FILE =
       Pattern.compile("checkpoints/([0-9]{10})-([0-9]+of[0-9]+)-([0-9]{10})");
+
+  private static final Pattern START =
+      Pattern.compile(
+          "checkpoints/([0-9]{10})-([0-9]{1,3})of([0-9]{1,3})-(started|repeated)-([0-9]{1,9})");
+
+  /**
+   * The record that a share has begun a backup.
+   *
+   * @param variant distinguishes the backup's snapshot from those that copies of the repository
+   *     have taken for the same sequence number
+   * @param isRepeated whether an earlier run had begun the same work
+   */
+  public record Start(Share share, int variant, boolean isRepeated) {}
 
   private record Id(String file, long sequence, String share, long counter) {}
 
@@ -73,8 +92,47 @@ public record CheckpointStore(Repository repository) {
         .toList();
   }
 
-  /** Writes a checkpoint, and deletes the share's older ones. All its blobs must be durable. */
-  public void write(long sequence, Share share, Checkpoint checkpoint) {
+  /** Returns the recorded starts of a backup. Release 0.3 recorded only its checkpoints. */
+  public List<Start> starts(long sequence) {
+    List<Start> starts = new ArrayList<>();
+    for (Destination.StoredFile file : repository.destination().list(FOLDER)) {
+      Matcher start = START.matcher(file.name());
+      Matcher checkpoint = FILE.matcher(file.name());
+      if (start.matches() && Long.parseLong(start.group(1)) == sequence) {
+        starts.add(
+            new Start(
+                Share.parse(start.group(2) + "/" + start.group(3)),
+                Integer.parseInt(start.group(5)),
+                start.group(4).equals("repeated")));
+      } else if (checkpoint.matches() && Long.parseLong(checkpoint.group(1)) == sequence) {
+        starts.add(new Start(Share.parse(checkpoint.group(2).replace("of", "/")), 0, false));
+      }
+    }
+    return starts;
+  }
+
+  public void record(long sequence, Start start) {
+    var unused =
+        repository
+            .destination()
+            .create(
+                String.format(
+                    Locale.ROOT,
+                    "%s/%010d-%s-%s-%d",
+                    FOLDER,
+                    sequence,
+                    label(start.share()),
+                    start.isRepeated() ? "repeated" : "started",
+                    start.variant()),
+                new byte[0]);
+  }
+
+  /**
+   * Writes a checkpoint. All its blobs must be durable.
+   *
+   * @return the files of the share's older checkpoints, for the caller to delete
+   */
+  public List<String> write(long sequence, Share share, Checkpoint checkpoint) {
     List<Id> older = ofShare(list(), sequence, share);
     var unused =
         repository.writeDocument(
@@ -86,13 +144,21 @@ public record CheckpointStore(Repository repository) {
                 label(share),
                 older.isEmpty() ? 0 : older.getLast().counter() + 1),
             checkpoint.encode());
-    older.forEach(id -> repository.destination().delete(id.file()));
+    return older.stream().map(Id::file).toList();
   }
 
-  /** Deletes the checkpoints of the given backup and of all earlier ones. */
+  /** Deletes a share's checkpoints, so that a prune can free their packs. */
+  public void delete(long sequence, Share share) {
+    ofShare(list(), sequence, share).forEach(id -> repository.destination().delete(id.file()));
+  }
+
+  /** Deletes the checkpoints and starts of the given backup and of all earlier ones. */
   public void deleteUpTo(long sequence) {
-    list().stream()
-        .filter(id -> id.sequence() <= sequence)
-        .forEach(id -> repository.destination().delete(id.file()));
+    for (Destination.StoredFile file : repository.destination().list(FOLDER)) {
+      if (Stream.of(FILE.matcher(file.name()), START.matcher(file.name()))
+          .anyMatch(name -> name.matches() && Long.parseLong(name.group(1)) <= sequence)) {
+        repository.destination().delete(file.name());
+      }
+    }
   }
 }

@@ -16,4 +16,9 @@ public record BackupOptions(
   public BackupOptions(Share share, boolean isFull) {
     this(share, isFull, Duration.ofSeconds(30), PackWriter.PACK_BYTES, CatalogEditor.LEAF_BYTES);
   }
+
+  /** Returns these options for a share of a backup that builds on the previous one. */
+  BackupOptions incremental(Share other) {
+    return new BackupOptions(other, false, checkpointInterval, packBytes, leafBytes);
+  }
 }

@@ -2,6 +2,7 @@ package io.troupe.backup.create;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.troupe.actors.errors.FsException;
 import io.troupe.backup.Futures;
 import io.troupe.backup.catalog.CatalogEditor;
 import io.troupe.backup.catalog.CatalogItem;
@@ -15,9 +16,11 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 
 /**
  * Applies changes to the catalog in the order in which they were added, while the chunks of later
@@ -84,12 +87,15 @@ final class ChangePipeline implements AutoCloseable {
    * Stores a chunk, unless it is a hole or equals the previous backup's.
    *
    * @param request is called before the pipeline waits for the content
+   * @param recover is called if the read has failed. It returns the content, or empty to mark the
+   *     chunk as unreadable, or throws
    */
   void putChunk(
       CatalogKey key,
       int length,
       CompletionStage<byte[]> content,
       Runnable request,
+      Function<FsException, Optional<byte[]>> recover,
       Optional<BlobRef> previous) {
     add(
         new Pending(
@@ -97,6 +103,21 @@ final class ChangePipeline implements AutoCloseable {
             request,
             content
                 .thenApplyAsync(bytes -> encode(key, bytes, previous), workers)
+                .exceptionally(
+                    failure -> {
+                      if (!(failure.getCause() instanceof FsException cause)) {
+                        throw new CompletionException(failure.getCause());
+                      }
+                      return () ->
+                          recover
+                              .apply(cause)
+                              .ifPresentOrElse(
+                                  bytes -> encode(key, bytes, previous).run(),
+                                  () ->
+                                      editor.put(
+                                          new CatalogItem(
+                                              key, BlobRef.unreadable(length).toBytes())));
+                    })
                 .toCompletableFuture()));
   }
 

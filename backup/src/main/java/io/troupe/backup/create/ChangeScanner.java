@@ -2,19 +2,23 @@ package io.troupe.backup.create;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.volume.SnapshotEntryChange;
 import io.troupe.actors.volume.SnapshotInode;
 import io.troupe.actors.volume.SnapshotInodeChange;
+import io.troupe.backup.Futures;
 import io.troupe.backup.Progress;
-import io.troupe.backup.catalog.Catalog;
 import io.troupe.backup.catalog.CatalogInode;
 import io.troupe.backup.catalog.CatalogItem;
 import io.troupe.backup.catalog.CatalogKey;
 import io.troupe.backup.catalog.Share;
 import io.troupe.gateway.snapshot.SnapshotReader;
+import io.troupe.gateway.snapshot.SnapshotReader.ScannedInode;
 import java.lang.foreign.MemorySegment;
 import java.util.Iterator;
+import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -35,58 +39,74 @@ final class ChangeScanner {
 
   private final SnapshotReader reader;
   private final int since;
-  private final Catalog previous;
+  private final BackupBase base;
   private final Share share;
   private final CatalogKey start;
   private final ChangePipeline pipeline;
   private final Progress progress;
   private final SmallFileBatcher smallFiles;
 
+  /** This share's lost chunks that have not been read yet. */
+  private final NavigableSet<CatalogKey> lostChunks = new TreeSet<>();
+
   /**
    * Creates a scanner.
    *
-   * @param since the snapshot that {@code previous} describes, or 0 to use {@code previous} only
-   *     for its chunks' hashes
    * @param start the position of the checkpoint to continue from
    */
   ChangeScanner(
       SnapshotReader reader,
-      int since,
-      Catalog previous,
+      BackupBase base,
       Share share,
       CatalogKey start,
       ChangePipeline pipeline,
       Progress progress) {
     this.reader = reader;
-    this.since = since;
-    this.previous = previous;
+    this.since = base.since();
+    this.base = base;
     this.share = share;
     this.start = start;
     this.pipeline = pipeline;
     this.progress = progress;
     this.smallFiles = new SmallFileBatcher(reader);
+    base.lostChunks().tailSet(start).stream()
+        .filter(key -> share.owns(key.inode()))
+        .forEach(lostChunks::add);
   }
 
   void scan() {
-    Iterator<SnapshotInodeChange> inodes = reader.inodes(since, start.inode());
+    Iterator<ScannedInode> inodes = reader.scanInodes(since, start.inode());
     Iterator<SnapshotEntryChange> entries = reader.entries(since, start.inode());
-    Optional<SnapshotInodeChange> inode = next(inodes);
+    Optional<ScannedInode> inode = next(inodes);
     Optional<SnapshotEntryChange> entry = next(entries);
     long deleted = -1;
     while (inode.isPresent() || entry.isPresent()) {
       if (inode.isPresent()
-          && (entry.isEmpty() || inode.get().inode() <= entry.get().directory())) {
-        if (share.owns(inode.get().inode()) && !scanInode(inode.get())) {
-          deleted = inode.get().inode();
+          && (entry.isEmpty() || inode.get().change().inode() <= entry.get().directory())) {
+        long number = inode.get().change().inode();
+        repairUnchangedFilesBefore(number);
+        if (share.owns(number) && !scanInode(inode.get())) {
+          deleted = number;
         }
         inode = next(inodes);
       } else {
         SnapshotEntryChange change = entry.orElseThrow();
+        repairUnchangedFilesBefore(change.directory());
         if (share.owns(change.directory()) && change.directory() != deleted) {
           scanEntry(change);
         }
         entry = next(entries);
       }
+    }
+    repairUnchangedFilesBefore(Long.MAX_VALUE);
+  }
+
+  private void repairUnchangedFilesBefore(long end) {
+    while (!lostChunks.isEmpty() && lostChunks.first().inode() < end) {
+      long inode = lostChunks.first().inode();
+      var unused =
+          scanInode(
+              new ScannedInode(new SnapshotInodeChange(inode, reader.inode(inode), false), false));
     }
   }
 
@@ -104,30 +124,47 @@ final class ChangeScanner {
   }
 
   /** Returns whether the inode exists. A file that is open but has no name counts as deleted. */
-  private boolean scanInode(SnapshotInodeChange change) {
+  private boolean scanInode(ScannedInode scanned) {
+    SnapshotInodeChange change = scanned.change();
     Optional<SnapshotInode> found =
         (change.omitsXattrs() ? reader.inode(change.inode()) : change.value())
             .filter(inode -> inode.attributes().nlink() > 0);
+    CatalogKey end = CatalogKey.ofInode(change.inode() + 1);
     if (found.isEmpty()) {
-      pipeline.delete(CatalogKey.ofInode(change.inode()), CatalogKey.ofInode(change.inode() + 1));
-      return false;
+      pipeline.delete(CatalogKey.ofInode(change.inode()), end);
+    } else {
+      pipeline.put(CatalogInode.of(found.get()).toItem());
+      if (found.get().attributes().isRegular()) {
+        scanData(found.get(), scanned.mayBeWritten());
+      }
+      progress.addFile();
     }
-    pipeline.put(CatalogInode.of(found.get()).toItem());
-    if (found.get().attributes().isRegular()) {
-      scanData(found.get());
-    }
-    progress.addFile();
-    return true;
+    // The remaining ones belong to a deleted file, or lie beyond the file's new end.
+    lostChunks.headSet(end).clear();
+    return found.isPresent();
   }
 
-  private void scanData(SnapshotInode file) {
-    long inode = file.attributes().inode();
-    long size = file.attributes().sizeBytes();
-    long chunks = Math.ceilDiv(size, CHUNK_BYTES);
-    Optional<Long> oldSize =
+  private void scanData(SnapshotInode file, boolean mayBeWritten) {
+    Attributes now = file.attributes();
+    Optional<Attributes> old =
         since == 0
             ? Optional.empty()
-            : previous.inode(inode).map(old -> old.attributes().sizeBytes());
+            : base.catalog().inode(now.inode()).map(CatalogInode::attributes);
+    long chunks = Math.ceilDiv(now.sizeBytes(), CHUNK_BYTES);
+    // A truncate that a store has not carried out yet shows only in the size or the change time.
+    if (mayBeWritten
+        || old.filter(a -> a.sizeBytes() == now.sizeBytes() && a.ctime().equals(now.ctime()))
+            .isEmpty()) {
+      readChangedChunks(file, chunks, old.map(Attributes::sizeBytes));
+    }
+    readLostChunksBefore(file, chunks);
+    if (old.isPresent() && old.get().sizeBytes() > now.sizeBytes()) {
+      pipeline.delete(CatalogKey.ofChunk(now.inode(), chunks), CatalogKey.ofEntry(now.inode(), 0));
+    }
+  }
+
+  private void readChangedChunks(SnapshotInode file, long chunks, Optional<Long> oldSize) {
+    long size = file.attributes().sizeBytes();
     if (chunks <= (oldSize.isEmpty() ? MAX_UNLISTED_CHUNKS : 1)) {
       readChunks(file, 0, chunks);
     } else if (oldSize.isEmpty()) {
@@ -142,17 +179,23 @@ final class ChangeScanner {
         readListedChunks(file, 0, common + 1, chunks);
       }
     }
-    if (oldSize.isPresent() && oldSize.get() > size) {
-      pipeline.delete(CatalogKey.ofChunk(inode, chunks), CatalogKey.ofEntry(inode, 0));
-    }
   }
 
   private void readListedChunks(SnapshotInode file, int changedSince, long from, long to) {
     int objectsPerChunk =
         CHUNK_BYTES / file.layout().xlocs().orElseThrow().first().striping().objectSizeBytes();
     long next = from;
-    for (Iterator<Long> objects = reader.objects(file, changedSince); objects.hasNext(); ) {
-      long chunk = objects.next() / objectsPerChunk;
+    Iterator<Long> objects = reader.objects(file, changedSince);
+    while (true) {
+      long chunk;
+      try {
+        chunk = objects.hasNext() ? objects.next() / objectsPerChunk : to;
+      } catch (FsException e) {
+        // Without the list, only a read can tell a hole from lost data.
+        requireDamage(file, e);
+        readChunks(file, next, to);
+        return;
+      }
       if (chunk >= to) {
         return;
       }
@@ -164,30 +207,67 @@ final class ChangeScanner {
   }
 
   private void readChunks(SnapshotInode file, long from, long to) {
+    for (long chunk = from; chunk < to; chunk++) {
+      readLostChunksBefore(file, chunk);
+      readChunk(file, chunk);
+    }
+  }
+
+  private void readLostChunksBefore(SnapshotInode file, long chunk) {
+    CatalogKey end = CatalogKey.ofChunk(file.attributes().inode(), chunk);
+    while (!lostChunks.isEmpty() && lostChunks.first().isBefore(end)) {
+      readChunk(file, lostChunks.first().position());
+    }
+  }
+
+  private void readChunk(SnapshotInode file, long chunk) {
     long inode = file.attributes().inode();
     long size = file.attributes().sizeBytes();
-    for (long chunk = from; chunk < to; chunk++) {
-      CatalogKey key = CatalogKey.ofChunk(inode, chunk);
-      if (key.isBefore(start)) {
-        continue;
-      }
-      int length = (int) Math.min(CHUNK_BYTES, size - chunk * CHUNK_BYTES);
-      CompletableFuture<byte[]> content =
-          size <= SmallFileBatcher.MAX_FILE_BYTES
-              ? smallFiles.read(file)
-              : read(file, chunk * CHUNK_BYTES, length);
-      pipeline.putChunk(
-          key,
-          length,
-          content.thenApply(
-              bytes -> {
-                requireLength(inode, bytes.length, length);
-                return bytes;
-              }),
-          () -> smallFiles.request(content),
-          previous.chunk(inode, chunk));
-      progress.addBytes(length);
+    CatalogKey key = CatalogKey.ofChunk(inode, chunk);
+    if (key.isBefore(start)) {
+      return;
     }
+    lostChunks.remove(key);
+    long offset = chunk * CHUNK_BYTES;
+    int length = (int) Math.min(CHUNK_BYTES, size - offset);
+    CompletableFuture<byte[]> content =
+        size <= SmallFileBatcher.MAX_FILE_BYTES
+            ? smallFiles.read(file)
+            : read(file, offset, length);
+    pipeline.putChunk(
+        key,
+        length,
+        content.thenApply(
+            bytes -> {
+              requireLength(inode, bytes.length, length);
+              return bytes;
+            }),
+        () -> smallFiles.request(content),
+        failure -> readAgain(file, offset, length, failure),
+        base.storedChunk(inode, chunk));
+    progress.addBytes(length);
+  }
+
+  /**
+   * Repeats a failed read by itself, because it may have failed with its batch or in a failover.
+   */
+  private Optional<byte[]> readAgain(
+      SnapshotInode file, long offset, int length, FsException failure) {
+    requireDamage(file, failure);
+    try {
+      return Optional.of(Futures.join(read(file, offset, length)));
+    } catch (FsException e) {
+      requireDamage(file, e);
+      return Optional.empty();
+    }
+  }
+
+  /** Damage costs one file. An outage ends the run, which can then be continued. */
+  private void requireDamage(SnapshotInode file, FsException failure) {
+    if (failure.errno() != Errno.EIO) {
+      throw failure;
+    }
+    reader.requireOnline(file);
   }
 
   private CompletableFuture<byte[]> read(SnapshotInode file, long offset, int length) {

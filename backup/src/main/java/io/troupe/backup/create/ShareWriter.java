@@ -31,6 +31,7 @@ final class ShareWriter implements AutoCloseable {
 
   ShareWriter(
       Repository repository,
+      LeafCache cache,
       BackupOptions options,
       InstantSource clock,
       Consumer<Checkpoint> save) {
@@ -38,14 +39,10 @@ final class ShareWriter implements AutoCloseable {
     this.options = options;
     this.clock = clock;
     this.save = save;
-    this.cache = new LeafCache(repository);
+    this.cache = cache;
     this.dataPacks = new PackWriter(repository, options.packBytes());
     this.leafPacks = new PackWriter(repository, options.packBytes());
     this.lastCheckpoint = clock.instant();
-  }
-
-  LeafCache cache() {
-    return cache;
   }
 
   /**

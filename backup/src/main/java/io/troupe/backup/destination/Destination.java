@@ -24,6 +24,9 @@ public interface Destination extends AutoCloseable {
     return create(name, content, content.length);
   }
 
+  /** Replaces a file atomically and durably. Only the repository's configuration ever changes. */
+  void replace(String name, byte[] content);
+
   /** Reads a whole file; empty if it does not exist. */
   Optional<byte[]> read(String name);
 

@@ -15,6 +15,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
@@ -60,9 +61,21 @@ public final class DirectoryDestination implements Destination {
     Path target = root.resolve(name);
     try {
       createDirectory(parentOf(target));
-      boolean isNew = length == 0 ? createEmpty(target) : writeAndPublish(target, content, length);
+      boolean isNew =
+          length == 0 ? createEmpty(target) : writeAndPublish(target, content, length, false);
       sync(parentOf(target));
       return isNew;
+    } catch (IOException e) {
+      throw failure("write to", e);
+    }
+  }
+
+  @Override
+  public void replace(String name, byte[] content) {
+    Path target = root.resolve(name);
+    try {
+      var unused = writeAndPublish(target, content, content.length, true);
+      sync(parentOf(target));
     } catch (IOException e) {
       throw failure("write to", e);
     }
@@ -78,7 +91,8 @@ public final class DirectoryDestination implements Destination {
     }
   }
 
-  private boolean writeAndPublish(Path target, byte[] content, int length) throws IOException {
+  private boolean writeAndPublish(Path target, byte[] content, int length, boolean replaces)
+      throws IOException {
     Path temporary = root.resolve(TEMPORARY).resolve(TEMPORARY_PREFIX + UUID.randomUUID());
     createDirectory(parentOf(temporary));
     try {
@@ -89,7 +103,11 @@ public final class DirectoryDestination implements Destination {
         }
         file.force(true);
       }
-      publish(temporary, target);
+      if (replaces) {
+        Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
+      } else {
+        publish(temporary, target);
+      }
       return true;
     } catch (FileAlreadyExistsException e) {
       return false;

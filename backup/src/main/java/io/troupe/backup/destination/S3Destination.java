@@ -1,69 +1,67 @@
 package io.troupe.backup.destination;
 
+import static io.troupe.backup.destination.S3FailureClassifier.CONFLICT;
+import static io.troupe.backup.destination.S3FailureClassifier.NOT_IMPLEMENTED;
+import static io.troupe.backup.destination.S3FailureClassifier.PRECONDITION_FAILED;
+import static io.troupe.backup.destination.S3FailureClassifier.RANGE_NOT_SATISFIABLE;
+
+import io.troupe.actors.errors.Done;
 import io.troupe.backup.BackupException;
-import java.io.ByteArrayInputStream;
-import java.io.UncheckedIOException;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
+import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
-import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** A destination below a prefix of an S3 bucket. The SDK retries transient failures. */
+/** A destination below a prefix of an S3 bucket. A request outlasts transient failures. */
 public final class S3Destination implements Destination {
   public static final String SCHEME = "s3://";
-  private static final int FORBIDDEN = 403;
-  private static final int CONFLICT = 409;
-  private static final int PRECONDITION_FAILED = 412;
-  private static final int RANGE_NOT_SATISFIABLE = 416;
-  private static final int NOT_IMPLEMENTED = 501;
-  private static final int INSUFFICIENT_STORAGE = 507;
   private final String url;
   private final String bucket;
   private final String prefix;
-  private final String server;
+  private final Duration stallTimeout;
+  private final S3RequestRetrier retrier;
   private final S3Client client;
 
   /** False once the server has rejected {@code If-None-Match}. */
   private volatile boolean hasConditionalWrites = true;
 
   /** Creates a client for {@code s3://bucket/prefix}, without contacting the server. */
-  public S3Destination(String url, S3Settings settings) {
+  public S3Destination(String url, S3Settings settings, S3RetryPolicy retries) {
     String[] parts = url.substring(SCHEME.length()).replaceAll("/+$", "").split("/+", 2);
     if (parts[0].isEmpty()) {
       throw new BackupException(url + " names no bucket; use s3://BUCKET/PREFIX");
     }
-    try {
-      var unused = settings.credentials().resolveCredentials();
-    } catch (SdkException e) {
-      throw new BackupException(
-          "no credentials for "
-              + url
-              + "; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE",
-          e);
-    }
+    settings.requireCredentials(url);
     this.url = url;
     this.bucket = parts[0];
     this.prefix = parts.length == 1 ? "" : parts[1] + "/";
-    this.server =
+    this.stallTimeout = retries.stallTimeout();
+    String server =
         settings.endpoint().map(URI::toString).orElse("Amazon S3 in " + settings.region());
+    this.retrier =
+        new S3RequestRetrier(
+            retries, new S3FailureClassifier(this, server, bucket, settings.region()));
     // Many S3 servers support neither the newer checksums nor chunked uploads, so uploads carry an
     // MD5.
     S3ClientBuilder builder =
@@ -74,7 +72,7 @@ public final class S3Destination implements Destination {
             .httpClientBuilder(
                 UrlConnectionHttpClient.builder()
                     .connectionTimeout(Duration.ofSeconds(10))
-                    .socketTimeout(Duration.ofSeconds(60)))
+                    .socketTimeout(stallTimeout))
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false));
@@ -86,7 +84,42 @@ public final class S3Destination implements Destination {
 
   @Override
   public boolean create(String name, byte[] content, int length) {
+    if (!hasConditionalWrites && exists(name)) {
+      return false;
+    }
+    return retrier.run(() -> tryCreate(name, content, length));
+  }
+
+  private boolean tryCreate(String name, byte[] content, int length) {
     boolean isConditional = hasConditionalWrites;
+    try {
+      put(name, content, length, isConditional);
+      return true;
+    } catch (S3Exception e) {
+      // Amazon S3 reports a conflict to the loser of two simultaneous conditional writes. If the
+      // other write has not stored the object, the request is repeated.
+      if (e.statusCode() == PRECONDITION_FAILED || (e.statusCode() == CONFLICT && exists(name))) {
+        return false;
+      }
+      if (e.statusCode() == NOT_IMPLEMENTED && isConditional) {
+        hasConditionalWrites = false;
+        return !exists(name) && tryCreate(name, content, length);
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public void replace(String name, byte[] content) {
+    var unused =
+        retrier.run(
+            () -> {
+              put(name, content, content.length, false);
+              return Done.DONE;
+            });
+  }
+
+  private void put(String name, byte[] content, int length, boolean isConditional) {
     PutObjectRequest.Builder request =
         PutObjectRequest.builder()
             .bucket(bucket)
@@ -94,29 +127,13 @@ public final class S3Destination implements Destination {
             .contentMD5(md5(content, length));
     if (isConditional) {
       request.ifNoneMatch("*");
-    } else if (read(name, 0, 1).isPresent()) {
-      return false;
     }
-    try {
-      client.putObject(
-          request.build(),
-          RequestBody.fromContentProvider(
-              () -> new ByteArrayInputStream(content, 0, length),
-              length,
-              "application/octet-stream"));
-      return true;
-    } catch (SdkException | UncheckedIOException e) {
-      // Amazon S3 reports a conflict to the loser of two simultaneous conditional writes.
-      if (statusOf(e) == PRECONDITION_FAILED
-          || (statusOf(e) == CONFLICT && read(name, 0, 1).isPresent())) {
-        return false;
-      }
-      if (statusOf(e) == NOT_IMPLEMENTED && isConditional) {
-        hasConditionalWrites = false;
-        return create(name, content, length);
-      }
-      throw failure(e);
-    }
+    new UploadWatchdog(stallTimeout)
+        .upload(content, length, body -> client.putObject(request.build(), body));
+  }
+
+  private boolean exists(String name) {
+    return read(name, 0, 1).isPresent();
   }
 
   private static String md5(byte[] content, int length) {
@@ -141,82 +158,62 @@ public final class S3Destination implements Destination {
   }
 
   private Optional<byte[]> get(String name, GetObjectRequest.Builder request) {
+    return retrier.run(() -> tryGet(request.bucket(bucket).key(prefix + name).build()));
+  }
+
+  private Optional<byte[]> tryGet(GetObjectRequest request) {
     try {
-      return Optional.of(
-          client
-              .getObjectAsBytes(request.bucket(bucket).key(prefix + name).build())
-              .asByteArrayUnsafe());
+      ResponseBytes<GetObjectResponse> reply = client.getObjectAsBytes(request);
+      byte[] bytes = reply.asByteArrayUnsafe();
+      Long announced = reply.response().contentLength();
+      // The HTTP client takes a closed connection for the end, which would look like a short file.
+      if (announced != null && bytes.length < announced) {
+        throw SdkClientException.create("a download was cut short");
+      }
+      return Optional.of(bytes);
     } catch (NoSuchKeyException e) {
       return Optional.empty();
-    } catch (SdkException | UncheckedIOException e) {
-      if (statusOf(e) == RANGE_NOT_SATISFIABLE) {
+    } catch (S3Exception e) {
+      if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
         return Optional.of(new byte[0]);
       }
-      throw failure(e);
+      throw e;
     }
   }
 
   @Override
   public List<StoredFile> list(String folder) {
-    try {
-      return client
-          .listObjectsV2Paginator(request -> request.bucket(bucket).prefix(prefix + folder + "/"))
-          .contents()
-          .stream()
+    List<StoredFile> files = new ArrayList<>();
+    ListObjectsV2Request.Builder request =
+        ListObjectsV2Request.builder().bucket(bucket).prefix(prefix + folder + "/");
+    ListObjectsV2Response page;
+    do {
+      page = retrier.run(() -> tryList(request.build()));
+      page.contents().stream()
           .filter(object -> !object.key().endsWith("/"))
           .map(object -> new StoredFile(object.key().substring(prefix.length()), object.size()))
-          .sorted(Comparator.comparing(StoredFile::name))
-          .toList();
-    } catch (SdkException | UncheckedIOException e) {
-      throw failure(e);
+          .forEach(files::add);
+      request.continuationToken(page.nextContinuationToken());
+    } while (page.isTruncated());
+    files.sort(Comparator.comparing(StoredFile::name));
+    return files;
+  }
+
+  private ListObjectsV2Response tryList(ListObjectsV2Request request) {
+    ListObjectsV2Response page = client.listObjectsV2(request);
+    // The SDK takes a reply that has lost its body for an empty listing.
+    if (page.isTruncated() == null
+        || (page.isTruncated() && page.nextContinuationToken() == null)) {
+      throw SdkClientException.create("a listing was cut short");
     }
+    return page;
   }
 
   @Override
   public void delete(String name) {
-    try {
-      client.deleteObject(request -> request.bucket(bucket).key(prefix + name));
-    } catch (SdkException | UncheckedIOException e) {
-      throw failure(e);
-    }
-  }
-
-  private static int statusOf(RuntimeException e) {
-    return e instanceof S3Exception reply ? reply.statusCode() : 0;
-  }
-
-  private BackupException failure(RuntimeException e) {
-    if (!(e instanceof S3Exception reply)) {
-      Throwable cause = e;
-      while (cause.getCause() != null) {
-        cause = cause.getCause();
-      }
-      return new BackupException(
-          "cannot reach %s at %s: %s; check the endpoint and the network, and run the command again"
-              .formatted(
-                  url,
-                  server,
-                  cause instanceof UnknownHostException ? "unknown host" : cause.getMessage()),
-          e);
-    }
-    String code =
-        Optional.ofNullable(reply.awsErrorDetails())
-            .map(details -> details.errorCode())
-            .orElse("HTTP " + reply.statusCode());
-    if (reply.statusCode() == INSUFFICIENT_STORAGE || code.contains("QuotaExceeded")) {
-      return new DestinationFullException(this, e);
-    }
-    if (code.equals("NoSuchBucket")) {
-      return new BackupException(
-          "%s has no bucket %s; create the bucket first".formatted(server, bucket), e);
-    }
-    return new BackupException(
-        reply.statusCode() == FORBIDDEN
-            ? "%s denied access to %s (%s); check the credentials and the bucket's policy"
-                .formatted(server, url, code)
-            : "%s failed a request for %s (%s); check the server, the region and the free space, and run the command again"
-                .formatted(server, url, code),
-        e);
+    var unused =
+        retrier.run(
+            () -> client.deleteObject(request -> request.bucket(bucket).key(prefix + name)));
   }
 
   @Override

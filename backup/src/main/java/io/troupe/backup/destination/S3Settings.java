@@ -1,13 +1,14 @@
 package io.troupe.backup.destination;
 
 import io.troupe.backup.BackupException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.util.Optional;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
-import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 
 /**
@@ -20,8 +21,8 @@ public record S3Settings(
   private static final String DEFAULT_REGION = "us-east-1";
 
   /**
-   * Uses the standard environment variables and profile files. The instance metadata service is
-   * never asked.
+   * Uses the standard environment variables and profile files, and the role of the container or the
+   * instance.
    *
    * @param endpoint overrides {@code AWS_ENDPOINT_URL}
    */
@@ -34,8 +35,28 @@ public record S3Settings(
         variable("AWS_REGION")
             .or(() -> variable("AWS_DEFAULT_REGION"))
             .orElseGet(S3Settings::profileRegion),
-        AwsCredentialsProviderChain.of(
-            EnvironmentVariableCredentialsProvider.create(), ProfileCredentialsProvider.create()));
+        // A named profile that fails must not be replaced by another identity.
+        variable("AWS_PROFILE").isPresent() && variable("AWS_ACCESS_KEY_ID").isEmpty()
+            ? ProfileCredentialsProvider.create()
+            : DefaultCredentialsProvider.builder().build());
+  }
+
+  /** Throws if there are no credentials for the destination with this URL. */
+  void requireCredentials(String url) {
+    try {
+      var unused = credentials.resolveCredentials();
+    } catch (SdkException
+        | IllegalArgumentException
+        | IllegalStateException
+        | UncheckedIOException e) {
+      throw new BackupException(
+          credentials instanceof ProfileCredentialsProvider
+              ? "no credentials for %s: %s; check the profile that AWS_PROFILE names"
+                  .formatted(url, S3FailureClassifier.oneLine(e.getMessage()))
+              : "no credentials for %s; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE"
+                  .formatted(url),
+          e);
+    }
   }
 
   private static Optional<String> variable(String name) {

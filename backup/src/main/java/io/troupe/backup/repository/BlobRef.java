@@ -8,6 +8,20 @@ package io.troupe.backup.repository;
  */
 public record BlobRef(
     PackId pack, int offset, int storedBytes, int contentBytes, ContentHash hash) {
+  /**
+   * Stands for a chunk that the volume could not read. Its pack never exists, so that no reader of
+   * any release takes the chunk for data or for a hole.
+   */
+  public static BlobRef unreadable(int contentBytes) {
+    return new BlobRef(
+        PackId.NONE, 0, 1, contentBytes, ContentHash.fromBytes(new byte[ContentHash.BYTES]));
+  }
+
+  /** Whether this is a result of {@link #unreadable}. */
+  public boolean isUnreadable() {
+    return pack.equals(PackId.NONE);
+  }
+
   public void encode(Encoder out) {
     out.number(pack.high())
         .number(pack.low())

@@ -9,6 +9,10 @@ import java.util.regex.Pattern;
 /** The random name of a pack. */
 public record PackId(long high, long low) {
   public static final String FOLDER = "packs";
+
+  /** The pack of {@link BlobRef#unreadable} chunks. No random id has this value. */
+  public static final PackId NONE = new PackId(0, 0);
+
   private static final Pattern FILE =
       Pattern.compile("packs/([0-9a-f]{2})/(\\1[0-9a-f]{14})([0-9a-f]{16})");
 

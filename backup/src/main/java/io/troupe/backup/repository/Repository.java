@@ -3,6 +3,7 @@ package io.troupe.backup.repository;
 import io.troupe.backup.BackupException;
 import io.troupe.backup.destination.Destination;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -28,16 +29,24 @@ public final class Repository {
 
   /** Opens an existing repository. The caller remains the owner of the destination. */
   public static Repository open(Destination destination, Optional<String> password) {
-    RepositoryConfig config =
-        RepositoryConfig.decode(
-            destination
-                .read(RepositoryConfig.FILE)
-                .orElseThrow(
-                    () ->
-                        new BackupException(
-                            destination
-                                + " holds no backups: it has no file named config; check the location")),
-            destination);
+    RepositoryConfig config = readConfig(destination);
+    return new Repository(destination, config, masterKey(destination, config, password));
+  }
+
+  private static RepositoryConfig readConfig(Destination destination) {
+    return RepositoryConfig.decode(
+        destination
+            .read(RepositoryConfig.FILE)
+            .orElseThrow(
+                () ->
+                    new BackupException(
+                        destination
+                            + " holds no backups: it has no file named config; check the location")),
+        destination);
+  }
+
+  private static Optional<byte[]> masterKey(
+      Destination destination, RepositoryConfig config, Optional<String> password) {
     if (config.key().isPresent() != password.isPresent()) {
       throw new BackupException(
           destination
@@ -45,27 +54,51 @@ public final class Repository {
                   ? " is encrypted; give its password with --password-file"
                   : " is not encrypted; omit --password-file, or use a new destination for encrypted backups"));
     }
-    return new Repository(
-        destination,
-        config,
-        config
-            .key()
-            .map(
-                key ->
-                    key.unwrap(password.orElseThrow())
-                        .orElseThrow(
-                            () ->
-                                new BackupException(
-                                    "wrong password for "
-                                        + destination
-                                        + "; check the file given with --password-file"))));
+    return config
+        .key()
+        .map(
+            key ->
+                key.unwrap(password.orElseThrow())
+                    .orElseThrow(
+                        () ->
+                            new BackupException(
+                                "wrong password for "
+                                    + destination
+                                    + "; check the file given with --password-file")));
+  }
+
+  /**
+   * Encrypts the master key with another password. After a crash, one of the two passwords works.
+   */
+  public static void changePassword(
+      Destination destination, Optional<String> current, String next, InstantSource clock) {
+    RepositoryConfig config = readConfig(destination);
+    if (config.key().isEmpty()) {
+      throw new BackupException(
+          destination + " is not encrypted; use a new destination for encrypted backups");
+    }
+    byte[] masterKey = masterKey(destination, config, current).orElseThrow();
+    RepositoryConfig changed =
+        new RepositoryConfig(
+            config.id(),
+            config.volumeId(),
+            Optional.of(RepositoryConfig.WrappedKey.of(masterKey, next)));
+    // A prune would delete the temporary file.
+    try (var _ = RepositoryLock.acquire(destination, RepositoryLock.Operation.PASSWORD, clock)) {
+      destination.replace(RepositoryConfig.FILE, changed.encode());
+    }
+  }
+
+  /** Whether the destination has a repository, or the remains of one. */
+  public static boolean existsIn(Destination destination) {
+    return destination.read(RepositoryConfig.FILE).isPresent()
+        || !destination.list(PackId.FOLDER).isEmpty();
   }
 
   /** Opens the repository of a volume, and creates it if the destination has none. */
   public static Repository openOrCreate(
       Destination destination, Optional<String> password, String volumeId) {
-    if (destination.read(RepositoryConfig.FILE).isEmpty()
-        && destination.list(PackId.FOLDER).isEmpty()) {
+    if (!existsIn(destination)) {
       Optional<byte[]> masterKey =
           password.map(_ -> RepositoryConfig.randomBytes(AesGcm.KEY_BYTES));
       RepositoryConfig config =

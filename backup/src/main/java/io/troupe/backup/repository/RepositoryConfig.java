@@ -40,12 +40,16 @@ record RepositoryConfig(String id, String volumeId, Optional<WrappedKey> key) {
       return new WrappedKey(
           ITERATIONS,
           salt,
-          derive(password, salt, ITERATIONS).encrypt(masterKey, masterKey.length));
+          derive(PasswordNormalizer.normalize(password), salt, ITERATIONS)
+              .encrypt(masterKey, masterKey.length));
     }
 
     /** Returns the master key, or empty if the password is wrong. */
     Optional<byte[]> unwrap(String password) {
-      return derive(password, salt, iterations).decrypt(encrypted, 0, encrypted.length);
+      return PasswordNormalizer.candidates(password).stream()
+          .map(form -> derive(form, salt, iterations).decrypt(encrypted, 0, encrypted.length))
+          .flatMap(Optional::stream)
+          .findFirst();
     }
 
     private static AesGcm derive(String password, byte[] salt, int iterations) {

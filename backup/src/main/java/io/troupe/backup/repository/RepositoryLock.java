@@ -2,7 +2,9 @@ package io.troupe.backup.repository;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.troupe.actors.time.Backoff;
 import io.troupe.backup.BackupException;
+import io.troupe.backup.Futures;
 import io.troupe.backup.destination.Destination;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,11 +13,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -30,7 +35,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class RepositoryLock implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RepositoryLock.class);
-  public static final Duration LIFETIME = Duration.ofMinutes(10);
+
+  /** A holder keeps its lock through an outage that lasts as long as S3 requests are repeated. */
+  public static final Duration LIFETIME = Duration.ofMinutes(20);
 
   /**
    * A holder stops this long before its lock expires, to allow for clock skew and slow requests.
@@ -38,6 +45,8 @@ public final class RepositoryLock implements AutoCloseable {
   private static final Duration MARGIN = Duration.ofMinutes(4);
 
   private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration MAX_WAIT = Duration.ofDays(1);
+  private static final Backoff WAIT_BACKOFF = Backoff.ofMillis(50, 5_000);
   private static final String FOLDER = "locks";
   private static final Pattern FILE =
       Pattern.compile(
@@ -48,12 +57,15 @@ public final class RepositoryLock implements AutoCloseable {
     CREATE,
     RESTORE,
     VERIFY,
-    PRUNE;
+    PRUNE,
+    PASSWORD;
 
     String label() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
+
+  private record Holder(String operation, String process, Instant expiry) {}
 
   private final Destination destination;
   private final Operation operation;
@@ -84,23 +96,68 @@ public final class RepositoryLock implements AutoCloseable {
    */
   public static RepositoryLock acquire(
       Destination destination, Operation operation, InstantSource clock) {
+    return acquire(destination, operation, clock, Duration.ZERO, _ -> {});
+  }
+
+  /**
+   * Takes the lock of a backup, and waits for a running prune to end. No other prune can start
+   * meanwhile.
+   *
+   * @param notices receives a line for the user when the wait begins
+   */
+  public static RepositoryLock acquireAfterPrune(
+      Destination destination, InstantSource clock, Consumer<String> notices) {
+    return acquire(destination, Operation.CREATE, clock, MAX_WAIT, notices);
+  }
+
+  private static RepositoryLock acquire(
+      Destination destination,
+      Operation operation,
+      InstantSource clock,
+      Duration maxWait,
+      Consumer<String> notices) {
     RepositoryLock lock = new RepositoryLock(destination, operation, clock);
     try {
       lock.write();
     } catch (BackupException e) {
-      if (operation == Operation.CREATE || operation == Operation.PRUNE) {
+      if (operation != Operation.RESTORE && operation != Operation.VERIFY) {
         throw e;
       }
       LOG.debug("event=backup-lock-not-written", e);
     }
+    Thread.ofPlatform().daemon().name("backup-lock").start(lock::renewUntilClosed);
     try {
-      destination.list(FOLDER).forEach(file -> lock.checkConflict(file.name()));
+      lock.awaitOthers(maxWait, notices);
     } catch (BackupException e) {
       lock.close();
       throw e;
     }
-    Thread.ofPlatform().daemon().name("backup-lock").start(lock::renewUntilClosed);
     return lock;
+  }
+
+  private void awaitOthers(Duration maxWait, Consumer<String> notices) {
+    Instant end = clock.instant().plus(maxWait);
+    for (int checks = 0; ; checks++) {
+      Optional<Holder> other =
+          destination.list(FOLDER).stream()
+              .flatMap(file -> conflictWith(file.name()).stream())
+              .max(Comparator.comparing(Holder::expiry));
+      if (other.isEmpty()) {
+        return;
+      }
+      String conflict =
+          "%s is locked by troupe backup %s (process %s)"
+              .formatted(destination, other.get().operation(), other.get().process());
+      if (maxWait.isZero() || clock.instant().isAfter(end)) {
+        throw new BackupException(
+            "%s; try again when it has finished, or after %s if it was killed"
+                .formatted(conflict, other.get().expiry()));
+      }
+      if (checks == 0) {
+        notices.accept(conflict + "; waiting until it has finished");
+      }
+      Futures.pause(WAIT_BACKOFF.delayAfter(checks));
+    }
   }
 
   private synchronized void write() {
@@ -130,24 +187,24 @@ public final class RepositoryLock implements AutoCloseable {
     }
   }
 
-  private void checkConflict(String file) {
+  /** Returns the holder of a lock that excludes this one. A prune deletes stale locks. */
+  private Optional<Holder> conflictWith(String file) {
     Matcher other = FILE.matcher(file);
     if (!other.matches()
         || other.group(5).equals(random)
         || (operation != Operation.PRUNE && !other.group(1).equals(Operation.PRUNE.label()))) {
-      return;
+      return Optional.empty();
     }
     Instant otherExpiry = Instant.ofEpochSecond(Long.parseLong(other.group(2)));
     boolean isDead =
         other.group(3).equals(machine) && !Files.exists(Path.of("/proc", other.group(4)));
     if (!isDead && otherExpiry.isAfter(clock.instant())) {
-      throw new BackupException(
-          "%s is locked by troupe backup %s (process %s); try again when it has finished, or after %s if it was killed"
-              .formatted(destination, other.group(1), other.group(4), otherExpiry));
+      return Optional.of(new Holder(other.group(1), other.group(4), otherExpiry));
     }
     if (operation == Operation.PRUNE) {
       destination.delete(file);
     }
+    return Optional.empty();
   }
 
   /**

@@ -10,6 +10,7 @@ import io.troupe.actors.volume.SnapshotInode;
 import io.troupe.gateway.snapshot.SnapshotReader;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,7 +26,7 @@ import java.util.stream.Stream;
  * Finds the paths of inodes in a snapshot, by reading only the directories above them where
  * possible.
  */
-final class SnapshotPathResolver {
+public final class SnapshotPathResolver {
   private final SnapshotReader reader;
   private final Map<Long, EntryLocation> directories = new HashMap<>();
 
@@ -39,6 +40,25 @@ final class SnapshotPathResolver {
 
   SnapshotPathResolver(SnapshotReader reader) {
     this.reader = reader;
+  }
+
+  /**
+   * Returns all paths of the inodes, sorted. {@link FileNameTextEncoding} has decoded the names.
+   */
+  public static List<String> pathsOf(SnapshotReader reader, Collection<Long> inodes) {
+    if (inodes.isEmpty()) {
+      return List.of();
+    }
+    SnapshotPathResolver resolver = new SnapshotPathResolver(reader);
+    List<Wanted> wanted =
+        BlockingCalls.mapConcurrently(inodes.stream(), reader::inode)
+            .flatMap(Optional::stream)
+            .map(Wanted::of)
+            .toList();
+    List<EntryLocation> names =
+        resolver.namesOf(wanted).values().stream().flatMap(List::stream).toList();
+    resolver.resolve(names.stream());
+    return names.stream().map(resolver::pathOf).sorted().toList();
   }
 
   /**

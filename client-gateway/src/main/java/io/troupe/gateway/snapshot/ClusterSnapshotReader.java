@@ -47,10 +47,16 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
   }
 
   /** An inode that may have changed, with its state if a partition's scan has returned it. */
-  private record Candidate(long inode, Optional<SnapshotInodeChange> scanned) {}
+  private record Candidate(
+      long inode, Optional<SnapshotInodeChange> scanned, boolean mayBeWritten) {}
 
   @Override
   public Iterator<SnapshotInodeChange> inodes(int since, long fromInode) {
+    return stream(scanInodes(since, fromInode)).map(ScannedInode::change).iterator();
+  }
+
+  @Override
+  public Iterator<ScannedInode> scanInodes(int since, long fromInode) {
     Iterator<SnapshotInodeChange> scanned =
         scan(fromInode, (partition, position) -> scanInodes(partition, since, fromInode, position));
     Iterator<Long> written =
@@ -59,16 +65,33 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
         new SortedUnionIterator<>(
             List.of(
                 stream(scanned)
-                    .map(change -> new Candidate(change.inode(), Optional.of(change)))
+                    .map(change -> new Candidate(change.inode(), Optional.of(change), since == 0))
                     .iterator(),
-                stream(written).map(inode -> new Candidate(inode, Optional.empty())).iterator()),
-            Candidate::inode);
+                stream(written)
+                    .map(inode -> new Candidate(inode, Optional.empty(), true))
+                    .iterator()),
+            Candidate::inode,
+            (first, _) -> new Candidate(first.inode(), first.scanned(), true));
     return stream(candidates)
-        .map(c -> c.scanned().or(() -> getInode(c.inode())))
+        .map(
+            c ->
+                c.scanned()
+                    .or(() -> getInode(c.inode()))
+                    .map(change -> new ScannedInode(withXattrs(change), c.mayBeWritten())))
         .filter(Optional::isPresent)
         .map(Optional::orElseThrow)
-        .map(this::withXattrs)
         .iterator();
+  }
+
+  @Override
+  public void requireOnline(SnapshotInode file) {
+    // The request also shows that this client still reaches the cluster.
+    getInode(file.attributes().inode())
+        .flatMap(found -> storeAmong(new ObjectStoreScanner(rpc).offlineStores(), found))
+        .ifPresent(
+            store -> {
+              throw offline("cannot read inode " + file.attributes().inode(), store);
+            });
   }
 
   /**
@@ -93,22 +116,27 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
         scan(fromInode, (partition, position) -> scanInodes(partition, 0, fromInode, position));
     while (all.hasNext()) {
       SnapshotInodeChange file = all.next();
-      Optional<OsdId> store =
-          file.value()
-              .filter(inode -> inode.attributes().sizeBytes() > 0)
-              .flatMap(inode -> inode.layout().xlocs())
-              .flatMap(
-                  xlocs -> xlocs.first().osds().stream().filter(offline::contains).findFirst());
+      Optional<OsdId> store = storeAmong(offline, file);
       if (store.isPresent()) {
-        throw new FsException(
-            Errno.EIO,
-            "cannot tell whether inode "
-                + file.inode()
-                + " has changed, because "
-                + (store.get().isSet() ? "replica set " + store.get().set() : "OSD " + store.get())
-                + " is offline; run 'troupe status', and start the offline nodes");
+        throw offline("cannot tell whether inode " + file.inode() + " has changed", store.get());
       }
     }
+  }
+
+  private static Optional<OsdId> storeAmong(Set<OsdId> stores, SnapshotInodeChange file) {
+    return file.value()
+        .filter(inode -> inode.attributes().sizeBytes() > 0)
+        .flatMap(inode -> inode.layout().xlocs())
+        .flatMap(xlocs -> xlocs.first().osds().stream().filter(stores::contains).findFirst());
+  }
+
+  private static FsException offline(String consequence, OsdId store) {
+    return new FsException(
+        Errno.EIO,
+        consequence
+            + ", because "
+            + (store.isSet() ? "replica set " + store.set() : "OSD " + store)
+            + " is offline; run 'troupe status', and start the offline nodes");
   }
 
   private static <T> Stream<T> stream(Iterator<T> items) {

@@ -10,7 +10,10 @@ import java.lang.foreign.MemorySegment;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Spliterator;
+import java.util.Spliterators;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.StreamSupport;
 
 /**
  * Reads one snapshot in bulk, by inode number. Calls and iterators block, and throw {@link
@@ -22,6 +25,14 @@ import java.util.concurrent.CompletionStage;
  * cost that depends only on the number of changes.
  */
 public interface SnapshotReader {
+  /**
+   * An inode that a scan has found.
+   *
+   * @param mayBeWritten false if no object store has recorded a change of the file's data. A
+   *     truncate may show only in the attributes
+   */
+  record ScannedInode(SnapshotInodeChange change, boolean mayBeWritten) {}
+
   SnapshotInfo info();
 
   /**
@@ -30,6 +41,21 @@ public interface SnapshotReader {
    * reads all inodes, and fails with EIO if that store has data of one.
    */
   Iterator<SnapshotInodeChange> inodes(int since, long fromInode);
+
+  /** Like {@link #inodes}, and also tells which files the object stores know to be unchanged. */
+  default Iterator<ScannedInode> scanInodes(int since, long fromInode) {
+    return StreamSupport.stream(
+            Spliterators.spliteratorUnknownSize(inodes(since, fromInode), Spliterator.ORDERED),
+            false)
+        .map(change -> new ScannedInode(change, true))
+        .iterator();
+  }
+
+  /**
+   * Throws if the cluster or a store of the file's data is unreachable. Otherwise an EIO of the
+   * file means damage, and not an outage.
+   */
+  default void requireOnline(SnapshotInode file) {}
 
   /**
    * Returns the entries of the directories from the given one on, ordered by directory and cookie.

@@ -54,6 +54,11 @@ final class ClusterVolumeSnapshotsTest {
         .toIterable()
         .extracting(SnapshotInodeChange::inode)
         .containsExactly(5L, 6L, 8L, 9L, IN_SECOND_PARTITION);
+    assertThat(reader.scanInodes(1, 4))
+        .toIterable()
+        .filteredOn(SnapshotReader.ScannedInode::mayBeWritten)
+        .extracting(scanned -> scanned.change().inode())
+        .containsExactly(5L, 6L, 9L);
     assertThat(reader.inodes(0, 0))
         .toIterable()
         .extracting(SnapshotInodeChange::inode)
@@ -115,6 +120,8 @@ final class ClusterVolumeSnapshotsTest {
     assertThatThrownBy(() -> reader.inodes(1, 0))
         .hasMessageContaining(
             "whether inode 3 has changed, because OSD " + OSDS.get(1) + " is offline");
+    assertThatThrownBy(() -> reader.requireOnline(cluster.inode(3)))
+        .hasMessageContaining("cannot read inode 3, because OSD " + OSDS.get(1) + " is offline");
   }
 
   @Test

@@ -17,7 +17,8 @@ import picocli.CommandLine.ParentCommand;
       BackupListCommand.class,
       BackupVerifyCommand.class,
       BackupPruneCommand.class,
-      BackupRestoreCommand.class
+      BackupRestoreCommand.class,
+      BackupPasswordCommand.class
     })
 public final class BackupCommand {
   @ParentCommand private CommonOptions.@Nullable Provider parent;

@@ -1,6 +1,7 @@
 package io.troupe.node.cli.backup;
 
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.backup.Progress;
@@ -9,19 +10,20 @@ import io.troupe.backup.catalog.VolumeDescription;
 import io.troupe.backup.create.BackupCreator;
 import io.troupe.backup.create.BackupOptions;
 import io.troupe.backup.destination.Destination;
+import io.troupe.backup.destination.DirectoryDestination;
 import io.troupe.backup.repository.Repository;
+import io.troupe.fuse.mount.ProcMountInfo;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
+import io.troupe.node.cli.connection.TroupeMountTable;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.node.cli.output.ProgressBar;
 import java.io.IOException;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,9 +43,12 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "create",
     description =
-        "Back up a snapshot of a volume. Only changes since the previous backup are read and stored. If the command is interrupted, running it again continues the same backup.",
+        "Back up a snapshot of a volume. Only changes since the previous backup are read and stored. If the command is interrupted, running it again finishes that backup, and then backs up the changes since. The exit status is 3 if the backup lacks data that the volume could not read.",
     mixinStandardHelpOptions = true)
 final class BackupCreateCommand implements Callable<Integer> {
+  /** As in restic: the backup exists, but lacks the data of some files. */
+  private static final int SOME_FILES_UNREADABLE = 3;
+
   @ParentCommand private @Nullable BackupCommand parent;
   @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
 
@@ -73,8 +78,7 @@ final class BackupCreateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Instant started = Instant.now();
-    Optional<String> password = options.password();
+    Optional<PasswordFile> password = options.readPasswordFile();
     BackupCreator.Outcome outcome;
     Progress progress;
     try (Destination destination = options.destination(location);
@@ -89,15 +93,15 @@ final class BackupCreateCommand implements Callable<Integer> {
       progress = bar.progress();
       outcome =
           new BackupCreator(
-                  Repository.openOrCreate(destination, password, fs.volume().toString()),
+                  openOrCreate(destination, password, fs),
                   fs.snapshots(),
-                  InstantSource.system())
+                  InstantSource.system(),
+                  DestinationOptions::warn)
               .run(description, new BackupOptions(share, full), progress);
     }
-    if (outcome.isOutdated(started)) {
-      System.err.printf(
-          "troupe: this backup shows the volume as of %s, when an earlier run started it; make another backup to include later changes%n",
-          outcome.snapshot().created().toInstant().truncatedTo(ChronoUnit.SECONDS));
+    for (String path : outcome.unreadablePaths()) {
+      DestinationOptions.warn(
+          "cannot read " + FileNameTextEncoding.escape(path) + ": input/output error");
     }
     if (!outcome.snapshot().leftOut().isEmpty()) {
       System.err.println(
@@ -106,7 +110,44 @@ final class BackupCreateCommand implements Callable<Integer> {
               + ", which did not respond in time");
     }
     System.out.println(json ? JsonOutput.of(toJson(outcome, progress)) : text(outcome, progress));
-    return 0;
+    if (outcome.unreadablePaths().isEmpty()) {
+      return 0;
+    }
+    DestinationOptions.warn(
+        "the backup lacks data of %s; run troupe check %s, and replace or delete damaged files; the next backup reads them again"
+            .formatted(Pluralizer.count(outcome.unreadablePaths().size(), "file"), volume));
+    return SOME_FILES_UNREADABLE;
+  }
+
+  private Repository openOrCreate(
+      Destination destination, Optional<PasswordFile> password, VolumeFileSystem fs)
+      throws IOException {
+    boolean isNew = !Repository.existsIn(destination);
+    if (isNew) {
+      password.ifPresent(file -> file.checkAsNew(DestinationOptions::warn));
+    }
+    String where = location;
+    if (destination instanceof DirectoryDestination) {
+      DestinationDirectoryCheck check =
+          new DestinationDirectoryCheck(location, DestinationOptions::warn);
+      check.checkSpelling(options.hasEndpoint(), isNew);
+      check.checkOutside(volume, TroupeMountTable.read());
+      if (isNew) {
+        check.checkAsNew(ProcMountInfo.read());
+      }
+      where = check.absolute().toString();
+    }
+    Repository repository =
+        Repository.openOrCreate(
+            destination, password.map(PasswordFile::password), fs.volume().toString());
+    if (isNew) {
+      DestinationOptions.warn(
+          "created a new %s repository in %s"
+              .formatted(password.isPresent() ? "encrypted" : "unencrypted", where));
+    } else {
+      password.ifPresent(file -> file.checkAsExisting(DestinationOptions::warn));
+    }
+    return repository;
   }
 
   private VolumeDescription describe(CliConnection troupe, VolumeFileSystem fs)
@@ -142,10 +183,13 @@ final class BackupCreateCommand implements Callable<Integer> {
         .manifest()
         .map(
             m ->
-                "backup %s of volume %s is complete: %s, %s; %s"
+                "backup %s of volume %s %s: %s, %s; %s"
                     .formatted(
                         m.name(),
                         volume,
+                        outcome.unreadablePaths().isEmpty()
+                            ? "is complete"
+                            : "was made, but lacks unreadable data",
                         Pluralizer.count(m.inodes(), "file"),
                         ByteSize.format(m.fileBytes()),
                         work))
@@ -174,6 +218,9 @@ final class BackupCreateCommand implements Callable<Integer> {
     all.put("scannedFiles", progress.files());
     all.put("readBytes", progress.bytes());
     all.put("storedBytes", outcome.addedBytes());
+    all.put(
+        "unreadable",
+        outcome.unreadablePaths().stream().map(FileNameTextEncoding::escape).toList());
     return all;
   }
 

@@ -8,6 +8,7 @@ import io.troupe.backup.repository.Repository;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.JsonOutput;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,9 @@ import picocli.CommandLine.Parameters;
 final class BackupListCommand implements Callable<Integer> {
   private static final String ROW = "%-24s %10s %10s %10s  %s%n";
 
+  /** A person waits for the list, and no work is lost if it fails. */
+  private static final Duration RETRY_LIMIT = Duration.ofSeconds(30);
+
   @Parameters(index = "0", paramLabel = "DEST", description = DestinationOptions.DESCRIPTION)
   private String location = "";
 
@@ -35,7 +39,7 @@ final class BackupListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (Destination destination = options.destination(location)) {
+    try (Destination destination = options.destination(location, RETRY_LIMIT)) {
       ManifestStore manifests = new ManifestStore(Repository.open(destination, options.password()));
       List<Map<String, Object>> rows = new ArrayList<>();
       int status = 0;

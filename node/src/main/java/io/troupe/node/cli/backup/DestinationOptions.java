@@ -3,13 +3,12 @@ package io.troupe.node.cli.backup;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.destination.DirectoryDestination;
 import io.troupe.backup.destination.S3Destination;
+import io.troupe.backup.destination.S3RetryPolicy;
 import io.troupe.backup.destination.S3Settings;
 import io.troupe.node.cli.output.CommandFailedException;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -39,8 +38,16 @@ public final class DestinationOptions {
 
   /** Returns the destination, which the caller closes. */
   public Destination destination(String location) {
-    if (location.startsWith("s3://")) {
-      return new S3Destination(location, S3Settings.fromEnvironment(Optional.ofNullable(endpoint)));
+    return destination(location, S3RetryPolicy.JOB_LIMIT);
+  }
+
+  /** Returns a destination that repeats a failing S3 request for the given time. */
+  Destination destination(String location, Duration retryLimit) {
+    if (location.startsWith(S3Destination.SCHEME)) {
+      return new S3Destination(
+          location,
+          S3Settings.fromEnvironment(Optional.ofNullable(endpoint)),
+          new S3RetryPolicy(retryLimit, DestinationOptions::warn));
     }
     if (location.isEmpty() || location.matches("(?i)([a-z][a-z0-9]*://|s3:).*")) {
       throw new CommandFailedException(
@@ -50,19 +57,18 @@ public final class DestinationOptions {
   }
 
   public Optional<String> password() throws IOException {
-    if (passwordFile == null) {
-      return Optional.empty();
-    }
-    try (BufferedReader lines = Files.newBufferedReader(passwordFile)) {
-      String password = lines.readLine();
-      if (password == null || password.isEmpty()) {
-        throw new CommandFailedException(
-            "the first line of " + passwordFile + " is empty; write the password there");
-      }
-      return Optional.of(password);
-    } catch (CharacterCodingException e) {
-      throw new CommandFailedException(
-          passwordFile + " is not UTF-8 text; encode a binary key with base64", e);
-    }
+    return readPasswordFile().map(PasswordFile::password);
+  }
+
+  Optional<PasswordFile> readPasswordFile() throws IOException {
+    return passwordFile == null ? Optional.empty() : Optional.of(PasswordFile.read(passwordFile));
+  }
+
+  boolean hasEndpoint() {
+    return endpoint != null;
+  }
+
+  static void warn(String line) {
+    System.err.println("troupe: " + line);
   }
 }
