@@ -91,6 +91,25 @@ tests:
           - {labels: '{alertname="TroupeQuotaNearlyFull",id="1"}', value: 1}
           - {labels: '{alertname="TroupeQuotaNearlyFull",id="2"}', value: 1}
 
+  - name: old backups and missed snapshots raise alerts, but a lagging replica and a volume without a schedule do not
+    interval: 1m
+    input_series:
+      - {series: 'troupe_backup_age_seconds{instance="a",volume="late",repository="1"}', values: 173000+60x20}
+      - {series: 'troupe_backup_age_seconds{instance="a",volume="late",repository="2"}', values: 0+60x20}
+      - {series: 'troupe_backup_age_seconds{instance="a",volume="fine",repository="3"}', values: 90000+60x20}
+      - {series: 'troupe_backup_age_seconds{instance="b",volume="fine",repository="3"}', values: 900000+60x20}
+      - {series: 'troupe_snapshot_age_seconds{instance="a",volume="late"}', values: 7300+60x20}
+      - {series: 'troupe_snapshot_interval_seconds{instance="a",volume="late"}', values: 3600x20}
+      - {series: 'troupe_snapshot_age_seconds{instance="a",volume="fine"}', values: 3000+60x20}
+      - {series: 'troupe_snapshot_interval_seconds{instance="a",volume="fine"}', values: 3600x20}
+      - {series: 'troupe_snapshot_age_seconds{instance="a",volume="manual"}', values: 900000+60x20}
+    promql_expr_test:
+      - expr: count by (alertname, volume) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="TroupeBackupOld",volume="late"}', value: 1}
+          - {labels: '{alertname="TroupeSnapshotOld",volume="late"}', value: 1}
+
   - name: lasting errors and delays raise alerts, but a failover, missing files and idleness do not
     interval: 1m
     input_series:

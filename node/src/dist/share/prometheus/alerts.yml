@@ -112,6 +112,23 @@ groups:
         annotations:
           summary: "A {{ $labels.kind }} quota is over 90% full; run troupe quota {{ $labels.volume }}."
 
+      # For daily backups. Raise the limit if yours are less frequent.
+      - alert: TroupeBackupOld
+        expr: min by (job, volume, repository) (troupe_backup_age_seconds) > 48 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Volume {{ $labels.volume }} has had no backup for two days; check the backup job, or remove the snapshots backup-{{ $labels.repository }}-* if that destination is retired."
+
+      - alert: TroupeSnapshotOld
+        expr: >
+          min by (job, volume) (troupe_snapshot_age_seconds)
+          > 2 * max by (job, volume) (troupe_snapshot_interval_seconds)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The snapshot schedule of volume {{ $labels.volume }} is behind; run troupe snapshot list {{ $labels.volume }}."
+
       - alert: TroupeOperationsFailing
         expr: sum by (job, instance) (rate(troupe_operations_total{outcome="error"}[5m])) > 0
         for: 10m

@@ -7,6 +7,7 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
+import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
@@ -22,6 +23,7 @@ import io.troupe.mrc.read.CrossPartitionStaleReader;
 import io.troupe.mrc.read.LsmMetadataReader;
 import io.troupe.mrc.read.StaleReadInterceptor;
 import io.troupe.mrc.snapshot.SnapshotCoordinator;
+import io.troupe.mrc.snapshot.StoredSnapshotReader;
 import io.troupe.mrc.volume.MrcSettings;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.ClusterViewCache;
@@ -36,7 +38,9 @@ import io.troupe.sharding.group.ReplicationGroup;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -154,6 +158,33 @@ public final class MrcRole {
         LOG.debug("partition={} event=snapshot-catalog-unreadable", first, e);
       }
     }
+  }
+
+  /**
+   * Returns the snapshots of the volumes whose first partition a node stores, by volume name. It
+   * reads the node's own replica, so idle volumes stay passivated.
+   */
+  public static Map<String, SnapshotList> storedSnapshots(
+      ClusterViewCache dirViewCache, Store store) {
+    Map<String, SnapshotList> byVolume = new HashMap<>();
+    for (VolumeRecord volume : dirViewCache.view().volumes()) {
+      PartitionId first = new PartitionId(volume.id(), 0);
+      try {
+        if (volume.state() == VolumeRecord.State.ACTIVE
+            && volume
+                .partition(0)
+                .filter(p -> p.keepers().contains(dirViewCache.self()))
+                .isPresent()) {
+          byVolume.put(
+              volume.name(),
+              StoredSnapshotReader.list(
+                  new SnapshotRecords(first, new LsmMetadataReader(store, first))));
+        }
+      } catch (StoreException e) {
+        LOG.debug("partition={} event=snapshot-catalog-unreadable", first, e);
+      }
+    }
+    return byVolume;
   }
 
   private Entities entities() {

@@ -13,12 +13,14 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.lsm.StoreStats;
 import io.troupe.node.config.ConfigurationException;
 import io.troupe.osd.cache.CacheCounters;
 import io.troupe.osd.store.BackgroundDataScrubber;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -43,6 +45,7 @@ public final class MetricsServer implements AutoCloseable {
       DoubleSupplier followerReads,
       ClientOperationMetrics activity,
       Supplier<Map<String, List<Quota>>> quotas,
+      Supplier<Map<String, SnapshotList>> snapshots,
       Supplier<Map<Integer, CodingStatus>> coding,
       CacheCounters cache) {}
 
@@ -60,6 +63,7 @@ public final class MetricsServer implements AutoCloseable {
         sources.followerReads());
     clients(sources.activity());
     registry.register(new QuotaMetricsCollector(sources.quotas()));
+    registry.register(new SnapshotMetricsCollector(sources.snapshots(), InstantSource.system()));
     JvmMetrics.builder().register(registry);
     this.warnings = LogWarningCounter.attach(registry);
     this.server =

@@ -19,6 +19,7 @@ import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.journal.WriteJournalDirectory;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
+import io.troupe.mrc.MrcRole;
 import io.troupe.node.metrics.MetricsServer;
 import io.troupe.node.metrics.QuotaMetricsFetcher;
 import io.troupe.osd.OsdRole;
@@ -155,6 +156,7 @@ public final class NodeRuntime implements AutoCloseable {
                       () -> osd.map(OsdRole::redirectedReadsServed).orElse(0L),
                       ClientOperationMetrics.of(system).orElseThrow(),
                       new QuotaMetricsFetcher(dirViewCache, entities, SCRAPE_TIMEOUT)::read,
+                      () -> MrcRole.storedSnapshots(dirViewCache, store),
                       () -> osd.map(OsdRole::codingStatus).orElse(Map.of()),
                       osd.map(OsdRole::cacheCounters).orElseGet(CacheCounters::new))));
     }

@@ -3,17 +3,23 @@ package io.troupe.node.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.snapshot.RetentionPolicy;
+import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.snapshot.SnapshotList;
+import io.troupe.actors.snapshot.SnapshotSchedule;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.node.config.ConfigurationException;
@@ -26,6 +32,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +82,7 @@ class MetricsServerTest {
         () -> 4,
         new ClientOperationMetrics(),
         () -> Map.of("home", List.of(new Quota(Account.VOLUME, new Amount(9, 9), Amount.NONE))),
+        () -> Map.of("home", scheduled(backup("backup-ab-1", 0))),
         () ->
             Map.of(
                 22_001,
@@ -86,6 +97,17 @@ class MetricsServerTest {
                     1,
                     Optional.of("no OSD"))),
         new CacheCounters());
+  }
+
+  private static SnapshotInfo backup(String name, long second) {
+    return new SnapshotInfo(
+        1, name, new FileTime(second, 0), SnapshotInfo.Origin.BACKUP, List.of());
+  }
+
+  private static SnapshotList scheduled(SnapshotInfo... snapshots) {
+    SnapshotSchedule hourly =
+        new SnapshotSchedule(Duration.ofHours(1), RetentionPolicy.parse("24h"));
+    return new SnapshotList(List.of(snapshots), 0, Optional.of(hourly), Optional.empty());
   }
 
   private static String get(int port) throws IOException, InterruptedException {
@@ -161,6 +183,7 @@ class MetricsServerTest {
                           new ClientOperationMetrics(),
                           Map::of,
                           Map::of,
+                          Map::of,
                           new CacheCounters())))
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining(wrong);
@@ -182,5 +205,37 @@ class MetricsServerTest {
                 .toList();
 
     assertThat(ids).hasSize(2 * QuotaMetricsCollector.MAX_QUOTAS).doesNotContain("0");
+  }
+
+  @Test
+  void anUnfinishedBackupDoesNotResetTheAgeOfTheLastOne() {
+    Map<String, SnapshotList> volumes =
+        Map.of(
+            "home",
+            scheduled(
+                backup("backup-ab-4", 100),
+                backup("backup-cd-9.1", 300),
+                backup("backup-ab-5", 900)),
+            "new",
+            scheduled());
+
+    List<String> series = new ArrayList<>();
+    for (var family :
+        new SnapshotMetricsCollector(
+                () -> volumes, InstantSource.fixed(Instant.ofEpochSecond(1000)))
+            .collect()) {
+      for (var point : ((GaugeSnapshot) family).getDataPoints()) {
+        series.add(family.getMetadata().getName() + point.getLabels() + " " + point.getValue());
+      }
+    }
+
+    assertThat(series)
+        .containsExactlyInAnyOrder(
+            "troupe_backup_age_seconds{repository=\"ab\",volume=\"home\"} 900.0",
+            "troupe_backup_age_seconds{repository=\"cd\",volume=\"home\"} 700.0",
+            "troupe_snapshot_age_seconds{volume=\"home\"} 100.0",
+            "troupe_snapshot_age_seconds{volume=\"new\"} Infinity",
+            "troupe_snapshot_interval_seconds{volume=\"home\"} 3600.0",
+            "troupe_snapshot_interval_seconds{volume=\"new\"} 3600.0");
   }
 }
