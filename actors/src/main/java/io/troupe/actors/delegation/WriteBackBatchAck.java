@@ -10,13 +10,23 @@ import java.util.List;
  * @param upTo the sequence number of the last change that need not be resent
  * @param conflicts why changes were refused, for the log
  * @param isWelcome false if the MRC has no space for more
- * @param refusedFrom the sequence number from which the batch was refused; 0 if nothing was, or if
- *     an older MRC replies
+ * @param refusedFrom the changes from this number to {@code upTo} were refused; 0 if nothing was,
+ *     or if an older MRC replies
+ * @param isSetAside whether the file of the refused change is in {@code lost+found}
  */
 public record WriteBackBatchAck(
-    long upTo, List<String> conflicts, boolean isWelcome, @AddedInLaterRelease long refusedFrom) {
+    long upTo,
+    List<String> conflicts,
+    boolean isWelcome,
+    @AddedInLaterRelease long refusedFrom,
+    @AddedInLaterRelease boolean isSetAside) {
   public WriteBackBatchAck {
     conflicts = List.copyOf(conflicts);
+  }
+
+  public WriteBackBatchAck(
+      long upTo, List<String> conflicts, boolean acceptsMore, long refusedFrom) {
+    this(upTo, conflicts, acceptsMore, refusedFrom, false);
   }
 
   public WriteBackBatchAck(long upTo, List<String> conflicts, boolean acceptsMore) {

@@ -113,6 +113,7 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.FileScanPage;
 import io.troupe.actors.volume.InodeNameLookupResult;
+import io.troupe.actors.volume.LostAndFoundDirectory;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.PendingTruncate;
@@ -502,6 +503,8 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         SiteDistances.Pair.class,
         SiteTopology.class,
         DirServiceCommand.GetSites.class,
-        DirServiceCommand.ChangeSites.class);
+        DirServiceCommand.ChangeSites.class,
+        VolumeCommand.ListLostAndFound.class,
+        LostAndFoundDirectory.class);
   }
 }

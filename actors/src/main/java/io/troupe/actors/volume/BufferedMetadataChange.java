@@ -187,9 +187,22 @@ public sealed interface BufferedMetadataChange {
     }
   }
 
+  /**
+   * Changes attributes.
+   *
+   * @param modeBefore the mode that a chmod replaces, which tells it from other clients' changes
+   */
   record SetAttributes(
-      FileTime at, long inode, AttributeChange change, @AddedInLaterRelease OptionalInt uid)
+      FileTime at,
+      long inode,
+      AttributeChange change,
+      @AddedInLaterRelease OptionalInt uid,
+      @AddedInLaterRelease OptionalInt modeBefore)
       implements Mutation {
+    public SetAttributes(FileTime at, long inode, AttributeChange change, OptionalInt uid) {
+      this(at, inode, change, uid, OptionalInt.empty());
+    }
+
     public SetAttributes(FileTime at, long inode, AttributeChange change) {
       this(at, inode, change, OptionalInt.empty());
     }

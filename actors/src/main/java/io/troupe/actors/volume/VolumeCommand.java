@@ -432,8 +432,9 @@ public sealed interface VolumeCommand {
   }
 
   /**
-   * Flushes a batch of a holder's write-back queue. The changes are applied in order, exactly once.
-   * The batch is accepted even on a full disk, and does not wait for the recalls that it causes.
+   * Flushes a batch of a holder's write-back queue. The changes are applied in order, exactly once,
+   * up to the first conflict. The reply follows the sync. The batch is accepted even on a full
+   * disk, and does not wait for the recalls that it causes.
    *
    * @param first the sequence number of the first change; a holder counts from 1 in each partition
    * @param opens the files created by the batch that the session has open
@@ -463,6 +464,11 @@ public sealed interface VolumeCommand {
       this(holder, first, changes, opens, session, replyTo, Optional.empty());
     }
   }
+
+  /**
+   * Lists this partition's directories in {@code lost+found} that are not empty. Since protocol 22.
+   */
+  record ListLostAndFound(ActorRef<Result<List<LostAndFoundDirectory>>> replyTo) implements Asked {}
 
   /** The maximum number of changes in one {@link HandOver}: a few milliseconds of MRC time. */
   int MAX_HANDED_OVER = 256;

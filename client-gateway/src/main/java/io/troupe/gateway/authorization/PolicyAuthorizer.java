@@ -96,9 +96,9 @@ record PolicyAuthorizer(VolumeAuthorization policy, AuthorizedInodeLookup inodeL
   }
 
   /**
-   * Cuts a batch before its first refused change. The client then resends the rest, which the MRC
-   * refuses as a whole. After a fault the client keeps its changes and retries, because it has
-   * already acknowledged them.
+   * Cuts a batch before its first refused change. The client then resends the rest, of which the
+   * MRC refuses the first change. After a fault the client keeps its changes and retries, because
+   * it has already acknowledged them.
    */
   private CompletionStage<Result<VolumeCommand.HandOver>> authorize(VolumeCommand.HandOver batch) {
     if (batch.changes().isEmpty()) {

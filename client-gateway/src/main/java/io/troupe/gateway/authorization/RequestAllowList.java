@@ -58,6 +58,8 @@ final class RequestAllowList {
       case VolumeCommand.Retire _,
           VolumeCommand.Enclose _,
           VolumeCommand.CountLinks _,
+          VolumeCommand.ListLostAndFound _,
+          VolumeCommand.FindName _,
           VolumeCommand.OpenFiles _,
           VolumeCommand.SetQuota _,
           VolumeCommand.ListQuotas _,

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Flushes one {@link MetadataWriteBackQueue} to the MRC when a batch is full, when a caller waits,
- * or after a short delay. Unanswered batches are resent for as long as the client lives. Confined
- * to the gateway actor.
+ * or after a short delay. The MRC answers a batch when it is on disk. Unanswered batches are resent
+ * for as long as the client lives. Confined to the gateway actor.
  */
 final class MetadataWriteBackFlusher {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataWriteBackFlusher.class);
@@ -40,26 +40,11 @@ final class MetadataWriteBackFlusher {
 
   private record Waiter(long number, CompletableFuture<Result<Done>> done) {}
 
-  /** Asks that the batch with a certain change be synced. */
-  private static final class SyncRequest {
-    final long number;
-
-    /** The batch in flight contains the change, and requests a sync. */
-    boolean isSent;
-
-    boolean isSynced;
-
-    SyncRequest(long number) {
-      this.number = number;
-    }
-  }
-
   private final MetadataWriteBack.WriteBackContext context;
   private final PartitionId partition;
   private final BacklogShelf.Entry entry;
   private final MetadataWriteBackQueue backlog;
   private final List<Waiter> waiters = new ArrayList<>();
-  private final List<SyncRequest> syncRequests = new ArrayList<>();
   private boolean isScheduled;
   private boolean isClosed;
   private long pausedUntilNanos;
@@ -194,30 +179,14 @@ final class MetadataWriteBackFlusher {
   }
 
   /**
-   * Like {@link #flush}, but the MRC also syncs its log with the last batch, which saves the round
-   * trip of a separate sync.
+   * Like {@link #flush}, for a caller that needs all earlier commits of the partition to be
+   * durable.
    *
-   * @return false if a sync is still needed: there was nothing to send, the last change was already
-   *     in flight, or its batch was refused
+   * @return false if a separate sync is still needed, because no new batch had to be sent
    */
   CompletionStage<Result<Boolean>> flushAndSync() {
-    SyncRequest request = new SyncRequest(backlog.last());
-    syncRequests.add(request);
-    return flush().thenApply(result -> finishSyncRequest(request, result));
-  }
-
-  private Result<Boolean> finishSyncRequest(SyncRequest request, Result<Done> flushed) {
-    syncRequests.remove(request);
-    return flushed.map(done -> request.isSynced);
-  }
-
-  /** Returns whether a batch that is about to be sent has to be synced. */
-  private boolean markSyncRequests(MetadataWriteBackQueue.Batch batch) {
-    for (SyncRequest request : syncRequests) {
-      long index = request.number - batch.first();
-      request.isSent = index >= 0 && index < batch.changes().size();
-    }
-    return syncRequests.stream().anyMatch(request -> request.isSent);
+    boolean sendsBatch = backlog.hasUnsentChanges();
+    return flush().thenApply(result -> result.map(done -> sendsBatch));
   }
 
   private Result<Done> closedError() {
@@ -254,7 +223,9 @@ final class MetadataWriteBackFlusher {
     long holder = entry.file().holder();
     List<Long> open = List.copyOf(batch.opens().keySet());
     CompletionStage<Result<WriteBackBatchAck>> answer =
-        (markSyncRequests(batch) ? context.mrc().syncing() : context.mrc())
+        context
+            .mrc()
+            .syncing()
             .once(
                 partition,
                 r ->
@@ -282,17 +253,12 @@ final class MetadataWriteBackFlusher {
       return;
     }
     MetadataWriteBackQueue.BatchOutcome outcome = backlog.onReply(upTo);
-    boolean isClean =
-        result instanceof Result.Ok<WriteBackBatchAck>(WriteBackBatchAck t)
-            && t.conflicts().isEmpty();
-    for (SyncRequest request : syncRequests) {
-      request.isSynced |= request.isSent && isClean && request.number <= upTo;
-      request.isSent = false;
-    }
     context.holder().handedOver(outcome.subjects());
     outcome.closed().forEach(context.opens().get()::close);
     completeWaiters(result);
-    if (upTo >= batch.first()) {
+    if (upTo >= batch.first() && upTo < batch.last()) {
+      send(); // the MRC has stopped at a conflict or at its size limit
+    } else if (upTo >= batch.first()) {
       sendOrSchedule();
     } else {
       scheduleSend();
@@ -312,9 +278,9 @@ final class MetadataWriteBackFlusher {
   private void onRefusal(MetadataWriteBackQueue.Batch batch, WriteBackBatchAck ack) {
     List<BufferedMetadataChange.Mutation> changes = batch.mutations(ack.refusedFrom(), ack.upTo());
     boolean isCertain = ack.refusedFrom() != 0;
-    refused.add(changes, isCertain);
+    refused.add(changes, isCertain, ack.isSetAside());
     context.holder().misled(partition.number());
-    // The answer to a recall ends the eviction, so it has to follow all dependent changes.
+    // The answer to a recall ends an eviction, so it has to follow all dependent changes.
     waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
     for (String reason : ack.conflicts()) {
       LOG.error(
@@ -323,9 +289,10 @@ final class MetadataWriteBackFlusher {
     if (isCertain) {
       for (BufferedMetadataChange.Mutation c : changes) {
         LOG.error(
-            "partition={} inode={} event=change-refused change={}",
+            "partition={} inode={} event={} change={}",
             partition,
             c.inode(),
+            ack.isSetAside() ? "change-set-aside" : "change-refused",
             FileNameTextEncoding.quote(c.describe()));
       }
     }

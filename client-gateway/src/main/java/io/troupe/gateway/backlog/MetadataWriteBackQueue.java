@@ -17,9 +17,9 @@ import java.util.function.LongConsumer;
 
 /**
  * The metadata write-back queue of one client in one partition: the changes that were completed
- * locally and that the MRC may not have yet, in order. One batch is in flight at a time. The queue
- * tracks which of its new files are open, because the MRC cannot count those opens before it has
- * the files. Not thread-safe; no I/O, no clock.
+ * locally and that the MRC may not have on disk yet, in order. One batch is in flight at a time.
+ * The queue tracks which of its new files are open, because the MRC cannot count those opens before
+ * it has the files. Not thread-safe; no I/O, no clock.
  */
 final class MetadataWriteBackQueue {
   /** A batch of this size is sent even if no caller waits for it. */
@@ -39,6 +39,10 @@ final class MetadataWriteBackQueue {
    * @param opens maps each open new inode to the number of the change that creates it
    */
   record Batch(long first, List<BufferedMetadataChange> changes, Map<Long, Long> opens) {
+    long last() {
+      return first + changes.size() - 1;
+    }
+
     /** Returns the mutations whose numbers lie in the inclusive range. */
     List<BufferedMetadataChange.Mutation> mutations(long from, long to) {
       List<BufferedMetadataChange.Mutation> found = new ArrayList<>();
@@ -159,6 +163,11 @@ final class MetadataWriteBackQueue {
     return waiting.isEmpty() || first() > number;
   }
 
+  /** Whether some change is neither flushed nor in flight. */
+  boolean hasUnsentChanges() {
+    return !waiting.isEmpty() && inFlight.filter(batch -> batch.last() == last).isEmpty();
+  }
+
   /** Returns the open files that the MRC has not counted. */
   Set<Long> uncountedOpens() {
     return Set.copyOf(open.keySet());
@@ -202,7 +211,7 @@ final class MetadataWriteBackQueue {
    */
   BatchOutcome onReply(long upTo) {
     Batch batch = inFlight.orElseThrow();
-    long end = Math.min(upTo, batch.first() + batch.changes().size() - 1);
+    long end = Math.min(upTo, batch.last());
     List<Long> subjects = new ArrayList<>();
     while (!isFlushed(end)) {
       QueuedChange dequeued = waiting.remove();

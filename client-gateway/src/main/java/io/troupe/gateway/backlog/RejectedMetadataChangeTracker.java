@@ -44,7 +44,7 @@ public final class RejectedMetadataChangeTracker {
         Errno.EIO,
         "the MRC has refused buffered changes of inode "
             + inode
-            + "; see event=change-refused in the mount's log, and repeat them");
+            + "; see event=conflict in the mount's log, and look for its file in lost+found");
   }
 
   /** The number of batches with refused changes so far. */
@@ -56,13 +56,14 @@ public final class RejectedMetadataChangeTracker {
    * Records changes, in their order.
    *
    * @param isCertain false if an older MRC has reported a conflict without naming the change
+   * @param isSetAside whether their inodes exist in lost+found, and so remain usable
    */
-  void add(List<BufferedMetadataChange.Mutation> changes, boolean isCertain) {
+  void add(List<BufferedMetadataChange.Mutation> changes, boolean isCertain, boolean isSetAside) {
     for (BufferedMetadataChange.Mutation change : changes) {
       change.guardedBy().forEach(inode -> remember(unreported, inode));
       remember(unreported, change.inode());
       if (isCertain) {
-        trackNames(change);
+        trackNames(change, isSetAside);
       }
     }
     batches++;
@@ -70,10 +71,12 @@ public final class RejectedMetadataChangeTracker {
         changes.stream().map(BufferedMetadataChange.Mutation::inode).collect(Collectors.toSet()));
   }
 
-  private void trackNames(BufferedMetadataChange.Mutation change) {
+  private void trackNames(BufferedMetadataChange.Mutation change, boolean isSetAside) {
     switch (change) {
       case BufferedMetadataChange.Make c -> {
-        remember(neverCreated, c.inode());
+        if (!isSetAside) {
+          remember(neverCreated, c.inode());
+        }
         remember(names, new EntryName(c.parent(), c.name()));
       }
       case BufferedMetadataChange.Link c -> remember(names, new EntryName(c.parent(), c.name()));

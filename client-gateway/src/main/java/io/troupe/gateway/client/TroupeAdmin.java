@@ -28,6 +28,8 @@ import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.InodeNameLookupResult;
+import io.troupe.actors.volume.LostAndFoundDirectory;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
@@ -45,6 +47,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * The calls of {@link TroupeClient} that only the DIR answers: status, volumes and membership. They
@@ -52,8 +56,8 @@ import java.util.concurrent.CompletionStage;
  * class. Asynchronous and thread-safe; stages fail with an {@link FsException}.
  */
 public final class TroupeAdmin implements AutoCloseable {
-  /** How long an MRC may take to describe a root directory. */
-  private static final Duration DESCRIBE_ROOT_TIMEOUT = Duration.ofSeconds(5);
+  /** How long an MRC may take to answer. */
+  private static final Duration MRC_TIMEOUT = Duration.ofSeconds(5);
 
   private final ClusterRpcClient cluster;
   private final Config config;
@@ -196,20 +200,37 @@ public final class TroupeAdmin implements AutoCloseable {
 
   /** Like {@link #rootReplicas}, but also reports an erasure code. */
   public CompletionStage<Redundancy> rootRedundancy(VolumeRecord volume) {
-    CompletionStage<Result<AttributesAndLayout>> root =
-        new RetryExecutor(Timer.ofCommonPool(clock), DESCRIBE_ROOT_TIMEOUT)
-            .whileUnanswered(
-                () ->
-                    cluster.askVolume(
-                        new PartitionId(volume.id(), 0),
-                        r -> new VolumeCommand.Describe(FileId.ROOT_INODE, r)));
-    return unwrap(root)
+    return this.<AttributesAndLayout>askMrc(
+            new PartitionId(volume.id(), 0), r -> new VolumeCommand.Describe(FileId.ROOT_INODE, r))
         .thenApply(
             d ->
                 new Redundancy(
                     d.newFileRedundancy() > 0
                         ? d.newFileRedundancy()
                         : volume.policy().replicas()));
+  }
+
+  /**
+   * Lists a partition's directories in {@code lost+found} that are not empty. Fails with EIO if no
+   * MRC answers within a few seconds. All nodes must run release 0.4 or later.
+   */
+  public CompletionStage<List<LostAndFoundDirectory>> lostAndFound(PartitionId partition) {
+    return askMrc(partition, VolumeCommand.ListLostAndFound::new);
+  }
+
+  /**
+   * Runs one step of {@link VolumeCommand.FindName}, under the conditions of {@link #lostAndFound}.
+   */
+  public CompletionStage<InodeNameLookupResult> findName(
+      PartitionId partition, long inode, long directory, long cookie) {
+    return askMrc(partition, r -> new VolumeCommand.FindName(inode, directory, cookie, r));
+  }
+
+  private <T> CompletionStage<T> askMrc(
+      PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    return unwrap(
+        new RetryExecutor(Timer.ofCommonPool(clock), MRC_TIMEOUT)
+            .whileUnanswered(() -> cluster.askVolume(partition, command)));
   }
 
   /** See {@link TroupeClient#changeDurability(String, MetadataDurability)}. */

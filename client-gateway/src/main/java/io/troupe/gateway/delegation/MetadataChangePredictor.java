@@ -254,7 +254,12 @@ public final class MetadataChangePredictor {
         .map(
             a ->
                 new PredictedMetadataChange(
-                    new BufferedMetadataChange.SetAttributes(now, inode, change, uid),
+                    new BufferedMetadataChange.SetAttributes(
+                        now,
+                        inode,
+                        change,
+                        uid,
+                        change.mode().isPresent() ? OptionalInt.of(a.mode()) : OptionalInt.empty()),
                     List.of(AttributeUpdateRules.afterSetAttributes(a, change, now)),
                     List.of()));
   }

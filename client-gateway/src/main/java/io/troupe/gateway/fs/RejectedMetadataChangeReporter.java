@@ -107,7 +107,6 @@ final class RejectedMetadataChangeReporter {
     }
     syncedBatches = refused.batches();
     return Result.failed(
-        Errno.EIO,
-        "the MRC has refused buffered changes; see event=change-refused in the mount's log");
+        Errno.EIO, "the MRC has refused buffered changes; see event=conflict in the mount's log");
   }
 }

@@ -37,6 +37,14 @@ public enum DelegationSafetyRule {
   WAIT_FOR_CLAIMS,
   /** Claims and evictions survive a restart of the Volume. */
   RECORD_CLAIMS,
-  /** The whole backlog of an evicted holder is refused. */
-  REFUSE_EVICTED
+  /** The backlog of an evicted holder is still replayed. */
+  REPLAY_AFTER_EVICTION,
+  /** A change without a claim is not applied over another client's later change. */
+  CHECK_FOR_CONFLICTS,
+  /** The file of a conflicting change is kept in lost+found. */
+  SET_CONFLICTS_ASIDE,
+  /** A batch is answered when it is on disk, because the holder then frees its changes. */
+  SYNC_BATCHES,
+  /** So is a direct change of names or attributes, of which the client keeps no copy. */
+  SYNC_NAMESPACE_CHANGES
 }

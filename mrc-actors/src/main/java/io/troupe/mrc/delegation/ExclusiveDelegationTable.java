@@ -22,7 +22,8 @@ import java.util.function.LongSupplier;
  * <p>While the lease lasts, {@link DelegationTable} recalls claimed inodes one by one. Afterwards
  * the holder is <i>absent</i>, and requests that need one of its inodes wait here until it has
  * flushed its backlog. If a request still waits at the timeout, the holder is <i>evicted</i>: it
- * loses all its claims, and its batches are refused until it confirms that its backlog is empty.
+ * loses all its claims, and gets new ones only after it has flushed its backlog. Those changes are
+ * checked against what other clients have done meanwhile.
  *
  * <p>Single-threaded, no I/O.
  */
@@ -115,17 +116,12 @@ public final class ExclusiveDelegationTable {
     return c != null && c.state == State.EVICTED;
   }
 
-  /** Returns the holders whose buffered changes would still be accepted. */
+  /** Returns the holders that still have claims. */
   List<Long> holders() {
     return claimants.values().stream()
         .filter(c -> c.state != State.EVICTED && !c.chunks.isEmpty())
         .map(c -> c.id)
         .toList();
-  }
-
-  /** Whether the holder's batches have to be refused. */
-  public boolean refuses(long holder) {
-    return isEvicted(holder) && rules.contains(DelegationSafetyRule.REFUSE_EVICTED);
   }
 
   /** Whether the holder has to empty its backlog before it may claim again. */
@@ -300,7 +296,7 @@ public final class ExclusiveDelegationTable {
     return false;
   }
 
-  /** Refuses the rest of a holder's backlog. Waiting requests resume at the next tick. */
+  /** Revokes all claims of a holder. Waiting requests resume at the next tick. */
   public void evict(long holder) {
     Claimant c = claimants.computeIfAbsent(holder, Claimant::new);
     if (c.state != State.EVICTED) {

@@ -3,6 +3,7 @@ package io.troupe.mrc.journal;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import java.util.List;
@@ -45,6 +46,15 @@ public final class BatchSyncPolicy {
    */
   public static boolean requiresSync(RequestAttemptContext attempt) {
     return !attempt.durability().equals(Optional.of(MetadataDurability.INTERVAL));
+  }
+
+  /**
+   * Whether a client's change is synced at any durability. The client keeps no copy of a change of
+   * names or attributes, so it could not repeat one that a power failure has lost.
+   */
+  public static boolean requiresSync(VolumeCommand.Change change) {
+    return !(change instanceof VolumeCommand.ReportSize
+        || (change instanceof VolumeCommand.SetAttributes c && c.change().isOfReader()));
   }
 
   /**

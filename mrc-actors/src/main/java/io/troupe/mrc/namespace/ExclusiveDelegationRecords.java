@@ -23,7 +23,7 @@ public final class ExclusiveDelegationRecords {
   /** The holder has been silent for the whole claim timeout. */
   public static final long OVERDUE = 1;
 
-  /** The holder's backlog is refused. */
+  /** The holder has lost its claims, and may still have a backlog. */
   public static final long EVICTED = 2;
 
   private static final byte KIND = 2;

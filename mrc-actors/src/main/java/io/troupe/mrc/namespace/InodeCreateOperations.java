@@ -17,6 +17,7 @@ import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
+import io.troupe.mrc.placement.LostAndFoundNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -141,7 +142,7 @@ record InodeCreateOperations(
         type == FileType.SYMLINK ? Optional.empty() : tree.xattr(parent, Acl.DEFAULT);
     // A directory created in another partition could not inherit the default ACL.
     if (isDirectory
-        && inherited.isEmpty()
+        && (inherited.isEmpty() || LostAndFoundNames.partitionOf(name).isPresent())
         && directories.place(directory.depth(), parent, name) != tree.partition.number()) {
       return Result.failed(
           Errno.EXDEV,

@@ -25,6 +25,7 @@ import io.troupe.actors.volume.DentryScanPage;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileScanPage;
 import io.troupe.actors.volume.InodeNameLookupResult;
+import io.troupe.actors.volume.LostAndFoundDirectory;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -46,6 +47,9 @@ public final class NamespaceReader {
   private static final int INODES_PER_SCAN = 2_000;
 
   private static final int ENTRIES_PER_SCAN = 5_000;
+
+  /** Bounds the time for which one status request occupies the partition. */
+  private static final int MAX_LOST_AND_FOUND_DIRECTORIES = 20;
 
   private final PartitionId partition;
   private final MetadataKeyValueReader records;
@@ -373,6 +377,23 @@ public final class NamespaceReader {
   /** Returns the clients that may hold delegations, each with the origin of its lease. */
   public Map<Long, Long> holders() {
     return tables.holders();
+  }
+
+  /** See {@link io.troupe.actors.volume.VolumeCommand.ListLostAndFound}. */
+  public List<LostAndFoundDirectory> lostAndFound() {
+    return new LostAndFoundRecords(partition, records)
+        .directories().stream()
+            .flatMap(inode -> tables.inode(inode).stream())
+            .map(InodeRecord::attributes)
+            .map(
+                a ->
+                    new LostAndFoundDirectory(
+                        a.inode(),
+                        a.uid(),
+                        tables.list(a.inode(), 0, LostAndFoundDirectory.MAX_COUNTED).size()))
+            .filter(directory -> directory.entries() > 0)
+            .limit(MAX_LOST_AND_FOUND_DIRECTORIES)
+            .toList();
   }
 
   public Map<ExclusiveDelegationRecords.Key, Long> claims() {

@@ -157,10 +157,12 @@ public final class NamespaceWriter {
       VolumeCommand.HandOver changes,
       WriteBackClientContext owner,
       Optional<String> auditedClient) {
+    LostAndFound lostAndFound = new LostAndFound(tables, overlay, now, owner);
     WriteBackChangePipeline pipeline =
-        new WriteBackChangePipeline(tables, overlay, unlinkOperations, now, changes, auditedClient);
-    return new WriteBackBatchReplay(tables, pipeline, unlinkOperations, feed, now, owner)
-        .replay(changes);
+        new WriteBackChangePipeline(
+            tables, overlay, unlinkOperations, lostAndFound, now, changes, auditedClient);
+    return new WriteBackBatchReplay(tables, pipeline, unlinkOperations, feed, now, owner, changes)
+        .replay();
   }
 
   /** Writes {@link ExclusiveDelegationRecords}, unless the volume is being removed. */

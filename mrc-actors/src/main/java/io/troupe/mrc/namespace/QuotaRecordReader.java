@@ -31,6 +31,7 @@ import java.util.stream.Stream;
  * 6 | inode (i64)                          | preallocated length, if beyond the size (i64) |
  * 7 | inode (i64) | subtree (i64)          | links inside (i64), see {@link CrossSubtreeHardLinks} |
  * 8                                        | empty: all files have a parent, see {@link MissingParentPointerScanner} |
+ * 9 | inode (i64)                          | see {@link LostAndFoundRecords} |
  * </pre>
  */
 public final class QuotaRecordReader {
@@ -47,6 +48,7 @@ public final class QuotaRecordReader {
   private static final byte PREALLOCATED = 6;
   private static final byte NAMES_INSIDE = 7;
   static final byte PARENTS_COMPLETE = 8;
+  static final byte LOST_AND_FOUND = 9;
   private static final int ACCOUNT_BYTES = 10;
   private static final int PAGE = 2_000;
   private static final Account.Kind[] KINDS = Account.Kind.values();

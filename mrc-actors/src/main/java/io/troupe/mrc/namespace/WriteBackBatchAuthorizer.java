@@ -6,12 +6,14 @@ import io.troupe.actors.access.WriteBackAuthorizationContext;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.permission.NamespaceChangeAuthorizer;
 import io.troupe.actors.permission.UserIdentity;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,9 +30,16 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   private final ClientKeyPermissions grant;
   private final boolean seesAll;
   private final Set<Long> reachable;
+  private final LostAndFound lostAndFound;
+
+  /** The directory in lost+found that receives the batch's conflict, whoever owns it. */
+  private OptionalLong setAsideIn = OptionalLong.empty();
 
   WriteBackBatchAuthorizer(
-      PartitionMetadataReader partitionTableReader, WriteBackAuthorizationContext restriction) {
+      PartitionMetadataReader partitionTableReader,
+      LostAndFound lostAndFound,
+      WriteBackAuthorizationContext restriction) {
+    this.lostAndFound = lostAndFound;
     this.partitionTableReader = partitionTableReader;
     this.grant = ClientKeyPermissions.parse(restriction.grant());
     this.seesAll = grant.seesAll();
@@ -44,6 +53,22 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   /** The batch has created this inode in a directory that the key reaches. */
   void created(long inode) {
     reachable.add(inode);
+  }
+
+  /** Permits adding an entry to a directory in lost+found. The batch ends after that. */
+  void openForSetAside(long directory) {
+    setAsideIn = OptionalLong.of(directory);
+  }
+
+  /** What was set aside for the key's users stays reachable, so that it gets its size. */
+  boolean mayReach(long inode) {
+    return seesAll
+        || reachable.contains(inode)
+        || lostAndFound
+            .directoryAbove(inode)
+            .filter(a -> grant.root() == FileId.ROOT_INODE || a.trees().contains(grant.root()))
+            .filter(a -> UserIdentity.of(grant, OptionalInt.empty()).users().test(a.uid()))
+            .isPresent();
   }
 
   /** Returns the change with the cluster's user numbers, and without forbidden mode bits. */
@@ -66,7 +91,18 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   @Override
   public CompletionStage<Result<InodePermissions>> find(
       UserIdentity identity, long inode, Name name) {
-    return seesAll || reachable.contains(inode)
+    if (setAsideIn.equals(OptionalLong.of(inode))) {
+      return AsyncResultCombinators.map(
+          findUnchecked(inode),
+          p ->
+              new InodePermissions(
+                  p.attributes().withMode(p.attributes().mode() | 0777),
+                  NO_ACL,
+                  p.parent(),
+                  0,
+                  Optional.empty()));
+    }
+    return mayReach(inode)
         ? protection(Optional.of(identity), inode, name)
         : AsyncResultCombinators.denied("the client's key does not grant access to inode " + inode);
   }

@@ -4,8 +4,13 @@ import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.permission.UserIdTranslator;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
@@ -14,6 +19,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.BiFunction;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -35,6 +41,7 @@ final class WriteBackChangePipeline {
   private final PartitionMetadataWriter tree;
   private final UncommittedRecordOverlay overlay;
   private final UnlinkOperations unlinkOperations;
+  private final LostAndFound lostAndFound;
   private final FileTime now;
   private final ActorRef<?> unanswered;
   private final Optional<String> auditedClient;
@@ -51,16 +58,19 @@ final class WriteBackChangePipeline {
       PartitionMetadataWriter tree,
       UncommittedRecordOverlay overlay,
       UnlinkOperations unlinkOperations,
+      LostAndFound lostAndFound,
       FileTime now,
       VolumeCommand.HandOver batch,
       Optional<String> auditedClient) {
     this.tree = tree;
     this.overlay = overlay;
     this.unlinkOperations = unlinkOperations;
+    this.lostAndFound = lostAndFound;
     this.now = now;
     this.unanswered = batch.session();
     this.auditedClient = auditedClient;
-    this.authorizer = batch.restriction().map(r -> new WriteBackBatchAuthorizer(tree, r));
+    this.authorizer =
+        batch.restriction().map(r -> new WriteBackBatchAuthorizer(tree, lostAndFound, r));
     this.reservations =
         batch
             .restriction()
@@ -68,6 +78,11 @@ final class WriteBackChangePipeline {
     this.charger =
         new WriteBackQuotaReserver(tree.accounts(), overlay, now)
             .charger(batch.holder(), authorizer.isPresent());
+  }
+
+  /** Whether the client's key reaches the inode. */
+  boolean mayReach(long inode) {
+    return authorizer.isEmpty() || authorizer.get().mayReach(inode);
   }
 
   /** Whether the client may use that inode number with those OSDs. */
@@ -93,12 +108,16 @@ final class WriteBackChangePipeline {
 
   /** Authorizes, charges and applies a change; {@link #audit} follows for its final outcome. */
   Step run(BufferedMetadataChange.Mutation deferred) {
+    return run(deferred, charger);
+  }
+
+  private Step run(BufferedMetadataChange.Mutation deferred, QuotaCharger quota) {
     VolumeCommand.Change requested = deferred.asChange(unanswered);
     Result<VolumeCommand.Change> allowed = authorize(deferred, requested);
     if (!(allowed instanceof Result.Ok<VolumeCommand.Change>(VolumeCommand.Change change))) {
       return new Step(requested, allowed);
     }
-    Result<?> result = apply(change, deferred);
+    Result<?> result = apply(change, deferred, quota);
     if (result instanceof Result.Ok<?> && deferred instanceof BufferedMetadataChange.Make made) {
       authorizer.ifPresent(a -> a.created(made.inode()));
     }
@@ -107,12 +126,110 @@ final class WriteBackChangePipeline {
 
   /** Refuses a change without attempting it. Only an authorized client learns the reason. */
   Step refuse(BufferedMetadataChange.Mutation deferred, Errno errno, String detail) {
+    return withoutApplying(deferred, Result.failed(errno, detail));
+  }
+
+  /** Accepts a change whose result already holds. */
+  Step skip(BufferedMetadataChange.Mutation deferred) {
+    return withoutApplying(deferred, NamespaceReader.done());
+  }
+
+  private Step withoutApplying(BufferedMetadataChange.Mutation deferred, Result<Done> result) {
     VolumeCommand.Change requested = deferred.asChange(unanswered);
     return new Step(
         requested,
-        authorize(deferred, requested) instanceof Result.Failed<?> denied
-            ? denied
-            : Result.failed(errno, detail));
+        authorize(deferred, requested) instanceof Result.Failed<?> denied ? denied : result);
+  }
+
+  /**
+   * Applies a create, link or rename with its new name in lost+found. The key needs the usual
+   * rights on an existing file. A directory that exists keeps its name.
+   */
+  Result<?> setAside(BufferedMetadataChange.Mutation deferred) {
+    FileTime at = deferred.at();
+    return switch (deferred) {
+      case BufferedMetadataChange.Make c ->
+          setAside(
+              c.inode(),
+              authorizer
+                  .flatMap(a -> UserIdTranslator.of(a.grant()))
+                  .map(ids -> ids.toCluster(c.caller()))
+                  .orElse(c.caller()),
+              c.parent(),
+              c.name(),
+              (directory, name) ->
+                  new BufferedMetadataChange.Make(
+                      at,
+                      directory,
+                      name,
+                      c.inode(),
+                      c.mode(),
+                      c.rdev(),
+                      c.caller(),
+                      c.xlocs(),
+                      c.target()));
+      case BufferedMetadataChange.Link c
+          when authorizer.map(a -> a.mayWrite(c.inode())).orElse(true) ->
+          setFileAside(
+              c.inode(),
+              c.parent(),
+              c.name(),
+              (directory, name) ->
+                  new BufferedMetadataChange.Link(at, directory, name, c.inode(), c.uid()));
+      case BufferedMetadataChange.Rename c when mayRemoveSource(c) ->
+          setFileAside(
+              c.inode(),
+              c.parent(),
+              c.newName(),
+              (directory, name) ->
+                  new BufferedMetadataChange.Rename(
+                      at, c.parent(), c.name(), c.inode(), directory, name, 0, c.uid()));
+      default -> Result.failed(Errno.EACCES);
+    };
+  }
+
+  private boolean mayRemoveSource(BufferedMetadataChange.Rename c) {
+    return authorize(c, new VolumeCommand.Unlink(c.parent(), c.name(), unanswered.unsafeUpcast()))
+        instanceof Result.Ok<?>;
+  }
+
+  private Result<?> setFileAside(
+      long inode,
+      long origin,
+      Name intended,
+      BiFunction<Long, Name, BufferedMetadataChange.Mutation> redirected) {
+    Optional<Attributes> file =
+        tree.inode(inode).map(InodeRecord::attributes).filter(a -> !a.isDirectory());
+    return file.isEmpty()
+        ? Result.failed(Errno.ENOENT)
+        : setAside(
+            inode, new Caller(file.get().uid(), file.get().gid()), origin, intended, redirected);
+  }
+
+  /**
+   * Runs a change that was redirected to the owner's directory in lost+found.
+   *
+   * @param origin a directory below the lost+found to use, if the client still reaches it
+   */
+  private Result<?> setAside(
+      long inode,
+      Caller owner,
+      long origin,
+      Name intended,
+      BiFunction<Long, Name, BufferedMetadataChange.Mutation> redirected) {
+    if (!intended.isValidEntry()) {
+      return Result.failed(Errno.EINVAL);
+    }
+    long top =
+        (mayReach(origin) ? lostAndFound.topAbove(origin) : Optional.<Long>empty())
+            .orElse(authorizer.map(a -> a.grant().root()).orElse(FileId.ROOT_INODE));
+    Result<Long> found = lostAndFound.directoryOf(owner, top, authorizer.isPresent());
+    if (!(found instanceof Result.Ok<Long>(Long directory))) {
+      return found;
+    }
+    authorizer.ifPresent(a -> a.openForSetAside(directory));
+    Name name = lostAndFound.entryName(directory, inode, intended);
+    return run(redirected.apply(directory, name), lostAndFound.charger()).result();
   }
 
   private Result<VolumeCommand.Change> authorize(
@@ -122,16 +239,18 @@ final class WriteBackChangePipeline {
         .orElseGet(() -> Result.ok(requested));
   }
 
-  private Result<?> apply(VolumeCommand.Change change, BufferedMetadataChange.Mutation deferred) {
+  private Result<?> apply(
+      VolumeCommand.Change change, BufferedMetadataChange.Mutation deferred, QuotaCharger quota) {
     FileTime at = deferred.at();
     return switch (change) {
       case VolumeCommand.MakeNode c ->
-          creation(deferred).makeNode(c.parent(), c.name(), c.mode(), c.rdev(), c.caller());
+          creation(deferred, quota).makeNode(c.parent(), c.name(), c.mode(), c.rdev(), c.caller());
       case VolumeCommand.MakeDirectory c ->
-          creation(deferred).makeDirectory(c.parent(), c.name(), c.mode(), c.caller());
+          creation(deferred, quota).makeDirectory(c.parent(), c.name(), c.mode(), c.caller());
       case VolumeCommand.MakeSymlink c ->
-          creation(deferred).makeSymlink(c.parent(), c.name(), c.target(), c.caller());
-      case VolumeCommand.Link c -> creation(deferred).link(c.inode(), c.newParent(), c.newName());
+          creation(deferred, quota).makeSymlink(c.parent(), c.name(), c.target(), c.caller());
+      case VolumeCommand.Link c ->
+          creation(deferred, quota).link(c.inode(), c.newParent(), c.newName());
       case VolumeCommand.Unlink c -> unlinkOperations.at(at).unlink(c.parent(), c.name());
       case VolumeCommand.RemoveDirectory c ->
           unlinkOperations.at(at).removeDirectory(c.parent(), c.name());
@@ -157,7 +276,8 @@ final class WriteBackChangePipeline {
     };
   }
 
-  private InodeCreateOperations creation(BufferedMetadataChange.Mutation deferred) {
+  private InodeCreateOperations creation(
+      BufferedMetadataChange.Mutation deferred, QuotaCharger quota) {
     Optional<BufferedMetadataChange.Make> make =
         deferred instanceof BufferedMetadataChange.Make c ? Optional.of(c) : Optional.empty();
     Result<ReplicaLocationList> place =
@@ -170,7 +290,7 @@ final class WriteBackChangePipeline {
         (inode, replicas) -> place,
         DirectoryPlacement.WITH_PARENT,
         make.map(c -> OptionalLong.of(c.inode())).orElseGet(OptionalLong::empty),
-        charger);
+        quota);
   }
 
   /** Moves bytes from the allowance to a voucher of the file. */
@@ -184,7 +304,7 @@ final class WriteBackChangePipeline {
     return new QuotaVoucherIssuer(tree, now).release(c.writer(), Math.max(0, c.reachBytes()));
   }
 
-  void audit(BufferedMetadataChange.Mutation deferred, Step step) {
+  void audit(BufferedMetadataChange.Mutation deferred, Step step, boolean isSetAside) {
     if (auditedClient.isEmpty() || !tree.isLive()) {
       return;
     }
@@ -192,6 +312,7 @@ final class WriteBackChangePipeline {
         authorizer.map(a -> a.grant().userInCluster(deferred.uid())).orElseGet(deferred::uid);
     AuditEntry.of(new Requester(auditedClient.get(), uid), step.change())
         .map(entry -> withTimestamp(entry.endedWith(step.result()), deferred.at()))
+        .map(entry -> isSetAside ? entry.noting("kept=lost+found") : entry)
         .ifPresent(entry -> AuditLog.add(tree.partition, overlay, entry));
   }
 

@@ -1,16 +1,29 @@
 package io.troupe.mrc.namespace;
 
 import io.troupe.actors.volume.BufferedMetadataChange;
+import java.util.OptionalLong;
 
 /** The holder whose buffered changes are being replayed, as its Volume knows it. */
 public interface WriteBackClientContext {
-  boolean isEvicted();
-
   /** Whether other clients are known to have been kept away from the inode. */
   boolean hasClaim(long inode);
 
-  /** Changes were refused, so the rest of the backlog has to be refused too. */
-  void evict();
+  /**
+   * Returns this partition's {@code lost+found} in a directory of another partition. Empty while it
+   * is being looked up or created.
+   */
+  OptionalLong lostAndFoundBelow(long directory);
 
+  /** The change has taken effect, possibly in {@code lost+found}. */
   void applied(BufferedMetadataChange change);
+
+  /** False only in tests that disable a safety rule. */
+  default boolean mayReplay() {
+    return true;
+  }
+
+  /** False only in tests that disable a safety rule. */
+  default boolean setsConflictsAside() {
+    return true;
+  }
 }

@@ -3,6 +3,7 @@ package io.troupe.mrc.placement;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import java.util.Arrays;
+import java.util.OptionalInt;
 
 /**
  * Spreads the directories of the top levels over the partitions by a hash of parent and name.
@@ -32,6 +33,10 @@ public record HashedDirectoryPlacement(int partitions, int levels) implements Di
 
   @Override
   public int place(int depth, long parent, Name name) {
+    OptionalInt named = LostAndFoundNames.partitionOf(name);
+    if (named.isPresent() && named.getAsInt() < partitions) {
+      return named.getAsInt();
+    }
     if (!spreads(depth)) {
       return PartitionId.numberOf(parent);
     }

@@ -65,6 +65,7 @@ final class MetadataPartitionServer {
   private final MrcQuotaService quotaRequestHandler;
   private final ParentPointerBackfill parents;
   private final PartitionSnapshotService snapshots;
+  private final Set<DelegationSafetyRule> rules;
   private int clusterProtocol;
 
   /**
@@ -114,6 +115,7 @@ final class MetadataPartitionServer {
       Set<DelegationSafetyRule> rules,
       Set<MultiClientLockArbiter.LockSafetyRule> lockRules) {
     this.partition = partition;
+    this.rules = rules;
     this.placement = placement;
     this.clock = clock;
     this.namespace = new NamespaceReader(partition, records);
@@ -189,6 +191,8 @@ final class MetadataPartitionServer {
             this::change,
             disk::diskSpace,
             quotaRequestHandler,
+            new RemoteLostAndFound(partition.number(), namespace, context),
+            rules,
             clock);
 
     this.parents =
@@ -354,7 +358,9 @@ final class MetadataPartitionServer {
       case VolumeCommand.EndTerm c -> delegationHandler.end(c);
       case VolumeCommand.Claim c -> writeBackRequestHandler.claim(c);
       case VolumeCommand.Reserve c -> writeBackRequestHandler.reserve(c);
-      case VolumeCommand.HandOver c -> change(replayBacklog(c, Optional.empty()).synced());
+      case VolumeCommand.HandOver c -> change(replayBacklog(c, Optional.empty()));
+      case VolumeCommand.ListLostAndFound c ->
+          c.replyTo().tell(Result.ok(namespace.lostAndFound()));
       case VolumeCommand.Watch c -> watchers.watch(c);
       case VolumeCommand.Enclose c ->
           change(
@@ -529,7 +535,7 @@ final class MetadataPartitionServer {
       case VolumeCommand.Change c -> {
         if (!crossPartitionHandler.joins(c, attempt)) {
           QueuedMetadataChange<?> operation = operation(c, Optional.of(attempt));
-          change(BatchSyncPolicy.requiresSync(attempt) ? operation.synced() : operation);
+          change(requiresSync(attempt, c) ? operation.synced() : operation);
         }
       }
       case VolumeCommand.OpenFile c ->
@@ -542,11 +548,14 @@ final class MetadataPartitionServer {
               changeAuditor
                   .wrap(truncate(c), c, Optional.of(attempt))
                   .once(attempt, ReplyCacheCodec.DESCRIBED));
-      case VolumeCommand.HandOver c -> {
-        QueuedMetadataChange<WriteBackBatchAck> replay = replayBacklog(c, Optional.of(attempt));
-        change(BatchSyncPolicy.requiresSync(attempt) ? replay.synced() : replay);
-      }
+      case VolumeCommand.HandOver c -> change(replayBacklog(c, Optional.of(attempt)));
     }
+  }
+
+  private boolean requiresSync(RequestAttemptContext attempt, VolumeCommand.Change change) {
+    return BatchSyncPolicy.requiresSync(attempt)
+        || (BatchSyncPolicy.requiresSync(change)
+            && rules.contains(DelegationSafetyRule.SYNC_NAMESPACE_CHANGES));
   }
 
   private QueuedMetadataChange<WriteBackBatchAck> replayBacklog(

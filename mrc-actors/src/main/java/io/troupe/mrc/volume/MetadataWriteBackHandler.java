@@ -11,6 +11,7 @@ import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.ChangeRecallPolicy;
+import io.troupe.mrc.delegation.DelegationSafetyRule;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
@@ -21,6 +22,7 @@ import java.time.Clock;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -44,6 +46,8 @@ final class MetadataWriteBackHandler {
   private final Supplier<DiskSpaceStatus> diskSpace;
   private final Clock clock;
   private final MrcQuotaService quotaRequestHandler;
+  private final RemoteLostAndFound remoteLostAndFound;
+  private final Set<DelegationSafetyRule> rules;
 
   MetadataWriteBackHandler(
       NamespaceReader namespace,
@@ -55,7 +59,11 @@ final class MetadataWriteBackHandler {
       Consumer<QueuedMetadataChange<?>> changes,
       Supplier<DiskSpaceStatus> diskSpace,
       MrcQuotaService quotaRequestHandler,
+      RemoteLostAndFound remoteLostAndFound,
+      Set<DelegationSafetyRule> rules,
       Clock clock) {
+    this.remoteLostAndFound = remoteLostAndFound;
+    this.rules = rules;
     this.quotaRequestHandler = quotaRequestHandler;
     this.namespace = namespace;
     this.directories = directories;
@@ -112,7 +120,8 @@ final class MetadataWriteBackHandler {
   }
 
   /**
-   * Returns the change that replays a flushed batch.
+   * Returns the change that replays a flushed batch. The holder frees what the reply acknowledges,
+   * so the change is synced whatever the volume's durability.
    *
    * @param auditedClient the client's name, if the volume has an audit log
    */
@@ -123,38 +132,42 @@ final class MetadataWriteBackHandler {
     Set<Long> created = new HashSet<>();
     Set<Long> filesWithVouchers = new HashSet<>();
     delegations.claims().markAlive(c.holder());
-    return QueuedMetadataChange.<WriteBackBatchAck>reclaimingAndOpening(
-            n -> {
-              created.clear(); // the batch may be rebuilt
-              partitionOpenFileTracker.expectOpens(c.opens());
-              Result<WriteBackBatchAck> taken =
-                  n.replayBacklog(
-                      c, new BatchOwner(c.holder(), created, filesWithVouchers), auditedClient);
-              filesWithVouchers.removeIf(inode -> !n.vouchers().exist(inode));
-              return taken;
-            },
-            (result, recalled) -> {
-              if (result instanceof Result.Ok<WriteBackBatchAck>) {
-                partitionOpenFileTracker.backlogCommitted(
-                    c, attempt.map(RequestAttemptContext::operation), created);
-                filesWithVouchers.forEach(quotaRequestHandler::trackVoucher);
-              }
-              c.replyTo()
-                  .tell(
-                      result instanceof Result.Failed<WriteBackBatchAck> f
-                              && f.errno() != Errno.ESTALE
-                          ? Result.failed(
-                              Errno.EAGAIN, f.detail()) // the holder can only resend the changes
-                          : result.map(
-                              t ->
-                                  new WriteBackBatchAck(
-                                      t.upTo(),
-                                      t.conflicts(),
-                                      allowsWriteBack(),
-                                      t.refusedFrom())));
-            })
-        .by(new ChangeRecallPolicy(c.holder(), ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE))
-        .grantingExclusive(taken -> List.copyOf(created));
+    QueuedMetadataChange<WriteBackBatchAck> replay =
+        QueuedMetadataChange.<WriteBackBatchAck>reclaimingAndOpening(
+                n -> {
+                  created.clear(); // the batch may be rebuilt
+                  partitionOpenFileTracker.expectOpens(c.opens());
+                  Result<WriteBackBatchAck> taken =
+                      n.replayBacklog(
+                          c, new BatchOwner(c.holder(), created, filesWithVouchers), auditedClient);
+                  filesWithVouchers.removeIf(inode -> !n.vouchers().exist(inode));
+                  return taken;
+                },
+                (result, recalled) -> {
+                  if (result instanceof Result.Ok<WriteBackBatchAck>) {
+                    partitionOpenFileTracker.backlogCommitted(
+                        c, attempt.map(RequestAttemptContext::operation), created);
+                    filesWithVouchers.forEach(quotaRequestHandler::trackVoucher);
+                  }
+                  c.replyTo()
+                      .tell(
+                          result instanceof Result.Failed<WriteBackBatchAck> f
+                                  && f.errno() != Errno.ESTALE
+                              ? Result.failed(
+                                  Errno.EAGAIN,
+                                  f.detail()) // the holder can only resend the changes
+                              : result.map(
+                                  t ->
+                                      new WriteBackBatchAck(
+                                          t.upTo(),
+                                          t.conflicts(),
+                                          allowsWriteBack(),
+                                          t.refusedFrom(),
+                                          t.isSetAside())));
+                })
+            .by(new ChangeRecallPolicy(c.holder(), ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE))
+            .grantingExclusive(taken -> List.copyOf(created));
+    return rules.contains(DelegationSafetyRule.SYNC_BATCHES) ? replay.synced() : replay;
   }
 
   /** The holder of one batch. Collects the inodes that the batch creates or issues vouchers for. */
@@ -169,21 +182,29 @@ final class MetadataWriteBackHandler {
       this.filesWithVouchers = filesWithVouchers;
     }
 
-    @Override
-    public boolean isEvicted() {
-      return delegations.claims().refuses(holder);
-    }
-
+    /** An exclusive delegation that the holder got after its eviction proves nothing. */
     @Override
     public boolean hasClaim(long inode) {
       return delegations.claims().has(holder, inode)
-          || delegations.isExclusiveHolder(holder, inode);
+          || (!delegations.claims().isEvicted(holder)
+              && delegations.isExclusiveHolder(holder, inode))
+          || !rules.contains(DelegationSafetyRule.CHECK_FOR_CONFLICTS);
     }
 
     @Override
-    public void evict() {
-      delegations.claims().evict(holder);
-      delegationHandler.scheduleTick();
+    public OptionalLong lostAndFoundBelow(long directory) {
+      return remoteLostAndFound.below(directory);
+    }
+
+    @Override
+    public boolean mayReplay() {
+      return rules.contains(DelegationSafetyRule.REPLAY_AFTER_EVICTION)
+          || !delegations.claims().isEvicted(holder);
+    }
+
+    @Override
+    public boolean setsConflictsAside() {
+      return rules.contains(DelegationSafetyRule.SET_CONFLICTS_ASIDE);
     }
 
     @Override

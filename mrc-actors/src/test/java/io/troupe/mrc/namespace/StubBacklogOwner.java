@@ -1,19 +1,14 @@
 package io.troupe.mrc.namespace;
 
 import io.troupe.actors.volume.BufferedMetadataChange;
+import java.util.OptionalLong;
 
 /** A holder that has claimed everything or nothing. */
 final class StubBacklogOwner implements WriteBackClientContext {
   private final boolean hasClaims;
-  private boolean isEvicted;
 
   StubBacklogOwner(boolean hasClaims) {
     this.hasClaims = hasClaims;
-  }
-
-  @Override
-  public boolean isEvicted() {
-    return isEvicted;
   }
 
   @Override
@@ -22,8 +17,8 @@ final class StubBacklogOwner implements WriteBackClientContext {
   }
 
   @Override
-  public void evict() {
-    isEvicted = true;
+  public OptionalLong lostAndFoundBelow(long directory) {
+    return OptionalLong.empty();
   }
 
   @Override

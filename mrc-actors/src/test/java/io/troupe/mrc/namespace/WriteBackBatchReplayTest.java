@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
@@ -15,17 +17,22 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.actors.volume.LostAndFoundDirectory;
+import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.placement.DirectoryPlacement;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,6 +48,8 @@ final class WriteBackBatchReplayTest {
   private static final long ROOT = FileId.ROOT_INODE;
   private static final Name A = Name.of("a");
   private static final Name B = Name.of("b");
+  private static final Name C = Name.of("c");
+  private static final Name LOST = Name.of("lost+found");
   private static final FileTime ACKNOWLEDGED = new FileTime(110, 0);
 
   private final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
@@ -100,22 +109,69 @@ final class WriteBackBatchReplayTest {
     return at(130, n -> n.replayBacklog(command, owner, Optional.empty()));
   }
 
+  /** Resends the rest after each conflict, as a mount does, and returns the conflicts' numbers. */
+  private List<Long> replay(BufferedMetadataChange... changes) {
+    List<Long> conflicts = new ArrayList<>();
+    for (int done = 0; done < changes.length; ) {
+      WriteBackBatchAck ack = flush(done + 1, Arrays.copyOfRange(changes, done, changes.length));
+      assertThat(ack.upTo()).isGreaterThan(done);
+      done = (int) ack.upTo();
+      if (ack.refusedFrom() != 0) {
+        conflicts.add(ack.refusedFrom());
+      }
+    }
+    return conflicts;
+  }
+
   private BufferedMetadataChange make(long parent, Name name) {
+    return make(parent, name, reserved, FileType.REGULAR, Caller.ROOT);
+  }
+
+  private static BufferedMetadataChange make(
+      long parent, Name name, long inode, FileType type, Caller caller) {
     return new BufferedMetadataChange.Make(
         ACKNOWLEDGED,
         parent,
         name,
-        reserved,
-        FileType.REGULAR.bits() | 0600,
+        inode,
+        type.bits() | 0644,
         0,
-        Caller.ROOT,
-        Optional.of(XLOCS),
+        caller,
+        Optional.of(XLOCS).filter(x -> type == FileType.REGULAR),
         Optional.empty());
   }
 
+  private static BufferedMetadataChange size(long inode) {
+    return new BufferedMetadataChange.ReportSize(ACKNOWLEDGED, inode, 0, 9, ACKNOWLEDGED, false);
+  }
+
+  private static BufferedMetadataChange unlink(Name name, long inode) {
+    return new BufferedMetadataChange.Unlink(ACKNOWLEDGED, ROOT, name, inode);
+  }
+
+  private static BufferedMetadataChange rename(Name from, long inode, Name to, long replaced) {
+    return new BufferedMetadataChange.Rename(ACKNOWLEDGED, ROOT, from, inode, ROOT, to, replaced);
+  }
+
+  /** Returns the paths of all files but directories. */
   private Map<String, Long> names() {
-    return namespace.readDirectory(ROOT, 0, 100).orThrow().entries().stream()
-        .collect(Collectors.toMap(e -> e.name().toString(), e -> e.attributes().inode()));
+    return namesIn(ROOT, "");
+  }
+
+  private Map<String, Long> namesIn(long directory, String prefix) {
+    Map<String, Long> found = new HashMap<>();
+    for (DirectoryEntry e : namespace.readDirectory(directory, 0, 100).orThrow().entries()) {
+      if (e.attributes().isDirectory()) {
+        found.putAll(namesIn(e.attributes().inode(), prefix + e.name() + "/"));
+      } else {
+        found.put(prefix + e.name(), e.attributes().inode());
+      }
+    }
+    return found;
+  }
+
+  private static String setAside(long inode, Name name) {
+    return "lost+found/0/" + inode + "-" + name;
   }
 
   @Test
@@ -134,73 +190,159 @@ final class WriteBackBatchReplayTest {
   }
 
   @Test
-  void theBatchOfAnEvictedHolderIsRefusedAndItsDataReclaimed() {
-    long file = create(100, B);
-    BufferedMetadataChange[] batch = {
-      make(ROOT, A), new BufferedMetadataChange.Unlink(ACKNOWLEDGED, ROOT, B, file)
-    };
-    owner.evict();
+  void changesThatDoNotConflictAreAppliedWithoutClaims() {
+    long old = create(100, B);
+    long others = create(120, C);
 
-    assertThat(flush(1, batch).refusedFrom()).isEqualTo(1);
+    assertThat(replay(make(ROOT, A), size(reserved), unlink(B, old))).isEmpty();
 
-    assertThat(flush(1, batch).refusedFrom()).as("repeated").isEqualTo(1);
-    assertThat(names()).isEqualTo(Map.of("b", file));
-    assertThat(namespace.garbage(0, 10))
-        .extracting(PartitionMetadataReader.DeletedFile::inode)
-        .containsExactly(reserved);
+    assertThat(names()).isEqualTo(Map.of("a", reserved, "c", others));
+    assertThat(namespace.attributes(ROOT).orThrow().mtime()).isEqualTo(new FileTime(130, 0));
   }
 
   @Test
-  void aNameThatIsTakenIsRefused() {
+  void aFileWhoseNameIsTakenIsSetAsideOnceForItsOwner() {
     long others = create(120, A);
-
-    assertThat(flush(1, make(ROOT, A)).conflicts()).hasSize(1);
-
-    assertThat(names()).isEqualTo(Map.of("a", others));
-  }
-
-  @Test
-  void anUnclaimedFileThatOthersHaveWrittenRefusesTheWholeBatch() {
-    long file = create(100, A);
-    write(120, file);
-
-    WriteBackBatchAck taken =
-        flush(
-            1,
-            make(ROOT, B),
-            new BufferedMetadataChange.Rename(ACKNOWLEDGED, ROOT, B, reserved, ROOT, A, file));
-
-    assertThat(taken.refusedFrom()).isEqualTo(1);
-    assertThat(names()).isEqualTo(Map.of("a", file));
-  }
-
-  @Test
-  void aChangeThatFailsIsRefusedWithAllLaterOnes() {
     BufferedMetadataChange[] batch = {
-      make(ROOT, A),
-      new BufferedMetadataChange.Link(ACKNOWLEDGED, reserved + 1, B, reserved),
-      new BufferedMetadataChange.Unlink(ACKNOWLEDGED, ROOT, A, reserved)
+      make(ROOT, A, reserved, FileType.REGULAR, new Caller(1000, 100)),
+      size(reserved),
+      make(ROOT, B, reserved + 1, FileType.REGULAR, Caller.ROOT)
     };
 
-    assertThat(flush(1, batch).refusedFrom()).isEqualTo(2);
+    assertThat(flush(1, batch).isSetAside()).isTrue();
+    assertThat(flush(1, batch).isSetAside()).as("repeated").isTrue();
+    assertThat(replay(batch)).containsExactly(1L);
 
-    assertThat(flush(1, batch).refusedFrom()).as("repeated").isEqualTo(2);
-    assertThat(names()).isEqualTo(Map.of("a", reserved));
+    assertThat(names())
+        .isEqualTo(
+            Map.of("a", others, "b", reserved + 1, "lost+found/1000/" + reserved + "-a", reserved));
+    assertThat(namespace.attributes(reserved).orThrow().sizeBytes()).isEqualTo(9);
+    Attributes own = namespace.lookup(namespace.target(ROOT, LOST), Name.of("1000")).orThrow();
+    assertThat(List.of(own.uid(), own.mode() & 0777)).containsExactly(1000, 0700);
+    assertThat(namespace.garbage(0, 10)).isEmpty();
   }
 
   @Test
-  void originalSurvivesIfItsCopyIsRefused() {
-    long original = create(100, A);
+  void aUsersDirectoryIsListedUntilItIsEmpty() {
+    create(120, A);
+    replay(make(ROOT, A));
+    long own = namespace.target(namespace.target(ROOT, LOST), Name.of("0"));
+    assertThat(namespace.lostAndFound()).containsExactly(new LostAndFoundDirectory(own, 0, 1));
+
+    at(140, n -> n.rename(own, Name.of(reserved + "-a"), ROOT, B, RenameMode.REPLACE));
+
+    assertThat(namespace.lostAndFound()).isEmpty();
+  }
+
+  @Test
+  void aDirectoryThatAnotherUserCanReadReceivesNoFile() {
+    create(120, A);
+    long lost = at(120, n -> n.makeDirectory(ROOT, LOST, 0777, Caller.ROOT)).inode();
+    at(120, n -> n.makeDirectory(lost, Name.of("0"), 0700, new Caller(666, 666)));
+
+    replay(make(ROOT, A));
+
+    assertThat(names()).containsEntry("lost+found/0~1/" + reserved + "-a", reserved);
+  }
+
+  @Test
+  void aDirectoryIsSetAsideWithItsFiles() {
+    create(120, A);
+
+    assertThat(
+            replay(
+                make(ROOT, A, reserved, FileType.DIRECTORY, Caller.ROOT),
+                make(reserved, B, reserved + 1, FileType.REGULAR, Caller.ROOT)))
+        .containsExactly(1L);
+
+    assertThat(names()).containsEntry(setAside(reserved, A) + "/b", reserved + 1);
+  }
+
+  @Test
+  void aFileWhoseDirectoryIsGoneIsSetAside() {
     long directory = at(100, n -> n.makeDirectory(ROOT, B, 0755, Caller.ROOT)).inode();
     at(120, n -> n.removeDirectory(ROOT, B));
 
-    flush(1, make(directory, A));
-    flush(2, new BufferedMetadataChange.Unlink(ACKNOWLEDGED, ROOT, A, original));
+    replay(make(directory, A));
 
-    assertThat(names()).isEqualTo(Map.of("a", original));
-    assertThat(namespace.garbage(0, 10))
-        .extracting(PartitionMetadataReader.DeletedFile::inode)
-        .containsExactly(reserved);
+    assertThat(names()).isEqualTo(Map.of(setAside(reserved, A), reserved));
+  }
+
+  @Test
+  void aRenameDoesNotReplaceAFileThatOthersHaveWritten() {
+    long file = create(100, A);
+    write(120, file);
+
+    assertThat(replay(make(ROOT, B), rename(B, reserved, A, file))).containsExactly(2L);
+
+    assertThat(names()).isEqualTo(Map.of("a", file, setAside(reserved, A), reserved));
+  }
+
+  @Test
+  void ownChangesDoNotHideALaterWriteFromAnUnlink() {
+    long file = create(100, A);
+    write(120, file);
+
+    assertThat(replay(rename(A, file, B, 0), size(file), unlink(B, file))).containsExactly(3L);
+
+    assertThat(names()).isEqualTo(Map.of("b", file));
+  }
+
+  private static BufferedMetadataChange chmod(long file, int mode) {
+    return new BufferedMetadataChange.SetAttributes(
+        ACKNOWLEDGED,
+        file,
+        AttributeChange.NONE.withMode(mode),
+        OptionalInt.empty(),
+        OptionalInt.of(FileType.REGULAR.bits() | 0644));
+  }
+
+  @Test
+  void aLaterChmodStays() {
+    long file = create(100, A);
+    at(120, n -> n.setAttributes(file, AttributeChange.NONE.withMode(0600)));
+
+    assertThat(replay(chmod(file, 0666))).containsExactly(1L);
+
+    assertThat(namespace.attributes(file).orThrow().mode() & 0777).isEqualTo(0600);
+  }
+
+  @Test
+  void aLaterWriteConflictsWithSetuidAndTimesButNotWithOtherModes() {
+    long file = create(100, A);
+    write(120, file);
+    BufferedMetadataChange touch =
+        new BufferedMetadataChange.SetAttributes(
+            ACKNOWLEDGED, file, AttributeChange.NONE.withMtime(ACKNOWLEDGED));
+
+    assertThat(replay(chmod(file, 04755), chmod(file, 0600), touch)).containsExactly(1L, 3L);
+
+    Attributes after = namespace.attributes(file).orThrow();
+    assertThat(after.mode() & FileType.PERMISSION_MASK).isEqualTo(0600);
+    assertThat(after.mtime()).isEqualTo(new FileTime(120, 0));
+  }
+
+  @Test
+  void aNameThatOthersHaveRemovedIsNoConflict() {
+    long removed = create(100, A);
+    long replaced = create(100, B);
+    at(120, n -> n.unlink(ROOT, A));
+    at(120, n -> n.unlink(ROOT, B));
+
+    assertThat(replay(unlink(A, removed), make(ROOT, C), rename(C, reserved, B, replaced)))
+        .isEmpty();
+
+    assertThat(names()).isEqualTo(Map.of("b", reserved));
+  }
+
+  @Test
+  void aFileSurvivesAMoveByLinkAndUnlinkToATakenName() {
+    long file = create(100, A);
+    long others = create(120, B);
+
+    replay(new BufferedMetadataChange.Link(ACKNOWLEDGED, ROOT, B, file), unlink(A, file));
+
+    assertThat(names()).isEqualTo(Map.of("b", others, setAside(file, B), file));
   }
 
   @Test
@@ -209,25 +351,26 @@ final class WriteBackBatchReplayTest {
     long filled = at(100, n -> n.makeDirectory(ROOT, B, 0755, Caller.ROOT)).inode();
     at(120, n -> n.createFile(filled, A, 0644, Caller.ROOT, true));
 
-    WriteBackBatchAck taken =
-        flush(
-            1,
-            new BufferedMetadataChange.RemoveDirectory(
-                ACKNOWLEDGED, ROOT, A, empty, OptionalInt.empty()),
-            new BufferedMetadataChange.RemoveDirectory(
-                ACKNOWLEDGED, ROOT, B, filled, OptionalInt.empty()));
+    assertThat(
+            replay(
+                new BufferedMetadataChange.RemoveDirectory(
+                    ACKNOWLEDGED, ROOT, B, filled, OptionalInt.empty()),
+                new BufferedMetadataChange.RemoveDirectory(
+                    ACKNOWLEDGED, ROOT, A, empty, OptionalInt.empty())))
+        .containsExactly(1L);
 
-    assertThat(taken.conflicts()).hasSize(1);
-    assertThat(names()).isEqualTo(Map.of("a", empty, "b", filled));
+    assertThat(names()).containsOnlyKeys("b/a");
+    assertThat(namespace.target(ROOT, A)).isZero();
   }
 
   @Test
-  void aNumberThatWasNeverReservedIsRefused() {
-    reserved += 8;
+  void aNumberThatWasNeverReservedIsRefusedAndTheOriginalKept() {
+    long original = create(100, B);
+    reserved += 100;
 
-    assertThat(flush(1, make(ROOT, A)).conflicts()).hasSize(1);
+    assertThat(replay(make(ROOT, A), unlink(B, original))).containsExactly(1L, 2L);
 
-    assertThat(names()).isEmpty();
+    assertThat(names()).isEqualTo(Map.of("b", original));
     assertThat(namespace.garbage(0, 10)).isEmpty();
   }
 }

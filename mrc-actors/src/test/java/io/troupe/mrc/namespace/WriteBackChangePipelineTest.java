@@ -18,6 +18,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.InodeQuotaOwnership;
@@ -25,9 +26,12 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.RootActorPath;
@@ -76,7 +80,11 @@ final class WriteBackChangePipelineTest {
         new VolumeCommand.HandOver(
             HOLDER, number, List.of(changes), List.of(), nobody(), nobody(), restriction);
     WriteBackBatchAck taken =
-        volume.commit(n -> n.replayBacklog(batch, new StubBacklogOwner(true), Optional.of("pc")));
+        volume.commit(
+            n -> {
+              n.recordParents(inode -> {});
+              return n.replayBacklog(batch, new StubBacklogOwner(true), Optional.of("pc"));
+            });
     next = taken.upTo() + 1;
     return taken;
   }
@@ -85,14 +93,23 @@ final class WriteBackChangePipelineTest {
     return Optional.of(new WriteBackAuthorizationContext(GRANT, List.of(inodes)));
   }
 
-  /** Returns the conflicts. */
+  /** Resends the rest after each conflict, and returns the conflicts. */
   private List<String> restricted(BufferedMetadataChange... changes) {
-    return flush(next, reaching(ROOT, shared), changes).conflicts();
+    List<String> conflicts = new ArrayList<>();
+    long start = next;
+    for (int done = 0; done < changes.length; done = (int) (next - start)) {
+      BufferedMetadataChange[] rest = Arrays.copyOfRange(changes, done, changes.length);
+      conflicts.addAll(flush(next, reaching(ROOT, shared), rest).conflicts());
+      assertThat(next).isGreaterThan(start + done);
+    }
+    return conflicts;
   }
 
-  /** Sends a batch for each change, since a failure refuses the rest of its batch. */
-  private List<String> oneByOne(BufferedMetadataChange... changes) {
-    return Stream.of(changes).flatMap(change -> restricted(change).stream()).toList();
+  /** Returns Alice's file in the lost+found of a directory. */
+  private Attributes setAside(long top, long inode, Name name) {
+    long lost = volume.namespace().target(top, Name.of("lost+found"));
+    long own = volume.namespace().target(lost, Name.of("2001"));
+    return volume.namespace().lookup(own, Name.of(inode + "-" + name)).orThrow();
   }
 
   private BufferedMetadataChange.Make make(long parent, Name name, long inode, int mode) {
@@ -191,10 +208,10 @@ final class WriteBackChangePipelineTest {
             new BufferedMetadataChange.SetAttributes(
                 volume.now(), first + 1, AttributeChange.NONE.withUid(1002), OptionalInt.of(1001)));
 
-    assertThat(conflicts).hasSize(1);
+    assertThat(conflicts).hasSize(2);
     assertThat(log())
         .extracting(AuditEntry::errno)
-        .containsExactly(Errno.EACCES.code(), 0, Errno.EPERM.code(), Errno.EPERM.code());
+        .containsExactly(Errno.EACCES.code(), 0, Errno.EPERM.code(), Errno.EACCES.code());
     assertThat(exists(ROOT, A)).isFalse();
     assertThat(volume.namespace().lookup(shared, A).orThrow().uid()).isEqualTo(2001);
   }
@@ -206,7 +223,7 @@ final class WriteBackChangePipelineTest {
       make(shared, A, hidden, DIRECTORY), make(hidden, A, first, FILE)
     };
 
-    assertThat(restricted(batch)).hasSize(1);
+    assertThat(restricted(batch)).hasSize(2);
     WriteBackBatchAck repeated =
         flush(2, reaching(shared), batch[0], make(hidden, A, first + 1, FILE));
 
@@ -218,7 +235,7 @@ final class WriteBackChangePipelineTest {
   void aRefusalDoesNotRevealWhetherANameExists() {
     long file = volume.file("a");
 
-    assertThat(oneByOne(unlink(ROOT, A, file, 1001), unlink(ROOT, B, file, 1001)))
+    assertThat(restricted(unlink(ROOT, A, file, 1001), unlink(ROOT, B, file, 1001)))
         .hasSize(2)
         .allMatch(why -> why.contains("EACCES"));
   }
@@ -234,7 +251,7 @@ final class WriteBackChangePipelineTest {
             volume.now(), shared, B, first, OptionalInt.of(1001)));
 
     List<String> conflicts =
-        oneByOne(
+        restricted(
             make(shared, A, first, FILE),
             make(shared, A, ofOthers, FILE),
             make(shared, A, ofOtherKey, FILE),
@@ -274,7 +291,7 @@ final class WriteBackChangePipelineTest {
   @Test
   void malformedChangesAreDropped() {
     List<String> conflicts =
-        oneByOne(
+        restricted(
             make(shared, A, first, 0644),
             make(shared, Name.NONE, first + 1, FILE),
             make(shared, A, first + 2, FileType.SYMLINK.bits()),
@@ -308,7 +325,7 @@ final class WriteBackChangePipelineTest {
   }
 
   @Test
-  void aLoweredLimitDropsOnlyWhatNoAllowanceOfARestrictedKeyCovers() {
+  void aLoweredLimitSetsAsideOnlyWhatNoAllowanceOfARestrictedKeyCovers() {
     limit(new Amount(0, 8));
     allow(1, new Amount(0, 2));
     limit(new Amount(0, 1));
@@ -320,6 +337,62 @@ final class WriteBackChangePipelineTest {
             make(shared, Name.of("c"), first + 2, FILE));
 
     assertThat(conflicts).singleElement().asString().contains("the new c", "EDQUOT");
-    assertThat(balance().consumed().files()).isEqualTo(2);
+    assertThat(exists(shared, B)).isTrue();
+    assertThat(setAside(ROOT, first + 2, Name.of("c")).uid()).isEqualTo(2001);
+    assertThat(balance().consumed().files()).as("with her directory").isEqualTo(4);
+  }
+
+  @Test
+  void afterALostPermissionAFileIsSetAsideWithItsSize() {
+    volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(0700)));
+
+    List<String> conflicts =
+        restricted(
+            make(shared, A, first, FILE),
+            new BufferedMetadataChange.ReportSize(volume.now(), first, 0, 40, volume.now(), false));
+
+    assertThat(conflicts).singleElement().asString().contains("EACCES");
+    assertThat(setAside(ROOT, first, A).sizeBytes()).isEqualTo(40);
+    assertThat(log().getFirst().detail()).contains("kept=lost+found");
+  }
+
+  @Test
+  void aKeyCannotMoveOrLinkAForbiddenFileIntoLostAndFound() {
+    long file = volume.file("a");
+    OptionalInt alice = OptionalInt.of(1001);
+
+    flush(
+        1,
+        reaching(ROOT, file),
+        new BufferedMetadataChange.Link(volume.now(), ROOT, B, file, alice));
+    flush(
+        2,
+        reaching(ROOT, file),
+        new BufferedMetadataChange.Rename(volume.now(), ROOT, A, file, ROOT, B, 0, alice));
+
+    assertThat(volume.namespace().lookup(ROOT, A).orThrow().nlink()).isOne();
+    assertThat(exists(ROOT, Name.of("lost+found"))).isFalse();
+  }
+
+  @Test
+  void aKeyForASubtreeGetsItsOwnLostAndFound() {
+    volume.commit(n -> n.addToSubtree(shared, ROOT, List.of(shared)));
+    String grant =
+        new ClientKeyPermissions(
+                true,
+                Optional.of(
+                    new ClientKeyPermissions.Place(new VolumeId(new UUID(1, 2)), shared, "shared")),
+                Optional.of(new ClientKeyPermissions.Users(MAP, MAP)),
+                false)
+            .words();
+    long inode = volume.commit(n -> n.reserve(8, grant, 0)).first();
+
+    flush(
+        1,
+        Optional.of(new WriteBackAuthorizationContext(grant, List.of())),
+        make(ROOT, A, inode, FILE));
+
+    assertThat(setAside(shared, inode, A).trees()).containsExactly(shared);
+    assertThat(exists(ROOT, Name.of("lost+found"))).isFalse();
   }
 }

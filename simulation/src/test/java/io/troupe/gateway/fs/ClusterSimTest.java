@@ -78,8 +78,7 @@ final class ClusterSimTest {
     "RECOVER_JOURNAL, NEW_FILES, 1",
     "WAIT_FOR_SIZE_RECOVERY, DYING_LOGGERS, 1",
     "WAIT_FOR_CLAIMS, SILENT_CLAIMANTS, 1",
-    "RECORD_CLAIMS, SILENT_CLAIMANTS, 96",
-    "REFUSE_EVICTED, SILENT_CLAIMANTS, 202"
+    "RECORD_CLAIMS, SILENT_CLAIMANTS, 96"
   })
   void detectsADisabledRule(String rule, SimScenarioFocus focus, int firstSeed) throws IOException {
     ClusterSimSafetyRules.assertDetected(rule, firstSeed, (n, rules) -> run(focus.seed(n), rules));

@@ -136,7 +136,7 @@ final class SilentMountSimTest {
 
   @ParameterizedTest
   @CsvSource({"false, false", "true, false", "false, true"})
-  void afterAnEvictionExactlyTheAffectedInodesFail(boolean restarts, boolean dies) {
+  void afterAnEvictionExactlyTheConflictingInodesFail(boolean restarts, boolean dies) {
     silent.link.cutUntil(in(40));
 
     assertThat(simulatedSeconds(() -> create(active, LOCK).orThrow())).isBetween(28L, 31L);
@@ -146,15 +146,15 @@ final class SilentMountSimTest {
     }
     pass(20);
 
-    assertThat(names()).containsExactly(LOCK);
+    assertThat(names()).containsExactlyInAnyOrder(LOCK, OTHER);
     call(silent, fs -> fs.fsync(unrelated.handle())).orThrow();
     call(silent, fs -> fs.fsyncDirectory(ROOT)).orThrow();
-    MemorySegment data = MemorySegment.ofArray(new byte[1]);
-    assertFails(Errno.EIO, call(silent, fs -> fs.write(lock.handle(), 0, data, false)));
-    assertFails(Errno.EIO, call(silent, fs -> fs.fsync(lock.handle())));
     assertFails(Errno.EIO, call(silent, fs -> fs.flush(lock.handle())));
+    assertFails(Errno.EIO, call(silent, fs -> fs.fsync(lock.handle())));
     assertFails(Errno.EIO, call(silent, fs -> fs.fsyncDirectory(directory)));
-    create(silent, OTHER).orThrow();
+    MemorySegment data = MemorySegment.ofArray(new byte[1]);
+    call(silent, fs -> fs.write(lock.handle(), 0, data, false)).orThrow();
+    call(silent, fs -> fs.fsync(lock.handle())).orThrow();
     call(silent, fs -> fs.fsyncDirectory(directory)).orThrow();
   }
 
@@ -211,7 +211,7 @@ final class SilentMountSimTest {
 
     assertFails(Errno.EIO, call(silent, fs -> fs.unlink(directory, LOCK)));
 
-    assertThat(names()).containsExactly(LOCK);
+    assertThat(names()).containsExactlyInAnyOrder(LOCK, OTHER);
   }
 
   @Test

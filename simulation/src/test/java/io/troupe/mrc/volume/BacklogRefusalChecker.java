@@ -4,29 +4,17 @@ import static org.assertj.core.api.Assertions.fail;
 
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.HashSet;
+import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/**
- * Watches the batches that reach a {@link SimMrc}. Only an evicted holder may have changes refused,
- * and none of the changes that it had buffered at its eviction may be applied.
- */
+/** Watches the batches that reach a {@link SimMrc}. Only an evicted holder may have a conflict. */
 final class BacklogRefusalChecker {
-  /**
-   * One eviction.
-   *
-   * @param received the last change that had reached the MRC before
-   */
-  private record Eviction(FileTime at, long received) {}
-
   private final SimEventLoop events;
-  private final Map<Long, Long> received = new HashMap<>();
-  private final Map<Long, Eviction> evictions = new HashMap<>();
+  private final Set<Long> evicted = new HashSet<>();
   private boolean hasLostRecords;
 
   BacklogRefusalChecker(SimEventLoop events) {
@@ -43,9 +31,7 @@ final class BacklogRefusalChecker {
   }
 
   void evicted(long holder) {
-    // A mount buffers nothing just before its lease expires, which covers the clock skew.
-    FileTime at = FileTime.of(events.instant().minusMillis(200));
-    evictions.put(holder, new Eviction(at, received.getOrDefault(holder, 0L)));
+    evicted.add(holder);
   }
 
   /** Returns an equivalent command whose reply is checked. */
@@ -54,7 +40,6 @@ final class BacklogRefusalChecker {
         || c.changes().isEmpty()) {
       return command;
     }
-    received.merge(c.holder(), c.first() + c.changes().size() - 1, Math::max);
     ActorRef<Result<WriteBackBatchAck>> checked =
         SimActorRefs.to(
             result -> {
@@ -71,14 +56,8 @@ final class BacklogRefusalChecker {
   }
 
   private void check(VolumeCommand.HandOver c, WriteBackBatchAck taken) {
-    Eviction eviction = evictions.get(c.holder());
-    if (eviction == null && taken.refusedFrom() != 0) {
+    if (taken.refusedFrom() != 0 && !evicted.contains(c.holder())) {
       events.after(Duration.ZERO, () -> fail("refused without an eviction: " + taken));
-    } else if (eviction != null
-        && taken.refusedFrom() == 0
-        && c.first() > eviction.received()
-        && c.changes().getFirst().at().compareTo(eviction.at()) < 0) {
-      events.after(Duration.ZERO, () -> fail("applied after " + eviction + ": " + c));
     }
   }
 }

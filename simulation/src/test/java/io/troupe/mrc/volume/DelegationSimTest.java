@@ -55,8 +55,18 @@ final class DelegationSimTest {
   }
 
   @ParameterizedTest
-  // This simulator has no OSDs. ClusterSimTest covers size recovery.
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "WAIT_FOR_SIZE_RECOVERY")
+  // This simulator has no OSDs and no power failures, and does not check late replays.
+  // ClusterSimTest covers size recovery, and WriteBackReplaySimTest the other rules.
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {
+        "WAIT_FOR_SIZE_RECOVERY",
+        "REPLAY_AFTER_EVICTION",
+        "CHECK_FOR_CONFLICTS",
+        "SET_CONFLICTS_ASIDE",
+        "SYNC_BATCHES",
+        "SYNC_NAMESPACE_CHANGES"
+      })
   @LongTest
   void detectsEachDisabledMrcRule(io.troupe.mrc.delegation.DelegationSafetyRule rule) {
     assertThat(

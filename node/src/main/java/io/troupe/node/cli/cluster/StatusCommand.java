@@ -51,6 +51,7 @@ public final class StatusCommand implements Callable<Integer> {
       SiteReport sites = SiteReport.fetch(troupe, view, policies, partitions);
       concerns.addAll(sites.warnings());
       concerns.addAll(PluginWarnings.of(view, policies));
+      concerns.addAll(LostAndFoundWarnings.fetch(troupe, view));
       if (json) {
         System.out.println(
             JsonOutput.of(

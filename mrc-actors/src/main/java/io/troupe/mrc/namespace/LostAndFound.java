@@ -1,0 +1,194 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.mrc.placement.DirectoryPlacement;
+import io.troupe.mrc.placement.LostAndFoundNames;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * Provides the directories {@code lost+found/UID}, which receive the files of buffered changes that
+ * conflict. Such a directory belongs to that user, who alone can enter it. Quotas count these
+ * directories and their files, but never refuse them.
+ */
+record LostAndFound(
+    PartitionMetadataWriter tables,
+    UncommittedRecordOverlay overlay,
+    FileTime now,
+    WriteBackClientContext client) {
+  private static final int SHARED_MODE = 0755;
+  private static final int PRIVATE_MODE = 0700;
+
+  /** Bounds how far a restricted key can exceed its quota by provoking conflicts. */
+  private static final long MAX_RESTRICTED_ENTRIES = 100_000;
+
+  private LostAndFoundRecords index() {
+    return new LostAndFoundRecords(tables.partition, overlay);
+  }
+
+  /**
+   * Returns the directory's highest ancestor within the same partition and subtrees, since a file
+   * can leave neither in one commit. Empty if the directory does not exist.
+   */
+  Optional<Long> topAbove(long directory) {
+    Optional<InodeRecord> top = tables.inode(directory).filter(InodeRecord::isDirectory);
+    for (Optional<InodeRecord> up = top; up.isPresent(); up = peerAbove(up.get())) {
+      top = up;
+    }
+    return top.map(r -> r.attributes().inode());
+  }
+
+  private Optional<InodeRecord> peerAbove(InodeRecord directory) {
+    return directory.attributes().inode() == FileId.ROOT_INODE
+        ? Optional.empty()
+        : tables
+            .inode(directory.parent())
+            .filter(p -> p.attributes().trees().equals(directory.attributes().trees()));
+  }
+
+  /**
+   * Returns a user's directory for one more entry, and creates what is missing. EBUSY if the caller
+   * has to try again later.
+   *
+   * @param top the directory that contains {@code lost+found}, in any partition
+   */
+  Result<Long> directoryOf(Caller user, long top, boolean isRestricted) {
+    Result<Attributes> shared = tables.isLocal(top) ? sharedIn(top) : sharedInOtherPartition(top);
+    if (!(shared instanceof Result.Ok<Attributes>(Attributes parent))) {
+      return NamespaceReader.failure(shared);
+    }
+    Result<Attributes> own =
+        findOrMake(
+            parent,
+            Name.of(Integer.toUnsignedString(user.uid())),
+            PRIVATE_MODE,
+            user,
+            a -> a.uid() == user.uid() && (a.mode() & 0777) == PRIVATE_MODE);
+    if (!(own instanceof Result.Ok<Attributes>(Attributes directory))) {
+      return NamespaceReader.failure(own);
+    }
+    long inode = directory.inode();
+    long added = tables.isEmpty(inode) ? 0 : index().added(inode).orElse(0L);
+    if (isRestricted && added >= MAX_RESTRICTED_ENTRIES) {
+      return Result.failed(Errno.EBUSY, "the user's directory in lost+found is full");
+    }
+    if (index().added(inode).isEmpty()) {
+      forgetRemovedDirectories();
+    }
+    overlay.put(MetadataTableId.QUOTA, index().key(inode), QuotaRecordReader.encode(added + 1));
+    return Result.ok(inode);
+  }
+
+  private void forgetRemovedDirectories() {
+    PartitionMetadataReader reader = new PartitionMetadataReader(tables.partition, overlay);
+    index().directories().stream()
+        .filter(directory -> reader.inode(directory).isEmpty())
+        .forEach(directory -> overlay.delete(MetadataTableId.QUOTA, index().key(directory)));
+  }
+
+  /** It belongs to the owner of its parent, who can thus remove it once it is empty. */
+  private Result<Attributes> sharedIn(long top) {
+    Result<InodeRecord> found = NamespaceReader.directory(tables, top);
+    if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
+      return NamespaceReader.failure(found);
+    }
+    Attributes parent = r.attributes();
+    return findOrMake(
+        parent,
+        LostAndFoundNames.LOCAL,
+        SHARED_MODE,
+        new Caller(parent.uid(), parent.gid()),
+        a -> a.uid() == 0 || a.uid() == parent.uid());
+  }
+
+  private Result<Attributes> sharedInOtherPartition(long top) {
+    OptionalLong known = client.lostAndFoundBelow(top);
+    return (known.isPresent() ? tables.inode(known.getAsLong()) : Optional.<InodeRecord>empty())
+        .map(r -> Result.ok(r.attributes()))
+        .orElseGet(() -> Result.failed(Errno.EBUSY, "lost+found is being created"));
+  }
+
+  /** Skips the names of entries that somebody else has made, and may be able to read. */
+  private Result<Attributes> findOrMake(
+      Attributes parent, Name wanted, int mode, Caller owner, Predicate<Attributes> isSuitable) {
+    for (int taken = 0; ; taken++) {
+      Name name = LostAndFoundNames.alternative(wanted, taken);
+      Optional<Dentry> entry = tables.dentry(parent.inode(), name);
+      if (entry.isEmpty()) {
+        return make(parent.inode(), name, mode, owner);
+      }
+      Optional<Attributes> existing =
+          tables
+              .inode(entry.get().inode())
+              .map(InodeRecord::attributes)
+              .filter(Attributes::isDirectory)
+              .filter(a -> a.trees().equals(parent.trees()) && isSuitable.test(a));
+      if (existing.isPresent()) {
+        return Result.ok(existing.get());
+      }
+    }
+  }
+
+  /** Creates a directory with exactly that mode, whatever the default ACL of its parent. */
+  private Result<Attributes> make(long parent, Name name, int mode, Caller owner) {
+    return new InodeCreateOperations(
+            tables,
+            now,
+            (inode, replicas) -> Result.failed(Errno.EINVAL),
+            DirectoryPlacement.WITH_PARENT,
+            OptionalLong.empty(),
+            charger())
+        .makeDirectory(parent, name, mode, owner)
+        .map(
+            made -> {
+              tables.xattrs(made.inode()).forEach(acl -> tables.removeXattr(made.inode(), acl));
+              Attributes plain = made.withMode(FileType.DIRECTORY.bits() | mode);
+              tables.put(tables.inode(made.inode()).orElseThrow().with(plain));
+              return plain;
+            });
+  }
+
+  /** Charges a new inode even beyond the limits. */
+  QuotaCharger charger() {
+    return (scope, wanted) -> {
+      if (tables.accounts().isEnabled()) {
+        tables.accounts().overdraw(scope.accounts(), wanted);
+      }
+      return Optional.empty();
+    };
+  }
+
+  /** Returns a free name in a user's directory. */
+  Name entryName(long directory, long inode, Name intended) {
+    Name wanted = LostAndFoundNames.ofEntry(inode, intended);
+    return IntStream.iterate(0, taken -> taken + 1)
+        .mapToObj(taken -> LostAndFoundNames.alternative(wanted, taken))
+        .filter(name -> tables.dentry(directory, name).isEmpty())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Returns the user's directory that contains the inode at any depth, if there is one. */
+  Optional<Attributes> directoryAbove(long inode) {
+    // This reader leaves no footprint, so the search recalls no delegations.
+    PartitionMetadataReader reader = new PartitionMetadataReader(tables.partition, overlay);
+    long at = inode;
+    while (at != 0 && at != FileId.ROOT_INODE) {
+      Optional<InodeRecord> found = reader.inode(at);
+      if (index().added(at).isPresent()) {
+        return found.map(InodeRecord::attributes);
+      }
+      at = found.map(InodeRecord::onlyDirectory).orElse(0L);
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,166 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.BufferedMetadataChange;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+
+/**
+ * Keeps a buffered change from destroying another client's later work. While the holder has its
+ * claim on an inode, there is no such work. Without the claim, the inode's ctime shows whether
+ * another client has changed it since the change was buffered.
+ *
+ * @param mayReach whether the holder's key reaches an inode; no others are read
+ */
+record WriteBackConflictCheck(
+    PartitionMetadataWriter tables,
+    FileTime now,
+    WriteBackClientContext owner,
+    LongPredicate mayReach) {
+  /**
+   * The tolerated skew of a mount's clock. Changes that other clients make after the mount's lease
+   * has expired are later than this margin.
+   */
+  private static final Duration CLOCK_SKEW = Duration.ofMillis(100);
+
+  private static final int SET_ID_BITS = 06000;
+
+  private static final Optional<String> NONE = Optional.empty();
+  private static final Optional<String> ENTRY_CHANGED =
+      Optional.of("the directory entry has changed since the client buffered its change");
+  private static final Optional<String> INODE_CHANGED =
+      Optional.of("another client has changed the inode since this change was buffered");
+
+  /**
+   * Returns why the change must not be applied. The operations themselves detect a taken name, a
+   * missing parent and a directory that is not empty. Size reports commute with other changes.
+   */
+  Optional<String> conflictOf(BufferedMetadataChange.Mutation change) {
+    return switch (change) {
+      case BufferedMetadataChange.Unlink c -> ofRemoval(c.parent(), c.name(), c.inode(), c);
+      case BufferedMetadataChange.RemoveDirectory c ->
+          hasEntry(c.parent(), c.name(), c.inode()) ? NONE : ENTRY_CHANGED;
+      case BufferedMetadataChange.Rename c when !hasEntry(c.parent(), c.name(), c.inode()) ->
+          ENTRY_CHANGED;
+      case BufferedMetadataChange.Rename c ->
+          c.replaced() == 0 || isFree(c.newParent(), c.newName())
+              ? NONE
+              : ofRemoval(c.newParent(), c.newName(), c.replaced(), c);
+      case BufferedMetadataChange.SetAttributes c ->
+          mayReach.test(c.inode())
+                  && ifChangedAfter(c.inode(), c).filter(a -> !commutes(c, a)).isPresent()
+              ? INODE_CHANGED
+              : NONE;
+      case BufferedMetadataChange.Make _,
+          BufferedMetadataChange.Link _,
+          BufferedMetadataChange.ReportSize _ ->
+          NONE;
+    };
+  }
+
+  /**
+   * Whether the change leaves the later work on an inode intact. A file that somebody else has
+   * written must not become setuid or setgid.
+   */
+  private static boolean commutes(BufferedMetadataChange.SetAttributes c, Attributes current) {
+    AttributeChange change = c.change();
+    return change.isOfReader()
+        || (change.mode().isPresent()
+            && change.equals(AttributeChange.NONE.withMode(change.mode().getAsInt()))
+            && c.modeBefore().equals(OptionalInt.of(current.mode()))
+            && (current.isDirectory() || (change.mode().getAsInt() & SET_ID_BITS) == 0));
+  }
+
+  private Optional<String> ofRemoval(
+      long directory, Name name, long inode, BufferedMetadataChange change) {
+    if (!hasEntry(directory, name, inode)) {
+      return ENTRY_CHANGED;
+    }
+    return isChangedAfter(inode, change) ? INODE_CHANGED : NONE;
+  }
+
+  /** Whether the change removes a name that another client has removed too. */
+  boolean isAlreadyDone(BufferedMetadataChange.Mutation change) {
+    return (change instanceof BufferedMetadataChange.Unlink c && isFree(c.parent(), c.name()))
+        || (change instanceof BufferedMetadataChange.RemoveDirectory d
+            && isFree(d.parent(), d.name()));
+  }
+
+  /** Whether a rename's source is still what the holder saw, under the same name. */
+  boolean hasUnchangedSource(BufferedMetadataChange.Rename c) {
+    return ofRemoval(c.parent(), c.name(), c.inode(), c).isEmpty();
+  }
+
+  private boolean hasEntry(long directory, Name name, long inode) {
+    return mayRead(directory, name)
+        && tables.dentry(directory, name).filter(d -> d.inode() == inode).isPresent();
+  }
+
+  private boolean isFree(long directory, Name name) {
+    return mayRead(directory, name) && tables.dentry(directory, name).isEmpty();
+  }
+
+  private boolean mayRead(long directory, Name name) {
+    if (!name.isValidEntry() || !mayReach.test(directory)) {
+      return false;
+    }
+    tables.footprint().inodeRead(directory);
+    return true;
+  }
+
+  private boolean isChangedAfter(long inode, BufferedMetadataChange change) {
+    return ifChangedAfter(inode, change).isPresent();
+  }
+
+  private Optional<Attributes> ifChangedAfter(long inode, BufferedMetadataChange change) {
+    if (owner.hasClaim(inode)) {
+      return Optional.empty();
+    }
+    FileTime limit = FileTime.of(change.at().toInstant().plus(CLOCK_SKEW));
+    return tables
+        .inode(inode)
+        .map(InodeRecord::attributes)
+        .filter(a -> a.ctime().compareTo(limit) > 0);
+  }
+
+  /**
+   * Applies a change, and keeps it from dating back inodes that others have changed since. That
+   * would hide their work from the checks of the holder's next changes.
+   */
+  <T> T keepingLaterTimes(BufferedMetadataChange.Mutation change, Supplier<T> apply) {
+    List<Attributes> later = new ArrayList<>(0);
+    for (long inode : change.guardedBy()) {
+      if (mayReach.test(inode)) {
+        ifChangedAfter(inode, change).ifPresent(later::add);
+      }
+    }
+    if (change instanceof BufferedMetadataChange.Rename c
+        && hasEntry(c.parent(), c.name(), c.inode())) {
+      ifChangedAfter(c.inode(), c).ifPresent(later::add);
+    }
+    T result = apply.get();
+    later.forEach(this::restoreTimes);
+    return result;
+  }
+
+  private void restoreTimes(Attributes before) {
+    FileTime time = now.compareTo(before.ctime()) > 0 ? now : before.ctime();
+    tables
+        .inode(before.inode())
+        .filter(r -> r.attributes().ctime().compareTo(before.ctime()) < 0)
+        .ifPresent(
+            r -> {
+              Attributes a = r.attributes();
+              boolean hasNewEntries = a.isDirectory() && !a.mtime().equals(before.mtime());
+              tables.put(r.with(a.withTimes(a.atime(), hasNewEntries ? time : a.mtime(), time)));
+            });
+  }
+}
