@@ -133,7 +133,7 @@ public record MetadataChangeRouter(
         };
     return change(
         parent,
-        MetadataWriteBack.Kind.PLAIN,
+        MetadataWriteBack.Kind.REMOVAL,
         idempotency,
         operation,
         change -> Done.DONE,

@@ -90,6 +90,8 @@ public final class MetadataWriteBack {
     PLAIN,
     /** Creates a file and leaves it open. */
     OPENING,
+    /** Removes a name. */
+    REMOVAL,
     /** Results from data writes. */
     REPORT
   }
@@ -138,6 +140,14 @@ public final class MetadataWriteBack {
   /** Tries to buffer a change; completes with empty if the caller must send it to the MRC. */
   CompletionStage<Optional<PredictedMetadataChange>> defer(
       PartitionId partition, Kind kind, IdempotencyRecord memo, LocalOperation operation) {
+    Optional<PartitionState> stalled =
+        partitions
+            .getOrDefault(partition.number(), Optional.empty())
+            .filter(p -> kind == Kind.REMOVAL && p.flusher().isOverdue());
+    if (stalled.isPresent()) {
+      // The queue may be waiting for the data of the very file that is to be deleted.
+      return attempt(new ChangeRequest(partition, stalled.get(), kind, memo, operation), 1);
+    }
     return configuration
         .filter(d -> d.pace().isBurst(context.timer().nanos(), kind != Kind.REPORT))
         .filter(d -> context.holder().areTaken() && context.mrc().syncsLater() && mayDefer())
@@ -242,6 +252,9 @@ public final class MetadataWriteBack {
                 change -> add(request, change, uncovered::add));
     if (outcome instanceof DelegationClient.Deferral.Made(PredictedMetadataChange change)) {
       request.partitionState().numbers().prefetch();
+      if (change.deletesFile()) {
+        context.opens().get().unlinked(change.attributes().inode());
+      }
       flusher.sendOrSchedule();
       return CompletableFuture.completedFuture(Optional.of(change));
     }

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,6 +79,11 @@ final class MetadataWriteBackFlusher {
     return !isClosed && context.timer().nanos() - pausedUntilNanos >= 0;
   }
 
+  /** Whether the oldest change has waited so long that no more are accepted. */
+  boolean isOverdue() {
+    return backlog.nanosUntilOverdue(context.timer().nanos()) < 0;
+  }
+
   /** Stops accepting changes for a second. */
   void pause() {
     pausedUntilNanos = context.timer().nanos() + Duration.ofSeconds(1).toNanos();
@@ -96,17 +102,20 @@ final class MetadataWriteBackFlusher {
    * #sendOrSchedule}.
    */
   boolean add(PredictedMetadataChange change, boolean opens, IdempotencyRecord idempotency) {
+    long nanos = context.timer().nanos();
+    LongConsumer note =
+        number ->
+            idempotency.note(
+                IdempotencyRecord.Note.deferred(
+                    entry.file().holder(), change.attributes().inode(), number));
+    boolean freesData =
+        change.deletesFile()
+            && context.opens().get().hasBufferedWrites(change.attributes().inode());
     boolean isAdded =
         !isClosed
-            && backlog.add(
-                change.change(),
-                change.subjects(),
-                opens,
-                context.timer().nanos(),
-                number ->
-                    idempotency.note(
-                        IdempotencyRecord.Note.deferred(
-                            entry.file().holder(), change.attributes().inode(), number)));
+            && (freesData
+                ? backlog.addBeyondLimits(change.change(), change.subjects(), opens, nanos, note)
+                : backlog.add(change.change(), change.subjects(), opens, nanos, note));
     isDirty |= isAdded;
     return isAdded;
   }
@@ -194,7 +203,12 @@ final class MetadataWriteBackFlusher {
   }
 
   private void send() {
-    Optional<MetadataWriteBackQueue.Batch> next = isClosed ? Optional.empty() : backlog.nextBatch();
+    Optional<MetadataWriteBackQueue.Batch> next =
+        isClosed
+            ? Optional.empty()
+            : waiters.isEmpty()
+                ? backlog.nextBatchWithoutOpenFile(context.timer().nanos())
+                : backlog.nextBatch();
     if (next.isEmpty()) {
       return;
     }

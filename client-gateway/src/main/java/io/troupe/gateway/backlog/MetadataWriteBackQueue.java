@@ -30,6 +30,9 @@ final class MetadataWriteBackQueue {
   /** No changes are accepted while the oldest is older, so that programs notice a stalled flush. */
   private static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /** A program that copies small files closes each within this time. */
+  private static final long CLOSE_WITHIN_NANOS = Duration.ofMillis(20).toNanos();
+
   private record QueuedChange(
       BacklogFile.LoggedChange logged, List<Long> subjects, long sinceNanos) {}
 
@@ -91,6 +94,9 @@ final class MetadataWriteBackQueue {
   private Optional<Batch> inFlight = Optional.empty();
   private long last;
 
+  /** The number of the last change that has been part of a batch. */
+  private long lastBatched;
+
   /** Loads the changes in the file, and treats all files that they create as open. */
   MetadataWriteBackQueue(BacklogFile file, long nanos) {
     this.file = file;
@@ -122,9 +128,18 @@ final class MetadataWriteBackQueue {
       boolean opens,
       long nanos,
       LongConsumer before) {
-    if (isFull() || nanosUntilOverdue(nanos) < 0) {
-      return false;
-    }
+    return !isFull()
+        && nanosUntilOverdue(nanos) >= 0
+        && addBeyondLimits(change, subjects, opens, nanos, before);
+  }
+
+  /** Like {@link #add}, for a change that may end the stall of the write-back queue. */
+  boolean addBeyondLimits(
+      BufferedMetadataChange change,
+      List<Long> subjects,
+      boolean opens,
+      long nanos,
+      LongConsumer before) {
     Optional<BacklogFile.LoggedChange> logged =
         file.add(last + 1, change, () -> before.accept(last + 1));
     logged.ifPresent(n -> enqueue(n, subjects, opens, nanos));
@@ -188,15 +203,43 @@ final class MetadataWriteBackQueue {
 
   /** Returns the next batch, unless one is in flight. The caller then calls {@link #onReply}. */
   Optional<Batch> nextBatch() {
+    return nextBatch(Long.MAX_VALUE);
+  }
+
+  /**
+   * Like {@link #nextBatch()}, but leaves a file that is just being written for the next batch. Its
+   * close would otherwise wait for the data of this whole batch.
+   */
+  Optional<Batch> nextBatchWithoutOpenFile(long nanos) {
+    long end = Long.MAX_VALUE;
+    for (QueuedChange queued : waiting.reversed()) {
+      if (nanos - queued.sinceNanos() > CLOSE_WITHIN_NANOS) {
+        break;
+      }
+      if (queued.logged().change() instanceof BufferedMetadataChange.Make made) {
+        end = isUnsent(made.inode()) ? queued.logged().number() : end;
+        break;
+      }
+    }
+    return nextBatch(end);
+  }
+
+  /** The batch ends before the change with that number, if it can. */
+  private Optional<Batch> nextBatch(long end) {
     if (inFlight.isPresent() || waiting.isEmpty()) {
       return Optional.empty();
     }
     long first = first();
+    List<BufferedMetadataChange> all = waiting.stream().map(w -> w.logged().change()).toList();
+    int least = (int) Math.max(1, lastBatched - first + 1); // a batch that is resent never shrinks
+    int most = Math.min(all.size(), VolumeCommand.MAX_HANDED_OVER);
     List<BufferedMetadataChange> changes =
-        waiting.stream()
-            .limit(VolumeCommand.MAX_HANDED_OVER)
-            .map(w -> w.logged().change())
-            .toList();
+        List.copyOf(
+            all.subList(
+                0,
+                WriteBackBatchBoundary.length(
+                    all, least, end - first < least ? most : (int) Math.min(most, end - first))));
+    lastBatched = first + changes.size() - 1;
     Map<Long, Long> opens = new HashMap<>(open);
     opens.values().removeIf(number -> number >= first + changes.size());
     sent.addAll(opens.keySet());

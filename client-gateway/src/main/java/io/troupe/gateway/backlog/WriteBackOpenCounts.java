@@ -23,10 +23,21 @@ public interface WriteBackOpenCounts {
    */
   Consumer<Boolean> beginOpen(long inode);
 
-  /** Completes when the OSDs have the buffered writes of those files, or with EIO. */
+  /**
+   * Succeeds when the OSDs have the writes that those files got before their creates were sent.
+   * Fails with ENOSPC or EIO while the OSDs do not take them; the writes of closed files are kept.
+   */
   default CompletionStage<Result<Done>> awaitDataSent(Collection<Long> inodes) {
     return done();
   }
+
+  /** Whether the file has buffered writes that no OSD has acknowledged. */
+  default boolean hasBufferedWrites(long inode) {
+    return false;
+  }
+
+  /** A buffered change has removed the last name of the file. */
+  default void unlinked(long inode) {}
 
   /** Releases a counted open. */
   void close(long inode);

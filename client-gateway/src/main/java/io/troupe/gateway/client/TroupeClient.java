@@ -55,6 +55,7 @@ import io.troupe.sharding.Entities;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -66,6 +67,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -604,10 +606,39 @@ public final class TroupeClient implements AutoCloseable {
         .tell(PoisonPill.getInstance(), org.apache.pekko.actor.ActorRef.noSender());
   }
 
-  /** Releases all resources. Unflushed writes may be lost. */
+  /** Waits for a sync of all volumes, and logs those that fail. */
+  private void awaitSync(
+      Function<VolumeFileSystem, CompletionStage<Result<Done>>> sync, Duration timeout) {
+    Map<VolumeFileSystem, CompletableFuture<Result<Done>>> syncs = new HashMap<>();
+    for (VolumeFileSystem fs : open.keySet()) {
+      syncs.put(
+          fs,
+          sync.apply(fs)
+              .exceptionally(failure -> Result.failed(Errno.EIO, String.valueOf(failure)))
+              .toCompletableFuture()
+              .completeOnTimeout(
+                  Result.failed(Errno.EIO, "no answer in time"),
+                  timeout.toMillis(),
+                  TimeUnit.MILLISECONDS));
+    }
+    syncs.forEach(
+        (fs, synced) -> {
+          if (synced.join() instanceof Result.Failed<Done> f && f.errno() != Errno.ESTALE) {
+            LOG.error("volume={} event=not-synced-at-close cause=\"{}\"", fs.volume(), f.detail());
+          }
+        });
+  }
+
+  /**
+   * Waits until all completed writes are on stable storage, for {@code
+   * troupe.gateway.content-timeout} at most, and releases all resources. A failure is only logged;
+   * call {@link TroupeVolume#sync} first to receive it.
+   */
   @Override
   public void close() {
     reporter.cancel();
+    awaitSync(VolumeFileSystem::syncDataBeforeExit, retry.limit());
+    awaitSync(VolumeFileSystem::syncMetadataBeforeExit, END_SESSIONS_TIMEOUT);
     synchronized (this) {
       open.keySet().forEach(fs -> stopVolume(fs, true));
     }

@@ -36,6 +36,10 @@ import org.slf4j.LoggerFactory;
  * again, and the MRC shows no change after the last of them; otherwise they are discarded, and the
  * next call fails.
  *
+ * <p>If an OSD refuses a write, or does not take it within the disk timeout, the writes of an open
+ * file are discarded, and its writer gets the error. The writer of a closed file cannot get an
+ * error any more, so its writes are retried until they are stored or the file is deleted.
+ *
  * <p>Events change the state and then call {@link #pump}. It finishes each state change before it
  * sends requests and completes futures, because their continuations may call this class again.
  */
@@ -80,8 +84,19 @@ final class BufferedWriteSender {
   /** The lease generation in which the buffered writes may be sent. */
   private long leaseGeneration;
 
-  /** A close or an fsync may report this size although some of the data is still buffered. */
+  /**
+   * The size at a close that did not wait. It may be reported although the data is still buffered,
+   * because it follows the file's create, which the metadata write-back queue holds back.
+   */
   private long earlySizeBytes;
+
+  /** The sequence number of the last write before the file was closed. */
+  private long closedSequence;
+
+  /** The error for the callers that wait now, after an OSD has refused a write that is kept. */
+  private Optional<Result<Done>> refusal = Optional.empty();
+
+  private boolean isRefusalLogged;
 
   private boolean isPumping;
   private boolean isSuspended;
@@ -161,7 +176,7 @@ final class BufferedWriteSender {
   CompletionStage<Result<Done>> drain(WriteDrainReason reason, long from, long to) {
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     long sequence = writeBack.isRuleEnabled(reason.rule) ? buffer.lastOverlapping(from, to) : 0;
-    if (sequence == 0 || (reason == WriteDrainReason.PUBLISH && !isMetadataAhead())) {
+    if (sequence == 0 || (reason == WriteDrainReason.PUBLISH && !hasUnpublished())) {
       return done();
     }
     if (reason != WriteDrainReason.BACKGROUND && sequence == buffer.lastSequence()) {
@@ -173,12 +188,11 @@ final class BufferedWriteSender {
   }
 
   /**
-   * Whether the metadata write-back queue may have a name or a size whose data is buffered. Other
-   * size reports stop at the buffered writes, so an unreachable OSD need not hold the whole
-   * metadata write-back queue up for them.
+   * Whether writes are buffered that the file's create has to wait for. Size reports stop at all
+   * later writes, so an unreachable OSD need not hold the metadata write-back queue up for those.
    */
-  private boolean isMetadataAhead() {
-    return earlySizeBytes > 0 || !isOldestPublished();
+  private boolean hasUnpublished() {
+    return buffer.oldest().filter(e -> e.isUnpublished).isPresent();
   }
 
   /** Sends the newest extent without waiting for a write that would join it. */
@@ -206,7 +220,7 @@ final class BufferedWriteSender {
 
   /**
    * Before an fsync: if one small write is all that its OSD has to sync, that write carries the
-   * sync, and the MRC may commit the size at the same time.
+   * sync.
    */
   void attachSync() {
     buffer
@@ -221,8 +235,7 @@ final class BufferedWriteSender {
         .ifPresent(
             tail -> {
               tail.carriesSync = true;
-              earlySizeBytes = content.sizeBytes();
-              updateReportLimit();
+              content.syncAttached();
             });
   }
 
@@ -235,13 +248,26 @@ final class BufferedWriteSender {
         || error.isPresent()
         || !isHealthy()
         || !leases.isExclusive(inode)
-        || !leases.isClaimed(inode)) {
+        || !leases.isClaimed(inode)
+        || (!leases.isUnpublished(inode)
+            && writeBack.isRuleEnabled(DataWriteBackSafetyRule.CLOSE_WAITS_IF_PUBLISHED))) {
       return false;
     }
     buffer.tail().ifPresent(tail -> tail.copy.shrink());
     earlySizeBytes = content.sizeBytes();
     updateReportLimit();
+    keepBufferedWrites();
     return true;
+  }
+
+  /** The file is closed, so no program would learn that the writes so far were discarded. */
+  void keepBufferedWrites() {
+    closedSequence = buffer.lastSequence();
+  }
+
+  private boolean hasKeptWrites() {
+    return buffer.oldest().filter(e -> e.sequence <= closedSequence).isPresent()
+        && writeBack.isRuleEnabled(DataWriteBackSafetyRule.KEEP_CLOSED_FILES);
   }
 
   /** A change bypasses the journal. */
@@ -296,6 +322,7 @@ final class BufferedWriteSender {
       // A successor that finds the smaller size must also find the error.
       discarded.forEach(extent -> extent.copy.entry().setState(WriteJournalEntry.State.LOST));
       writeBack.rolledBack(open);
+      writeBack.content().mrc().invalidateOuterCache(inode);
     }
     for (Extent extent : discarded) {
       extents.release(extent);
@@ -342,6 +369,9 @@ final class BufferedWriteSender {
 
   private List<Runnable> step() {
     List<Runnable> effects = new ArrayList<>();
+    if (backoff.isFailing() && open.isDeleted() && !writeBack.isClosed()) {
+      discard(Optional.empty());
+    }
     if (!buffer.isEmpty() && !writeBack.isClosed()) {
       if (hasLostLease()) {
         isSuspended = true;
@@ -450,6 +480,7 @@ final class BufferedWriteSender {
       Extent extent, OsdId osd, ObjectRequest request, ObjectIoResult transfer) {
     extents.acknowledged(extent);
     backoff.succeeded();
+    isRefusalLogged = false;
     if (transfer.isSynced(request)) {
       request.mtime().ifPresent(t -> content.syncedAtOsd(request.truncateEpoch(), extent.end(), t));
       extent.copy.close();
@@ -488,6 +519,10 @@ final class BufferedWriteSender {
         return mayHaveMigrated;
       }
       case EAGAIN, ESTALE -> {
+        if (extent.isUnpublished && hasKeptWrites()) {
+          keepAfterRefusal(failure); // the MRC does not know the file
+          return false;
+        }
         // only the MRC knows whether the file was truncated, migrated or deleted
         extent.isUnpublished = false;
         extent.copy.entry().setState(WriteJournalEntry.State.BUFFERED);
@@ -496,16 +531,40 @@ final class BufferedWriteSender {
       }
       default -> {
         extent.window.failed();
-        discard(Optional.of(failure));
+        if (hasKeptWrites()) {
+          keepAfterRefusal(failure);
+        } else {
+          discard(Optional.of(failure));
+        }
       }
     }
     return false;
   }
 
-  /** Pauses before the next attempt, or discards the writes after the timeout. */
+  /** Fails the callers that wait, and tries the writes again after a pause. */
+  private void keepAfterRefusal(Result.Failed<?> failure) {
+    if (!isRefusalLogged) {
+      isRefusalLogged = true;
+      LOG.warn(
+          "file={} event=buffered-writes-refused errno={} cause=\"{}\" effect=\"the mount keeps them and tries again\"",
+          open.file(),
+          failure.errno(),
+          failure.detail());
+    }
+    refusal =
+        Optional.of(
+            Result.failed(
+                failure.errno() == Errno.ENOSPC ? Errno.ENOSPC : Errno.EIO,
+                "closed file " + open.file() + " cannot be stored yet: " + failure.detail()));
+    backoff.failed(false);
+  }
+
+  /** Pauses before the next attempt, or discards the writes of an open file after the timeout. */
   private void failed(boolean isPeerAlive, String detail) {
-    if (!backoff.failed(isPeerAlive)) {
+    if (backoff.isExhausted() && !hasKeptWrites()) {
       discard(Optional.of(new Result.Failed<>(Errno.EIO, detail)));
+    } else {
+      backoff.failed(isPeerAlive);
     }
   }
 
@@ -530,15 +589,23 @@ final class BufferedWriteSender {
         effects.add(() -> barrier.done().complete(outcome.get()));
       }
     }
+    refusal = Optional.empty();
   }
 
   private Optional<Result<Done>> outcome(Barrier barrier) {
-    if (buffer.oldest().filter(e -> e.sequence <= barrier.sequence()).isEmpty()
-        || (barrier.reason().skipsSuspendedWrites()
+    // Suspended writes need the MRC, which answers only after the recall.
+    boolean skipsSuspendedWrites =
+        barrier.reason() == WriteDrainReason.RECALL
             && isSuspended
             && !buffer.hasInFlight()
-            && isOldestPublished())) {
+            && isOldestPublished();
+    if (buffer.oldest().filter(e -> e.sequence <= barrier.sequence()).isEmpty()
+        || (barrier.reason() == WriteDrainReason.PUBLISH && !hasUnpublished())
+        || skipsSuspendedWrites) {
       return Optional.of(OK);
+    }
+    if (refusal.isPresent()) {
+      return refusal;
     }
     if (writeBack.isClosed()) {
       return Optional.of(Result.failed(Errno.EIO, "the client is closed"));

@@ -16,6 +16,10 @@ public enum DataWriteBackSafetyRule {
   DRAIN_BEFORE_RECALL,
   /** The MRC receives the name and size of a new file after the OSDs have its data. */
   DATA_BEFORE_NAME,
+  /** A close waits for the OSDs, unless the create of the file is still unsent. */
+  CLOSE_WAITS_IF_PUBLISHED,
+  /** No timeout and no refusal by an OSD discards the buffered writes of a closed file. */
+  KEEP_CLOSED_FILES,
   /**
    * No OSD begins a buffered write after the end of the delegation lease under which it was
    * accepted.

@@ -3,11 +3,15 @@ package io.troupe.gateway.data;
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.AttributesAndLayout;
@@ -38,9 +42,11 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
   public boolean hasFreeSpace(OpenInode open, long bytes) {
     List<OsdId> osds = open.content().target().xlocs().first().osds();
     long each = bytes / osds.size();
-    return osds.stream()
-        .flatMap(osd -> cluster.nodeOf(osd).flatMap(cluster.view()::service).stream())
-        .allMatch(osd -> osd.record().freeBytes() >= each);
+    return osds.stream().allMatch(osd -> hasFreeSpace(osd, each / dataShards(osd)));
+  }
+
+  private static int dataShards(OsdId osd) {
+    return osd.isSet() ? OsdSet.codeOf(osd.set()).map(ErasureCode::dataShards).orElse(1) : 1;
   }
 
   /**
@@ -48,11 +54,21 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
    * DIR.
    */
   public boolean hasAmpleSpace(OsdId osd) {
-    return cluster
-        .nodeOf(osd)
-        .flatMap(cluster.view()::service)
-        .filter(service -> !service.online() || service.record().freeBytes() < AMPLE_BYTES)
-        .isEmpty();
+    return cluster.nodeOf(osd).flatMap(cluster.view()::service).filter(s -> !s.online()).isEmpty()
+        && hasFreeSpace(osd, AMPLE_BYTES);
+  }
+
+  /** One full member makes a replica set refuse writes, unless that member is offline. */
+  private boolean hasFreeSpace(OsdId osd, long bytes) {
+    DirectoryView view = cluster.view();
+    List<NodeId> nodes =
+        osd.isSet()
+            ? view.set(osd.set()).map(OsdSet::replicas).orElse(List.of())
+            : List.of(osd.node());
+    return nodes.stream()
+        .flatMap(node -> view.service(node).stream())
+        .filter(service -> service.online() || !osd.isSet())
+        .allMatch(service -> service.record().freeBytes() >= bytes);
   }
 
   /** Finds the next data or hole at or after an offset; ENXIO beyond the end of the file. */

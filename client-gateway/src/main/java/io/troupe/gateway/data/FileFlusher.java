@@ -24,8 +24,6 @@ import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.succession.UnsyncedLog;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -40,13 +38,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Syncs writes on their OSDs, detects lost writes, and reports file sizes to the MRC. Executes the
- * steps of each file's {@link FlushStateMachine}, and the syncs in {@link PostCloseSyncTracker}.
- * Confined to the gateway actor.
+ * steps of each file's {@link FlushStateMachine}. Confined to the gateway actor.
  */
 public final class FileFlusher {
   private static final Logger LOG = LoggerFactory.getLogger(FileFlusher.class);
-
-  private static final Result<Done> OK = Result.ok(Done.DONE);
 
   /** A sync is resent at this interval in case a message was lost. A later reply still counts. */
   private static final Duration RESEND_INTERVAL = Duration.ofSeconds(5);
@@ -70,8 +65,7 @@ public final class FileFlusher {
   private final UncommittedWriteReplayer writeReplayer;
   private final PostMigrationWriteSyncer migratedFileSync;
   private final Optional<MetadataWriteBack> backlogs;
-  private final PostCloseSyncTracker pendingSyncTracker = new PostCloseSyncTracker();
-  private final Set<OsdId> confirming = new HashSet<>();
+  private final ClosedFileLossTracker closedFileLosses = new ClosedFileLossTracker();
 
   /**
    * Creates the flusher for all files of a volume.
@@ -110,24 +104,45 @@ public final class FileFlusher {
   /** See {@link io.troupe.gateway.succession.Succession#logUnsyncedIn}. */
   public void logUnsyncedIn(UnsyncedLog log, VolumeId volume, Set<Long> openInodes) {
     if (rules.isEnabled(FlushSafetyRules.Rule.LOG_UNSYNCED_WRITES)) {
-      pendingSyncTracker.attachLog(log, volume, openInodes);
+      closedFileLosses.attachLog(log, volume, openInodes);
     }
   }
 
   /** Makes the next fsync of the inode fail, also in the mount's next process. */
   public void addLoss(FileId inode) {
-    pendingSyncTracker.addLoss(inode);
+    closedFileLosses.addLoss(inode, true);
   }
 
-  /** Whether this fsync of a directory has to report an {@link #addLoss}. */
-  public boolean takeLoss(FileId directory) {
-    return pendingSyncTracker.takeLoss(directory);
+  /**
+   * Returns and clears whether a closed file or a directory has a loss that no call has reported.
+   */
+  public boolean takeLoss(FileId inode) {
+    return closedFileLosses.takeLoss(inode);
+  }
+
+  /** Whether {@link #takeLoss} would find any. */
+  public boolean hasLosses() {
+    return closedFileLosses.hasLosses();
+  }
+
+  /** Returns and clears whether such a loss is new since the last sync of the volume. */
+  public boolean takeVolumeLoss() {
+    return closedFileLosses.takeVolumeLoss();
+  }
+
+  /** The files that have to be reopened, so that the dead process's unsynced writes are checked. */
+  public List<Long> inheritedInodes() {
+    return closedFileLosses.inheritedInodes();
+  }
+
+  /** One of the {@link #inheritedInodes} no longer exists. */
+  public void deleted(long inode) {
+    closedFileLosses.dropInherited(inode);
   }
 
   /** Creates the state for this client's first open of a regular file. */
   public OpenInode opened(FileId file, AttributesAndLayout d) {
-    return new OpenInode(
-        file, d, pendingSyncTracker, new FileEnvironment(mrc, file.inode()), rules);
+    return new OpenInode(file, d, closedFileLosses, new FileEnvironment(mrc, file.inode()), rules);
   }
 
   private record FileEnvironment(MetadataRpcClient mrc, long inode)
@@ -158,7 +173,14 @@ public final class FileFlusher {
       open.sender().ifPresent(BufferedWriteSender::attachSync);
     }
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
-    execute(open, open.flushes().flush(level, done::complete));
+    Optional<OpenInode.UnsyncedReport> covered =
+        open.unsyncedReport().filter(r -> level.isDurable());
+    Consumer<Result<Done>> complete =
+        outcome -> {
+          covered.filter(r -> outcome instanceof Result.Ok<Done>).ifPresent(open::reportSynced);
+          done.complete(outcome);
+        };
+    execute(open, open.flushes().flush(level, complete));
     return done;
   }
 
@@ -185,8 +207,8 @@ public final class FileFlusher {
   }
 
   /**
-   * Runs the flush that a close waits for. A small new file whose writes are all in the journal
-   * only has its size put into the metadata write-back queue; {@link #afterClose} does the rest.
+   * Runs the flush that a close waits for. A small file whose create is unsent only has its size
+   * put into the metadata write-back queue; {@link #afterClose} does the rest.
    */
   public CompletionStage<Result<Done>> close(OpenInode open) {
     boolean isInBackground =
@@ -206,7 +228,7 @@ public final class FileFlusher {
     return pending
         .map(
             sizeReport ->
-                map(report(open.file(), sizeReport, false, answersRecall), attributes -> Done.DONE))
+                map(report(open, sizeReport, false, answersRecall), attributes -> Done.DONE))
         .orElseGet(AsyncResultCombinators::done);
   }
 
@@ -245,24 +267,14 @@ public final class FileFlusher {
         case FlushAction.Sync(OsdId osd, boolean soon) ->
             call(
                 () -> syncJournaled(open, osd, soon),
-                reply -> {
-                  execute(open, core.onSynced(osd, reply));
-                  if (reply instanceof Result.Ok<DataSyncReply>(DataSyncReply s)
-                      && !isStoredOn(open, osd)) {
-                    // The file was migrated and is durable on another OSD, so no sync is pending on
-                    // this one.
-                    int ignored =
-                        pendingSyncTracker.onSynced(
-                            osd, pendingSyncTracker.pendingFor(open.file(), osd), s.boot());
-                  }
-                });
+                reply -> execute(open, core.onSynced(osd, reply)));
         case FlushAction.Replay(OsdId osd, long incarnation) ->
             call(
                 () -> writeReplayer.replay(open, osd, incarnation),
                 reply -> execute(open, core.onReplayed(osd, reply)));
         case FlushAction.Report(FileWriteState.SizeReport report, boolean durable) ->
             call(
-                () -> report(open.file(), report, durable, false),
+                () -> report(open, report, durable, false),
                 reply -> execute(open, core.onReported(reply)));
         case FlushAction.SyncMetadata s ->
             call(
@@ -272,8 +284,10 @@ public final class FileFlusher {
             call(() -> attributes(open.file()), reply -> execute(open, core.onAttributes(reply)));
         case FlushAction.RunExclusive(Runnable turn) -> turn.run();
         case FlushAction.Complete(var to, Result<Done> outcome) -> to.accept(outcome);
-        case FlushAction.LogLoss(String by) ->
-            LOG.error("file={} by=\"{}\" event=unsynced-writes-lost", open.file(), by);
+        case FlushAction.LogLoss(String by) -> {
+          LOG.error("file={} by=\"{}\" event=unsynced-writes-lost", open.file(), by);
+          mrc.invalidateOuterCache(open.file().inode());
+        }
         case FlushAction.LogRepeatedReport(long sizeBytes) ->
             LOG.warn(
                 "file={} size={} event=told-again cause=\"the MRC has lost the file size that this client reported\"",
@@ -297,13 +311,6 @@ public final class FileFlusher {
     pendingReply
         .exceptionally(failure -> Result.failed(Errno.EIO, "cannot send the request: " + failure))
         .thenAccept(callback);
-  }
-
-  private CompletionStage<Result<DataSyncReply>> sync(OsdId osd, FileId file, boolean soon) {
-    return retry.untilOneIsAnswered(
-        waited -> resendInterval(osd, waited),
-        () -> isAlive.test(osd),
-        remaining -> sendSync(osd, file, soon, remaining));
   }
 
   /**
@@ -357,7 +364,26 @@ public final class FileFlusher {
         });
   }
 
+  /** Sends a size report, and notes if only this client could repeat it after a power failure. */
   private CompletionStage<Result<Attributes>> report(
+      OpenInode open,
+      FileWriteState.SizeReport sizeReport,
+      boolean durable,
+      boolean answersRecall) {
+    boolean mayBeLost =
+        !durable && mrc.syncsLater() && rules.isEnabled(FlushSafetyRules.Rule.KEEP_UNTIL_DURABLE);
+    long incarnation = mrc.lastIncarnation(open.file().partition());
+    return map(
+        sendReport(open.file(), sizeReport, durable, answersRecall),
+        attributes -> {
+          if (mayBeLost && !mrc.isDeferred(open.file().inode())) {
+            open.reportedWithoutSync(incarnation);
+          }
+          return attributes;
+        });
+  }
+
+  private CompletionStage<Result<Attributes>> sendReport(
       FileId file, FileWriteState.SizeReport sizeReport, boolean durable, boolean answersRecall) {
     if (!durable && !answersRecall && sizeReport.removesMark().isEmpty()) {
       return new MetadataChangeRouter(file.volume(), mrc, backlogs)
@@ -413,70 +439,18 @@ public final class FileFlusher {
             });
   }
 
+  /** Asks the MRC whether a file is deleted; false also if the MRC does not answer. */
+  public CompletionStage<Boolean> isDeleted(FileId file) {
+    return attributes(file).handle((reply, failure) -> failure == null && meansDeleted(reply));
+  }
+
+  /** Whether a request has failed because its file or volume no longer exists. */
+  public static boolean meansDeleted(Result<?> result) {
+    return result instanceof Result.Failed<?> f
+        && (f.errno() == Errno.ENOENT || f.errno() == Errno.ESTALE);
+  }
+
   private CompletionStage<Result<Attributes>> attributes(FileId file) {
     return mrc.ask(file.partition(), r -> new VolumeCommand.GetAttributes(file.inode(), r));
-  }
-
-  // ---- syncs that closes did not wait for
-
-  /** Runs {@link #syncPending()} in the background, except for OSDs where it is already running. */
-  public void syncPendingInBackground() {
-    for (PostCloseSyncTracker.SyncRequest q : pendingSyncTracker.syncRequests()) {
-      if (confirming.add(q.osd())) {
-        var unused =
-            syncPending(List.of(q)).whenComplete((r, failure) -> confirming.remove(q.osd()));
-      }
-    }
-  }
-
-  /**
-   * Makes the OSDs sync the data that closes did not wait for, so that it need not be tracked any
-   * more.
-   *
-   * @return EIO if data was lost
-   */
-  public CompletionStage<Result<Done>> syncPending() {
-    return syncPending(pendingSyncTracker.syncRequests());
-  }
-
-  /**
-   * Completes the pending syncs of one file. Also returns earlier losses, which the caller must
-   * report.
-   */
-  public CompletionStage<Result<Done>> syncPending(FileId file) {
-    return syncPending(pendingSyncTracker.syncRequests(file))
-        .thenApply(
-            r ->
-                pendingSyncTracker.takeLoss(file)
-                    ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + file)
-                    : r);
-  }
-
-  /** Whether any data of closed files may not be durable yet, or is lost. */
-  public boolean hasPendingSyncs() {
-    return !pendingSyncTracker.isEmpty() || pendingSyncTracker.hasLosses();
-  }
-
-  private CompletionStage<Result<Done>> syncPending(
-      List<PostCloseSyncTracker.SyncRequest> requests) {
-    List<CompletionStage<Result<Done>>> replies = new ArrayList<>();
-    for (PostCloseSyncTracker.SyncRequest q : requests) {
-      replies.add(sync(q.osd(), q.file(), false).thenApply(reply -> onPendingSynced(q, reply)));
-    }
-    return AsyncResultCombinators.allOf(replies);
-  }
-
-  private Result<Done> onPendingSynced(
-      PostCloseSyncTracker.SyncRequest q, Result<DataSyncReply> reply) {
-    if (!(reply instanceof Result.Ok<DataSyncReply>(DataSyncReply s))) {
-      return reply.map(x -> Done.DONE);
-    }
-    int missing = pendingSyncTracker.onSynced(q.osd(), q.files(), s.boot());
-    if (missing == 0) {
-      return OK;
-    }
-    LOG.error("osd={} files={} event=unsynced-writes-lost", q.osd(), missing);
-    return Result.failed(
-        Errno.EIO, "OSD " + q.osd() + " lost unsynced data of " + missing + " files");
   }
 }

@@ -101,6 +101,9 @@ public final class FileWriteState {
   /** There are buffered writes that no OSD has acknowledged. */
   private volatile boolean hasBufferedWrites;
 
+  /** The only buffered write carries the sync of an fsync. */
+  private boolean hasAttachedSync;
+
   /** Caps the reported size while writes are buffered, so that the MRC has no size without data. */
   private long reportLimitBytes = Long.MAX_VALUE;
 
@@ -241,7 +244,19 @@ public final class FileWriteState {
     reportLimitBytes = limitBytes;
   }
 
+  synchronized void syncAttached() {
+    hasAttachedSync = true;
+  }
+
+  /** Returns and clears whether {@link #syncAttached} was called for the buffered writes. */
+  synchronized boolean takeAttachedSync() {
+    boolean isAttached = hasAttachedSync;
+    hasAttachedSync = false;
+    return isAttached;
+  }
+
   synchronized void bufferDrained() {
+    hasAttachedSync = false;
     hasBufferedWrites = false;
     reportLimitBytes = Long.MAX_VALUE;
   }

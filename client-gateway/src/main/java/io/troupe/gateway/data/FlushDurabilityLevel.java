@@ -6,6 +6,8 @@ public enum FlushDurabilityLevel {
   REPORT,
   /** Also syncs the data, as the volume's durability requires. A close waits for this level. */
   CLOSE,
+  /** Also waits until this client's writes are on stable storage, and frees their copies. */
+  STABLE,
   /** Also makes the size durable, and the data that other clients have closed: fdatasync(2). */
   DATASYNC,
   /** Also makes all metadata durable, regardless of the volume's durability. */
@@ -15,7 +17,7 @@ public enum FlushDurabilityLevel {
     return this != REPORT;
   }
 
-  /** Whether the flush waits for stable storage, whatever the durability of the volume is. */
+  /** Whether the flush makes the whole file durable, whatever the durability of the volume is. */
   boolean isDurable() {
     return compareTo(DATASYNC) >= 0;
   }

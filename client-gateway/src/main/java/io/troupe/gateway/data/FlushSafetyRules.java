@@ -32,6 +32,8 @@ public record FlushSafetyRules(Set<Rule> enabled) {
     SYNC_REWRITES,
     /** An fsync reports the loss of data whose sync an earlier close did not wait for. */
     REMEMBER_WHAT_IS_LEFT,
+    /** A write and its size are kept, to be sent again, until they are on stable storage. */
+    KEEP_UNTIL_DURABLE,
     /** After a takeover, an fsync also checks the writes that were not in the journal. */
     LOG_UNSYNCED_WRITES
   }

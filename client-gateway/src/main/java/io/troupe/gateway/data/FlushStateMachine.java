@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,11 +30,13 @@ import org.jspecify.annotations.Nullable;
  * because that flush may still fail. A queued flush covers everything done before it starts, so
  * later callers that need no higher level share it. No caller waits for more than three flushes.
  *
- * <p>Data and size are made durable in parallel, on different disks. If only the size survives a
- * crash or an OSD failure, the file is longer and the missing bytes read as zeros. That is safe:
- * those bytes were never confirmed as durable, and truncated data never reappears, because a size
- * is valid only with the epoch of its writes. A size report without a flush can have the same
- * result.
+ * <p>A close need not wait for an OSD's disk. Its writes then have a <i>pending sync</i>: their
+ * copies stay until a later flush has synced them, or has replayed them after a power failure.
+ *
+ * <p>The size is reported once the OSDs have acknowledged the data, and both are made durable in
+ * parallel, on different disks. If only the size survives a crash, the data is missing until it is
+ * replayed. Truncated data never reappears, because a size is valid only with the epoch of its
+ * writes.
  */
 final class FlushStateMachine {
   private static final Result<Done> OK = Result.ok(Done.DONE);
@@ -69,14 +72,18 @@ final class FlushStateMachine {
    * A sync request that was sent to an OSD.
    *
    * @param ownWrites this client's unsynced writes on the OSD
-   * @param pending the pending syncs of earlier closes on the OSD
    * @param until see {@link UncommittedWrites#synced}
    */
-  private record SyncRequest(
-      Optional<UnsyncedWriteSummary> ownWrites,
-      boolean soon,
-      Map<FileId, PostCloseSyncTracker.PendingSync> pending,
-      long until) {}
+  private record SyncRequest(Optional<UnsyncedWriteSummary> ownWrites, boolean soon, long until) {}
+
+  /**
+   * Writes that an OSD has committed, but that may not be on its disk yet.
+   *
+   * @param boot the boot id of the OSD's machine, which decides about writes that cannot be
+   *     replayed
+   * @param until see {@link UncommittedWrites#synced}
+   */
+  private record PendingSync(UnsyncedWriteSummary writes, long boot, long until) {}
 
   /**
    * The state of the file when a durable flush began.
@@ -94,9 +101,10 @@ final class FlushStateMachine {
 
   private final FileId file;
   private final FileWriteState content;
-  private final PostCloseSyncTracker pendingSyncTracker;
+  private final ClosedFileLossTracker closedFileLosses;
   private final Environment state;
   private final FlushSafetyRules rules;
+  private final Map<OsdId, PendingSync> pendingSyncs = new LinkedHashMap<>(0);
 
   /** The state at the last successful durable flush. */
   private SyncPoint lastSync = SyncPoint.NONE;
@@ -120,6 +128,10 @@ final class FlushStateMachine {
 
   private boolean isDraining;
   private boolean reportsAfterDrain;
+
+  /** The flush is an fsync of the kind that a size mark would make faster. */
+  private boolean wantsMark;
+
   private Result<Done> outcome = OK;
   private int pendingReplies;
 
@@ -129,20 +141,15 @@ final class FlushStateMachine {
    */
   private boolean hasConcurrentReport;
 
-  /**
-   * Creates the state machine of a file.
-   *
-   * @param pendingSyncTracker the pending syncs of this client's closes
-   */
   FlushStateMachine(
       FileId file,
       FileWriteState content,
-      PostCloseSyncTracker pendingSyncTracker,
+      ClosedFileLossTracker closedFileLosses,
       Environment state,
       FlushSafetyRules rules) {
     this.file = file;
     this.content = content;
-    this.pendingSyncTracker = pendingSyncTracker;
+    this.closedFileLosses = closedFileLosses;
     this.state = state;
     this.rules = rules;
     if (content.sizeBytes() == 0) { // no other client has left data to sync, but no size is durable
@@ -159,10 +166,21 @@ final class FlushStateMachine {
     return isIdle() && content.isClean();
   }
 
+  /** Whether a close has left writes that a power failure of their OSD could lose. */
+  boolean hasPendingSyncs() {
+    return !pendingSyncs.isEmpty();
+  }
+
+  /** Takes over a pending sync from a dead process, which had no journal entries for the writes. */
+  void inheritPendingSync(OsdId osd, long boot) {
+    pendingSyncs.put(osd, new PendingSync(UnsyncedWriteSummary.OF_UNKNOWN_INCARNATION, boot, 0));
+    content.logged().inheritCommitted(osd, boot);
+  }
+
   List<FlushAction> flush(FlushDurabilityLevel level, Consumer<Result<Done>> callback) {
     if (tasks.size() > 1 && tasks.getLast() instanceof Task.Flush last && last.covers(level)) {
       last.waiting().add(callback);
-      if (level == FlushDurabilityLevel.CLOSE && last.level() == FlushDurabilityLevel.DATASYNC) {
+      if (!level.isDurable() && last.level() == FlushDurabilityLevel.DATASYNC) {
         // An fdatasync may skip the report that a close waits for. An fsync does the work of both.
         tasks.removeLast();
         tasks.add(new Task.Flush(FlushDurabilityLevel.FSYNC, last.waiting()));
@@ -219,9 +237,10 @@ final class FlushStateMachine {
   /** The MRC need not wait for buffered writes that do not hold its report back. */
   private void start(FlushDurabilityLevel level, List<FlushAction> steps) {
     isDraining = level.syncsData() && content.hasBufferedWrites();
-    reportsAfterDrain =
-        isDraining
-            && !(level.isDurable() && content.isSizeReportable() && !content.hasValidMark(lease()));
+    boolean lacksMark = isDraining && level.isDurable() && !content.hasValidMark(lease());
+    reportsAfterDrain = isDraining && !(lacksMark && content.isSizeReportable());
+    wantsMark =
+        level.isDurable() && (content.takeAttachedSync() || !reportsAfterDrain) && lacksMark;
     if (!reportsAfterDrain) {
       markSyncPoint(level);
     }
@@ -251,11 +270,23 @@ final class FlushStateMachine {
 
   private void syncOsds(FlushDurabilityLevel level, List<FlushAction> steps) {
     if (level.syncsData()) {
-      boolean soon = !level.isDurable() && state.syncsLater();
+      boolean soon = level == FlushDurabilityLevel.CLOSE && state.syncsLater();
       lastLoggedWrite = content.logged().lastWrite();
+      // A write without a copy is safe only on the OSD's disk.
       content
           .takeUnsynced()
-          .forEach((osd, ownWrites) -> send(osd, Optional.of(ownWrites), soon, steps));
+          .forEach(
+              (osd, ownWrites) ->
+                  send(
+                      osd,
+                      Optional.of(ownWrites),
+                      soon && !content.uncommitted().lacksCopies(osd),
+                      steps));
+      for (OsdId osd : pendingSyncs.keySet()) {
+        if (level != FlushDurabilityLevel.CLOSE && !syncRequests.containsKey(osd)) {
+          send(osd, Optional.empty(), false, steps);
+        }
+      }
     }
     if (level.isDurable()) {
       syncOtherOsds(steps);
@@ -283,15 +314,13 @@ final class FlushStateMachine {
 
   /**
    * Another client may have written to the file and closed it without waiting for the disks, so
-   * every OSD with data is asked to sync. A client that has been the sole writer since its last
-   * sync asks only the OSDs on which its own closes left unsynced data.
+   * every OSD with data is asked to sync, unless this client has been the sole writer since its
+   * last sync.
    */
   private void syncOtherOsds(List<FlushAction> steps) {
-    if (rules.isEnabled(FlushSafetyRules.Rule.SYNC_FOR_OTHERS)) {
-      boolean isSoleWriter = thisSync.continues(lastSync);
+    if (rules.isEnabled(FlushSafetyRules.Rule.SYNC_FOR_OTHERS) && !thisSync.continues(lastSync)) {
       for (OsdId osd : content.osdsWithData()) {
-        if (!syncRequests.containsKey(osd)
-            && !(isSoleWriter && pendingSyncTracker.pendingFor(file, osd).isEmpty())) {
+        if (!syncRequests.containsKey(osd)) {
           send(osd, Optional.empty(), false, steps);
         }
       }
@@ -300,10 +329,7 @@ final class FlushStateMachine {
 
   private void send(
       OsdId osd, Optional<UnsyncedWriteSummary> ownWrites, boolean soon, List<FlushAction> steps) {
-    Map<FileId, PostCloseSyncTracker.PendingSync> pending =
-        soon ? Map.of() : pendingSyncTracker.pendingFor(file, osd);
-    syncRequests.put(
-        osd, new SyncRequest(ownWrites, soon, pending, content.uncommitted().lastNumber()));
+    syncRequests.put(osd, new SyncRequest(ownWrites, soon, content.uncommitted().lastNumber()));
     send(new FlushAction.Sync(osd, soon), steps);
   }
 
@@ -325,8 +351,7 @@ final class FlushStateMachine {
   private boolean shouldSetMark(FlushDurabilityLevel level) {
     return level == FlushDurabilityLevel.REPORT
         ? content.isMarkInUse(lease())
-        : level.isDurable()
-            && isDraining
+        : wantsMark
             && thisSync.continues(lastSync)
             && lastSync.sizeBytes() >= 0
             && lease().isPresent();
@@ -368,11 +393,8 @@ final class FlushStateMachine {
       }
       return onReply(reply, steps);
     }
-    if (q.soon()) {
-      pendingSyncTracker.add(file, osd, s.boot());
-    } else if (!q.pending().isEmpty()) {
-      pendingSyncTracker.onSynced(osd, q.pending(), s.boot());
-    }
+    q = withPendingSync(osd, q, s);
+    syncRequests.put(osd, q);
     boolean lost =
         q.ownWrites().isPresent()
             && q.ownWrites().get().isMissedBy(s.incarnation())
@@ -383,8 +405,7 @@ final class FlushStateMachine {
       return onReply(recordLoss("OSD " + osd, steps), steps);
     }
     if (!lost) {
-      content.uncommitted().synced(osd, q.until(), s.incarnation());
-      content.logged().settled(osd, lastLoggedWrite);
+      onCommitted(osd, q, s);
       return onReply(OK, steps);
     }
     boolean isAllRetained =
@@ -404,6 +425,41 @@ final class FlushStateMachine {
       content.uncommitted().discardLost(osd, s.incarnation());
     }
     return onReply(result, steps);
+  }
+
+  /** Adds the writes of the OSD's pending sync to those that its reply has to account for. */
+  private SyncRequest withPendingSync(OsdId osd, SyncRequest q, DataSyncReply reply) {
+    PendingSync pending = pendingSyncs.remove(osd);
+    if (pending == null || !rules.isEnabled(FlushSafetyRules.Rule.REMEMBER_WHAT_IS_LEFT)) {
+      return q;
+    }
+    UnsyncedWriteSummary writes = pending.writes();
+    if (writes.isMissedBy(reply.incarnation())
+        && !(writes.replayable() && reply.takesRewrites())
+        && pending.boot() == reply.boot()) {
+      // No replay can verify the writes, but only the OSD's process has restarted.
+      content.uncommitted().survived(osd, pending.until());
+      writes = UnsyncedWriteSummary.acknowledgedBy(reply.incarnation());
+    }
+    return new SyncRequest(
+        Optional.of(q.ownWrites().map(writes::merge).orElse(writes)), q.soon(), q.until());
+  }
+
+  /** The OSD has all writes of the request. A replica set replies only when they are durable. */
+  private void onCommitted(OsdId osd, SyncRequest q, DataSyncReply reply) {
+    boolean isPending = q.soon() && !osd.isSet();
+    boolean keepsCopies = isPending && rules.isEnabled(FlushSafetyRules.Rule.KEEP_UNTIL_DURABLE);
+    if (isPending) {
+      boolean isReplayable = keepsCopies && q.ownWrites().orElseThrow().replayable();
+      var writes = UnsyncedWriteSummary.acknowledgedBy(reply.incarnation(), isReplayable);
+      pendingSyncs.put(osd, new PendingSync(writes, reply.boot(), q.until()));
+      content.logged().committed(osd, lastLoggedWrite, reply.boot());
+    } else {
+      content.logged().settled(osd, lastLoggedWrite);
+    }
+    if (!keepsCopies) {
+      content.uncommitted().synced(osd, q.until(), reply.incarnation());
+    }
   }
 
   /**
@@ -542,10 +598,10 @@ final class FlushStateMachine {
           return true;
         }
       }
-      if (pendingSyncTracker.hasLoss(file)
+      if (closedFileLosses.hasLoss(file)
           && rules.isEnabled(FlushSafetyRules.Rule.REMEMBER_WHAT_IS_LEFT)) {
         recordLoss("an OSD", steps);
-        boolean unused = pendingSyncTracker.takeLoss(file);
+        boolean unused = closedFileLosses.takeLoss(file);
       }
       lastSync = outcome instanceof Result.Ok<Done> ? thisSync : SyncPoint.NONE;
     }

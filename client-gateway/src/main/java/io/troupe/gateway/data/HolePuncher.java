@@ -34,7 +34,7 @@ public record HolePuncher(OpenFileIo content, FileFlusher flusher, FileAllocatio
     // Sync first: a lost write must not pass for a hole, and the space for uncommitted writes is
     // bounded.
     return flusher
-        .flush(open, FlushDurabilityLevel.CLOSE)
+        .flush(open, FlushDurabilityLevel.STABLE)
         .thenComposeAsync(
             synced ->
                 synced instanceof Result.Ok<Done>

@@ -9,6 +9,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributesAndLayout;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,17 @@ import org.jspecify.annotations.Nullable;
  * except for {@link #file} and {@link #content}.
  */
 public final class OpenInode {
+  /** How often the MRC is asked whether a closed file that cannot be flushed still exists. */
+  private static final Duration EXISTENCE_CHECK_INTERVAL = Duration.ofSeconds(10);
+
+  /**
+   * A size report that the MRC has accepted, but may not have on its disk.
+   *
+   * @param incarnation that of the partition, as known before the report was sent
+   * @param number counts the file's reports
+   */
+  public record UnsyncedReport(long incarnation, long number) {}
+
   private final FileId file;
   private final FileWriteState content;
   private final FlushStateMachine flushes;
@@ -34,14 +46,24 @@ public final class OpenInode {
   /** Throttles the background requests of write-back. */
   private final MetadataRefreshThrottle backgroundRefresh = new MetadataRefreshThrottle();
 
-  private final PostCloseSyncTracker pendingSyncTracker;
+  private final ClosedFileLossTracker closedFileLosses;
 
   /** Created with the first buffered write. */
   private Optional<BufferedWriteSender> sender = Optional.empty();
 
   private boolean hasBypassedJournal;
+  private boolean isUnlinked;
   private int handles;
   private long opens;
+  private int lossesAtVolumeSync;
+  private Optional<UnsyncedReport> unsyncedReport = Optional.empty();
+  private long reports;
+
+  /** The writes before the current series of opens, if all of them were flushed. */
+  private long earlierWrites;
+
+  /** When the file was last known to exist; null while it is open, and during a check. */
+  private @Nullable Instant existedAt;
 
   /** When the last handle was released. */
   private @Nullable Instant releasedAt;
@@ -49,15 +71,15 @@ public final class OpenInode {
   OpenInode(
       FileId file,
       AttributesAndLayout d,
-      PostCloseSyncTracker pendingSyncTracker,
+      ClosedFileLossTracker closedFileLosses,
       FlushStateMachine.Environment environment,
       FlushSafetyRules rules) {
     this.file = file;
-    this.pendingSyncTracker = pendingSyncTracker;
+    this.closedFileLosses = closedFileLosses;
     this.voucher = new FileQuotaVoucher(file.inode());
-    this.content = new FileWriteState(d, rules, pendingSyncTracker::log);
-    pendingSyncTracker.passInherited(file.inode(), content);
-    this.flushes = new FlushStateMachine(file, content, pendingSyncTracker, environment, rules);
+    this.content = new FileWriteState(d, rules, closedFileLosses::log);
+    this.flushes = new FlushStateMachine(file, content, closedFileLosses, environment, rules);
+    closedFileLosses.passInherited(file.inode(), content, flushes);
   }
 
   public FileId file() {
@@ -184,9 +206,18 @@ public final class OpenInode {
   // ---- handles
 
   public void handleAdded() {
+    if (releasedAt != null && isClean()) {
+      earlierWrites = content.writesDone();
+    }
     handles++;
     opens++;
     releasedAt = null;
+    existedAt = null;
+  }
+
+  /** Whether this client has written to the file since it last had no handle. */
+  public boolean isWritten() {
+    return content.writesDone() > earlierWrites || !content.isClean();
   }
 
   /** Counts all handles so far, including closed ones. */
@@ -197,12 +228,44 @@ public final class OpenInode {
   public void handleRemoved(Instant now) {
     if (--handles == 0) {
       releasedAt = now;
+      existedAt = now;
+      keepBufferedWrites();
     }
+  }
+
+  /** Treats the writes buffered so far as those of a closed file, which no failure discards. */
+  public void keepBufferedWrites() {
+    sender.ifPresent(BufferedWriteSender::keepBufferedWrites);
+  }
+
+  /** The file has lost its last name. Writes that cannot be stored are freed once it is closed. */
+  public void unlinked() {
+    isUnlinked = true;
+    sender.ifPresent(BufferedWriteSender::pump);
+  }
+
+  /** Whether the file has neither a name nor a handle. */
+  public boolean isDeleted() {
+    return isUnlinked && releasedAt != null;
   }
 
   /** Returns when the last handle was released; empty while one is open. */
   public Optional<Instant> releasedAt() {
     return Optional.ofNullable(releasedAt);
+  }
+
+  /** Whether to ask the MRC if this closed file was deleted. If so, {@link #exists} follows. */
+  public boolean beginExistenceCheck(Instant now) {
+    boolean isDue = existedAt != null && now.isAfter(existedAt.plus(EXISTENCE_CHECK_INTERVAL));
+    if (isDue) {
+      existedAt = null;
+    }
+    return isDue;
+  }
+
+  /** The MRC has not said that the file is deleted. */
+  public void exists(Instant now) {
+    existedAt = releasedAt == null ? null : now;
   }
 
   /** Whether there are writes that a sync has still to cover. */
@@ -215,11 +278,10 @@ public final class OpenInode {
     return content.uncommitted().isSyncDue(now);
   }
 
-  /** See {@link UncommittedWrites#evictStalled}. */
+  /** See {@link UncommittedWrites#evictStalled}. The copies of a closed file are never evicted. */
   public void evictStalledWrites(Instant now, WriteMemoryBudget memory) {
-    content
-        .uncommitted()
-        .evictStalled(now, memory.isHalfFull(), memory.maxWait(), content.logged());
+    boolean isNeeded = memory.isHalfFull() && releasedAt == null && !hasPendingSyncs();
+    content.uncommitted().evictStalled(now, isNeeded, memory.maxWait(), content.logged());
   }
 
   /** Counts the unflushed writes as lost, because no later fsync could verify or replay them. */
@@ -232,7 +294,7 @@ public final class OpenInode {
     content.uncommitted().close();
     bypassJournal();
     if (sender.flatMap(BufferedWriteSender::takeError).isPresent() || hasUnreportedLoss()) {
-      pendingSyncTracker.addLoss(file);
+      closedFileLosses.addLoss(file, losses() > lossesAtVolumeSync);
     }
     content.logged().clear();
   }
@@ -264,6 +326,13 @@ public final class OpenInode {
             : result);
   }
 
+  /** Returns whether there is a loss that neither a program nor a sync of the volume has seen. */
+  public boolean takeVolumeLoss() {
+    boolean isNew = hasUnreportedLoss() && losses() > lossesAtVolumeSync;
+    lossesAtVolumeSync = losses();
+    return isNew;
+  }
+
   /** Records that a program has received an error for that number of {@link #losses}. */
   public void lossesReported(int losses, boolean toAllHandles) {
     content.logged().reported(losses, toAllHandles);
@@ -276,5 +345,28 @@ public final class OpenInode {
   /** Nothing is left to be flushed or reported. */
   public boolean isClean() {
     return flushes.isClean();
+  }
+
+  /** See {@link FlushStateMachine#hasPendingSyncs}. */
+  public boolean hasPendingSyncs() {
+    return flushes.hasPendingSyncs();
+  }
+
+  void reportedWithoutSync(long incarnation) {
+    unsyncedReport = Optional.of(new UnsyncedReport(incarnation, ++reports));
+  }
+
+  public Optional<UnsyncedReport> unsyncedReport() {
+    return unsyncedReport;
+  }
+
+  /** The size in that report is on the MRC's disk. */
+  public void reportSynced(UnsyncedReport report) {
+    unsyncedReport = unsyncedReport.filter(last -> !last.equals(report));
+  }
+
+  /** Whether the file is clean, and this client's writes and their size are on stable storage. */
+  public boolean isStable() {
+    return isClean() && !hasPendingSyncs() && unsyncedReport.isEmpty();
   }
 }

@@ -129,6 +129,9 @@ public final class UncommittedWriteReplayer {
     boolean isRetained = copy.isPresent() && uncommitted.add(osd, request, copy.get(), attempt, t);
     if (!isRetained) {
       copy.ifPresent(WriteMemoryBudget.Copy::close);
+      if (t.sequence() != 0 && memory.keepsCopies()) {
+        uncommitted.notCopied(osd);
+      }
     }
     open.content().acknowledged(osd, t.incarnation(), isRetained, isRetained && isJournaled);
     if (isRetained) {

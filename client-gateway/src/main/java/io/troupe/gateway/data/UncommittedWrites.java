@@ -106,7 +106,7 @@ final class UncommittedWrites {
   private final Set<OsdId> lost = new HashSet<>(0);
 
   /**
-   * For each OSD, the number up to which copies were evicted although it may still lose the writes.
+   * For each OSD, the number up to which copies are missing although it may still lose the writes.
    */
   private final Map<OsdId, Long> evictedUpTo = new HashMap<>(0);
 
@@ -183,6 +183,16 @@ final class UncommittedWrites {
     old.forEach((osd, until) -> removeIf(osd, w -> w.number <= until));
   }
 
+  /** An OSD has acknowledged a write for whose copy there was no space. */
+  void notCopied(OsdId osd) {
+    evictedUpTo.put(osd, ++lastNumber);
+  }
+
+  /** Whether copies are missing because memory was short. */
+  boolean lacksCopies(OsdId osd) {
+    return evictedUpTo.containsKey(osd);
+  }
+
   /** Returns and clears whether a restarted OSD may have lost writes whose copies were evicted. */
   boolean takeEvicted(OsdId osd) {
     return evictedUpTo.remove(osd) != null;
@@ -249,6 +259,11 @@ final class UncommittedWrites {
   void synced(OsdId osd, long until, long incarnation) {
     removeIf(osd, w -> w.number <= until && w.incarnation == incarnation);
     evictedUpTo.computeIfPresent(osd, (o, number) -> number <= until ? null : number);
+  }
+
+  /** Releases the writes up to that number, which have survived a restart of their OSD. */
+  void survived(OsdId osd, long until) {
+    removeIf(osd, w -> w.number <= until);
   }
 
   /** Discards the writes to other incarnations of an OSD that accepts no replay. */

@@ -3,7 +3,9 @@ package io.troupe.gateway.data;
 import io.troupe.actors.id.OsdId;
 import io.troupe.gateway.succession.UnsyncedLog;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -23,11 +25,19 @@ final class UnjournaledWriteTracker {
       this.id = id;
       this.lastWrite = lastWrite;
     }
+
+    boolean isCoveredBy(OsdId osd, long upTo) {
+      return lastWrite <= upTo && entry.osd().equals(osd);
+    }
   }
 
   private final long inode;
   private final Supplier<UnsyncedLog> log;
   private final List<Group> groups = new ArrayList<>(0);
+
+  /** By OSD, the id of the entry for the writes that only a power failure can lose. */
+  private final Map<OsdId, Integer> syncing = new HashMap<>(0);
+
   private long lastWrite;
   private int lossId = UnsyncedLog.NO_ENTRY;
   private int lastLoss;
@@ -56,13 +66,31 @@ final class UnjournaledWriteTracker {
     return lastWrite;
   }
 
-  /** The writes up to that number are durable, or another entry stands for them. */
+  /** The writes up to that number are durable, or their loss is recorded. */
   void settled(OsdId osd, long upTo) {
-    for (int i = groups.size() - 1; i >= 0; i--) {
-      if (groups.get(i).lastWrite <= upTo && groups.get(i).entry.osd().equals(osd)) {
-        log.get().remove(groups.remove(i).id);
-      }
+    groups.stream()
+        .filter(group -> group.isCoveredBy(osd, upTo))
+        .forEach(group -> log.get().remove(group.id));
+    groups.removeIf(group -> group.isCoveredBy(osd, upTo));
+    Integer id = syncing.remove(osd);
+    if (id != null) {
+      log.get().remove(id);
     }
+  }
+
+  /** The writes up to that number survive unless the OSD's machine loses power. */
+  void committed(OsdId osd, long upTo, long boot) {
+    if (syncing.containsKey(osd)
+        || groups.stream().anyMatch(group -> group.isCoveredBy(osd, upTo))) {
+      int id = log.get().add(new UnsyncedLog.Syncing(inode, osd, boot));
+      settled(osd, upTo);
+      syncing.put(osd, id);
+    }
+  }
+
+  /** Takes over a dead process's entry for writes that only a power failure can lose. */
+  void inheritCommitted(OsdId osd, long boot) {
+    syncing.computeIfAbsent(osd, o -> log.get().add(new UnsyncedLog.Syncing(inode, osd, boot)));
   }
 
   /** Records the loss with that number; see {@link FileWriteState#losses}. */
@@ -98,6 +126,8 @@ final class UnjournaledWriteTracker {
     while (!groups.isEmpty()) {
       log.get().remove(groups.removeLast().id);
     }
+    syncing.values().forEach(log.get()::remove);
+    syncing.clear();
     removeLoss();
   }
 

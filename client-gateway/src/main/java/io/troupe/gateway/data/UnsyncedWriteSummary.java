@@ -13,6 +13,10 @@ record UnsyncedWriteSummary(OptionalLong incarnation, boolean lost, boolean repl
   static final UnsyncedWriteSummary UNACKNOWLEDGED =
       new UnsyncedWriteSummary(OptionalLong.empty(), false, true);
 
+  /** Writes of a dead process, for which no sync can vouch. */
+  static final UnsyncedWriteSummary OF_UNKNOWN_INCARNATION =
+      new UnsyncedWriteSummary(OptionalLong.empty(), true, false);
+
   static UnsyncedWriteSummary acknowledgedBy(long incarnation) {
     return acknowledgedBy(incarnation, false);
   }

@@ -22,12 +22,4 @@ public enum WriteDrainReason {
   WriteDrainReason(DataWriteBackSafetyRule rule) {
     this.rule = rule;
   }
-
-  /**
-   * Suspended writes need the MRC, which answers only after the recall or the metadata write-back
-   * queue.
-   */
-  boolean skipsSuspendedWrites() {
-    return this == RECALL || this == PUBLISH;
-  }
 }

@@ -74,6 +74,11 @@ public final class WriteMemoryBudget {
     return usedBytes > limitBytes / 2 || hasWaiters;
   }
 
+  /** False if the client is configured to keep no copies. */
+  boolean keepsCopies() {
+    return limitBytes > 0;
+  }
+
   Duration maxWait() {
     return maxWait;
   }

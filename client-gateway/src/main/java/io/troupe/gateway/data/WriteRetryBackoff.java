@@ -6,9 +6,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The pauses between failed attempts to send the buffered writes of a file. Callers that wait for
- * the writes time out as usual, but the writes are retried for as long as a stalled disk is waited
- * for, because their own callers have long returned. Not thread-safe.
+ * The pauses between failed attempts to send the buffered writes of a file, and the timeouts of the
+ * callers that wait for those writes. Not thread-safe.
  */
 final class WriteRetryBackoff {
   private static final Backoff BACKOFF = Backoff.ofMillis(2, 250);
@@ -47,8 +46,8 @@ final class WriteRetryBackoff {
     }
   }
 
-  /** Begins a pause; returns false instead if it is time to give up. */
-  boolean failed(boolean isPeerAlive) {
+  /** Begins a pause. */
+  void failed(boolean isPeerAlive) {
     long now = now();
     if (!isFailing()) {
       failingSinceNanos = now;
@@ -56,14 +55,18 @@ final class WriteRetryBackoff {
     if (!isFailing() || isPeerAlive) {
       lastReplyNanos = now;
     }
-    if (!limits.isHard() && now - failingSinceNanos > limits.longest().toNanos()) {
-      return false;
-    }
+
     if (!isPaused) {
       isPaused = true;
       pauses++;
     }
-    return true;
+  }
+
+  /** Whether the attempts have failed for longer than a stalled disk is waited for. */
+  boolean isExhausted() {
+    return isFailing()
+        && !limits.isHard()
+        && now() - failingSinceNanos > limits.longest().toNanos();
   }
 
   /** Resets the backoff once no write is left to retry. */
@@ -89,6 +92,8 @@ final class WriteRetryBackoff {
   boolean hasTimedOut(long waitingSinceNanos) {
     long now = now();
     long silentNanos = Math.min(now - waitingSinceNanos, now - lastReplyNanos);
-    return isFailing() && !limits.isHard() && silentNanos > limits.limit().toNanos();
+    long limitNanos = limits.limit().toNanos();
+    return (isFailing() && !limits.isHard() && silentNanos > limitNanos)
+        || (isExhausted() && now - waitingSinceNanos > limitNanos);
   }
 }

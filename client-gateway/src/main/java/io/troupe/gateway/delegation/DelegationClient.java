@@ -419,6 +419,11 @@ public final class DelegationClient implements Delegations {
     return flushCount;
   }
 
+  /** Makes the kernel drop the pages and attributes of a file whose writes are lost. */
+  public void invalidateOuterCache(long inode) {
+    leases.ifPresent(renewer -> renewer.invalidateOuterCache(inode));
+  }
+
   /** Whether the cache key has an unflushed change. */
   public boolean isDeferred(long cacheKey) {
     synchronized (cache) {

@@ -323,6 +323,11 @@ final class DelegationLeaseRenewer {
                 });
   }
 
+  /** Does not wait, because a call that holds a page lock may be waiting for the caller. */
+  void invalidateOuterCache(long inode) {
+    var unused = outer.recalled(List.of(inode), true);
+  }
+
   /** Drops the partition's cache entries, but keeps the lease. */
   void invalidatePartition(int partition) {
     synchronized (cache) {

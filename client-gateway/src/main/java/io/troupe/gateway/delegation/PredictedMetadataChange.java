@@ -70,4 +70,9 @@ public final class PredictedMetadataChange {
   public List<Long> subjects() {
     return cacheKeys;
   }
+
+  /** Whether the change removes the last name of its main inode. */
+  public boolean deletesFile() {
+    return change instanceof BufferedMetadataChange.Unlink && attributes().nlink() == 0;
+  }
 }

@@ -37,9 +37,7 @@ record CachedReadCoherence(DelegationClient holder, OpenFileTable files, LongPre
     if (open == null) {
       return Optional.empty();
     }
-    FileWriteState content = open.content();
-    boolean isWritten = content.writesDone() > 0 || !content.isClean();
-    if (isWritten && rules.contains(CacheSafetyRule.READ_OWN_WRITES_FROM_MASTER)) {
+    if (open.isWritten() && rules.contains(CacheSafetyRule.READ_OWN_WRITES_FROM_MASTER)) {
       return Optional.empty();
     }
     boolean isDelegated = holder.areTaken();

@@ -237,7 +237,15 @@ final class ClientVolumeComponents {
     this.coherence = new CrossMountCoherenceGuard(holder, files, attributes, flush, fence);
     this.calls =
         new FileHandleOperations(
-            files, content, writeBack, flush, space, memory, attributes::clearPrivileges);
+            files,
+            content,
+            writeBack,
+            flush,
+            opener,
+            new ClosedFileSyncer(files, flush, mrc),
+            space,
+            memory,
+            attributes::clearPrivileges);
     this.readAhead =
         new SequentialReadAhead(new DelegatedFileReader(files, holder, coherence, calls), timer);
     this.names =
@@ -318,7 +326,7 @@ final class ClientVolumeComponents {
 
   boolean hasUnflushedChanges() {
     return !metadataWriteBack.dirtyPartitions().isEmpty()
-        || files.all().stream().anyMatch(open -> !open.isClean());
+        || files.all().stream().anyMatch(open -> !open.isStable());
   }
 
   /**
@@ -327,8 +335,7 @@ final class ClientVolumeComponents {
    */
   private CompletionStage<Result<Done>> flushForSnapshot() {
     return AsyncResultCombinators.then(
-        AsyncResultCombinators.then(
-            holder.handOver(holder.behind()), sent -> calls.flushForSnapshot()),
+        AsyncResultCombinators.then(holder.handOver(holder.behind()), sent -> calls.flushToDisks()),
         synced -> holder.handOver(holder.behind()));
   }
 

@@ -20,6 +20,8 @@ import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.data.WriteDrainReason;
 import io.troupe.gateway.data.WriteMemoryBudget;
+import io.troupe.gateway.io.BatchingObjectIo;
+import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.lang.foreign.MemorySegment;
@@ -28,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -43,6 +46,8 @@ record FileHandleOperations(
     OpenFileIo content,
     DataWriteBack writeBack,
     FileFlusher flush,
+    FileOpener opener,
+    ClosedFileSyncer closedFiles,
     FileAllocationQueries space,
     WriteMemoryBudget memory,
     LongFunction<CompletionStage<Result<Attributes>>> clearPrivileges) {
@@ -109,8 +114,11 @@ record FileHandleOperations(
    * handles.
    */
   private void syncIfMemoryLow(OpenInode open) {
-    if (memory.isHalfFull() && open.hasUncommittedWrites() && !open.isFlushing()) {
-      var unused = flush.flush(open, FlushDurabilityLevel.CLOSE);
+    if (memory.isHalfFull()) {
+      closedFiles.freeCopies();
+      if (open.hasUncommittedWrites() && !open.isFlushing()) {
+        var unused = flush.flush(open, FlushDurabilityLevel.STABLE);
+      }
     }
   }
 
@@ -202,7 +210,7 @@ record FileHandleOperations(
     // Flush first, so that writes that an OSD has lost do not appear as holes.
     CompletionStage<Result<Done>> synced =
         open.hasUncommittedWrites() || open.content().hasBufferedWrites()
-            ? flush.flush(open, FlushDurabilityLevel.CLOSE)
+            ? flush.flush(open, FlushDurabilityLevel.STABLE)
             : done();
     var revalidated =
         synced.thenCompose(
@@ -216,8 +224,8 @@ record FileHandleOperations(
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
-        : flush
-            .close(open)
+        : opener
+            .flushForClose(open)
             .thenApply(r -> files.withLosses(handle, open.withWriteError(r), false, idempotency));
   }
 
@@ -243,89 +251,110 @@ record FileHandleOperations(
     }
     // In this order, because a loss moves from a flush to its file, and from there to the volume.
     return files.all().stream()
-            .anyMatch(o -> (includesOpenFiles && !o.isClean()) || o.hasUnreportedLoss())
-        || flush.hasPendingSyncs();
+            .anyMatch(
+                o ->
+                    (includesOpenFiles && !o.isClean())
+                        || o.hasPendingSyncs()
+                        || o.hasUnreportedLoss())
+        || flush.hasLosses();
   }
 
   /** Makes this client's writes to a file durable, whether or not it is still open. */
   CompletionStage<Result<Done>> syncWritten(FileId file) {
     OpenInode open = files.ofInode(file.inode());
-    if (open == null) {
-      return flush.syncPending(file);
-    }
     CompletionStage<Result<Done>> synced =
-        open.isClean()
-            ? flush.syncPending(file)
-            : open.releasedAt().isEmpty()
-                ? flush.flush(open, FlushDurabilityLevel.FSYNC)
-                : then(
-                    flush.flush(open, FlushDurabilityLevel.CLOSE),
-                    closed -> flush.syncPending(file));
-    return synced.thenApply(open::withUnreportedLoss);
+        open == null
+            ? done()
+            : flush
+                .flush(
+                    open,
+                    open.isClean() || open.releasedAt().isPresent()
+                        ? FlushDurabilityLevel.STABLE
+                        : FlushDurabilityLevel.FSYNC)
+                .thenApply(open::withUnreportedLoss);
+    return synced.thenApply(r -> flush.takeLoss(file) ? lostWrites("file " + file) : r);
   }
 
-  /** Makes all of this client's writes durable. */
+  private static Result<Done> lostWrites(String what) {
+    return Result.failed(Errno.EIO, "an OSD has lost writes to " + what);
+  }
+
+  /** Makes all of this client's writes durable. Reports, once, losses that no program has seen. */
   CompletionStage<Result<Done>> sync() {
-    List<CompletionStage<Result<Done>>> flushed = new ArrayList<>();
-    for (OpenInode open : files.all()) {
-      flushed.add(
-          flush
-              .flush(open, FlushDurabilityLevel.FSYNC)
-              .thenApply(open::withWriteErrorForVolumeSync));
-    }
-    return allOf(flushed)
-        .thenCompose(
+    return flushAll(
             open ->
                 flush
-                    .syncPending()
-                    .thenApply(left -> open instanceof Result.Ok<Done> ? left : open));
+                    .flush(open, FlushDurabilityLevel.FSYNC)
+                    .thenApply(open::withWriteErrorForVolumeSync))
+        .thenApply(
+            synced -> {
+              boolean isLost = flush.takeVolumeLoss();
+              for (OpenInode open : files.all()) {
+                isLost |= open.takeVolumeLoss();
+              }
+              return isLost && synced instanceof Result.Ok<Done>
+                  ? lostWrites(
+                      "some files; see event=unsynced-writes-lost and event=buffered-writes-lost in the client's log")
+                  : synced;
+            });
   }
 
   /**
    * Makes the data of all completed writes durable and reports the sizes. Unlike {@link #sync}, it
    * leaves write errors for the programs to receive.
    */
-  CompletionStage<Result<Done>> flushForSnapshot() {
+  CompletionStage<Result<Done>> flushToDisks() {
+    return flushAll(
+        open ->
+            open.isStable()
+                ? done()
+                : flush
+                    .flush(open, FlushDurabilityLevel.STABLE)
+                    .thenApply(r -> FileFlusher.meansDeleted(r) ? Result.ok(Done.DONE) : r));
+  }
+
+  private CompletionStage<Result<Done>> flushAll(
+      Function<OpenInode, CompletionStage<Result<Done>>> flushOpenFile) {
     List<CompletionStage<Result<Done>>> flushed = new ArrayList<>();
-    for (OpenInode open : files.all()) {
-      if (!open.isClean()) {
-        flushed.add(
-            flush
-                .flush(open, FlushDurabilityLevel.CLOSE)
-                .thenApply(
-                    r ->
-                        r instanceof Result.Failed<Done> f
-                                && (f.errno() == Errno.ENOENT || f.errno() == Errno.ESTALE)
-                            ? Result.ok(Done.DONE)
-                            : r));
-      }
-    }
-    return then(allOf(flushed), all -> flush.syncPending());
+    BatchingObjectIo.together(
+        () -> {
+          for (OpenInode open : files.all()) {
+            flushed.add(
+                open.releasedAt().isPresent() ? closedFiles.sync(open) : flushOpenFile.apply(open));
+          }
+        });
+    return then(allOf(flushed), all -> closedFiles.syncSizes());
   }
 
   /** See {@link VolumeFileSystem#report}. */
   void report(Instant now) {
-    flush.syncPendingInBackground();
+
+    closedFiles.syncSizesInBackground();
     memory.trim();
     writeBack.tick(files.all());
     for (OpenInode open : files.all()) {
       open.evictStalledWrites(now, memory);
       content.quotaVoucherClient().returnSpare(open, false);
-      if (open.isFlushing()) {
+      boolean wasFlushing = open.isFlushing();
+      if (open.releasedAt().isPresent()) {
+        closedFiles.tick(open, now);
+      }
+      if (wasFlushing) {
         flush.reportDuringFlush(open);
+      }
+      if (wasFlushing || open.releasedAt().isPresent()) {
         continue;
       }
-      boolean released = open.releasedAt().isPresent();
-      boolean syncs = open.isSyncDue(now) || (memory.isHalfFull() && open.hasUncommittedWrites());
+      boolean syncs =
+          open.isSyncDue(now)
+              || open.hasPendingSyncs()
+              || (memory.isHalfFull() && open.hasUncommittedWrites());
       flush
-          .flush(open, released || syncs ? FlushDurabilityLevel.CLOSE : FlushDurabilityLevel.REPORT)
+          .flush(open, syncs ? FlushDurabilityLevel.STABLE : FlushDurabilityLevel.REPORT)
           .thenAccept(
               r -> {
                 if (r instanceof Result.Failed<Done>(Errno errno, String detail)) {
                   LOG.debug("file={} event=report-failed errno={} {}", open.file(), errno, detail);
-                }
-                if (released) {
-                  files.flushed(open, r, now);
                 }
               });
     }

@@ -54,7 +54,11 @@ record FsyncOperations(
   /** Syncs the metadata after the data, even if that has failed. */
   CompletionStage<Result<Done>> syncVolume() {
     var data = calls.sync();
-    var metadata = data.thenCompose(synced -> map(partitions.askAll(mrc::sync), all -> Done.DONE));
+    var metadata = data.thenCompose(synced -> syncMetadata());
     return both(data, metadata).thenApply(refusals::volumeSynced);
+  }
+
+  CompletionStage<Result<Done>> syncMetadata() {
+    return map(partitions.askAll(mrc::sync), all -> Done.DONE);
   }
 }

@@ -204,7 +204,7 @@ record MountProcessTakeover(
             () ->
                 AsyncResultCombinators.allOf(
                         files.all().stream()
-                            .map(open -> flusher.flush(open, FlushDurabilityLevel.CLOSE))
+                            .map(open -> flusher.flush(open, FlushDurabilityLevel.STABLE))
                             .toList())
                     .thenCompose(
                         data ->
@@ -304,6 +304,7 @@ record MountProcessTakeover(
         .thenCompose(done -> inBatches(handles, handle -> open(handle, connected)))
         .thenRun(() -> held.forEach(this::inheritClaim))
         .thenCompose(done -> inBatches(recovery.inodes(), this::resumeClosedFile))
+        .thenCompose(done -> inBatches(flusher.inheritedInodes(), this::resumeClosedFile))
         .thenCompose(done -> endLegacySession(dead))
         .thenRun(leases()::resumed)
         .thenRun(() -> syncInBackground(List.copyOf(written.keySet())));
@@ -497,17 +498,20 @@ record MountProcessTakeover(
             });
   }
 
-  /** Opens a file for as long as its journal entries take to reach the disks. */
+  /** Opens a file for as long as its writes take to reach the disks. */
   private CompletionStage<?> resumeClosedFile(long inode) {
     return untilAnswered(() -> opener.open(inode, false))
         .thenAccept(
             opened -> {
               if (opened instanceof Result.Ok<FileOpener.Opened>(FileOpener.Opened o)) {
-                Optional.ofNullable(files.ofHandle(o.handle())).ifPresent(recovery::adopt);
+                Optional.ofNullable(files.ofHandle(o.handle()))
+                    .filter(recovery::adopt)
+                    .ifPresent(OpenInode::keepBufferedWrites);
                 var unused = opener.release(o.handle());
               } else if (opened instanceof Result.Failed<FileOpener.Opened> f
                   && f.errno() == Errno.ENOENT) {
                 recovery.deleted(inode);
+                flusher.deleted(inode);
               }
             });
   }

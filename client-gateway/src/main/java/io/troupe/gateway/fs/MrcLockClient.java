@@ -74,7 +74,7 @@ record MrcLockClient(
 
   @Override
   public boolean isOpen(long inode) {
-    return files.ofInode(inode) != null;
+    return files.isOpen(inode);
   }
 
   @Override

@@ -64,7 +64,7 @@ record OpenVolumeLifecycle(ClientVolumeComponents parts) {
 
   /** Reports the last close at once if other clients may want the file's locks. */
   private void closed(long inode) {
-    if (parts.locks.isShared(inode) && parts.files.ofInode(inode) == null) {
+    if (parts.locks.isShared(inode) && !parts.files.isOpen(inode)) {
       parts.opener.flushCloses(inode);
     }
   }
@@ -72,6 +72,10 @@ record OpenVolumeLifecycle(ClientVolumeComponents parts) {
   void close() {
     parts.opener.close();
     parts.speculativeFileOpener.clear();
+    parts.files.all().stream()
+        .filter(open -> open.releasedAt().isPresent() && open.hasPendingSyncs())
+        .forEach(parts.calls.closedFiles()::syncInBackground);
+    parts.calls.closedFiles().syncSizesInBackground();
     parts.files.handles().forEach(this::release);
     parts.locks.end();
     var unused =

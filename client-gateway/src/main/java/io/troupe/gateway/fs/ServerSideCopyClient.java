@@ -64,8 +64,8 @@ record ServerSideCopyClient(
     // Flush first, so that no write replay can overwrite the copy.
     return allOf(
             List.of(
-                flusher.flush(from, FlushDurabilityLevel.CLOSE),
-                flusher.flush(to, FlushDurabilityLevel.CLOSE)))
+                flusher.flush(from, FlushDurabilityLevel.STABLE),
+                flusher.flush(to, FlushDurabilityLevel.STABLE)))
         .thenCompose(
             flushed ->
                 flushed instanceof Result.Ok<Done>

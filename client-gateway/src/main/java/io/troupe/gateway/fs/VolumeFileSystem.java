@@ -5,6 +5,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
 import io.troupe.actors.access.ClientKeyPermissions;
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.ProtocolVersions;
@@ -78,6 +79,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final GatewayMailbox gateway;
   private final ClientVolumeComponents parts;
   private final OpenVolumeLifecycle lifecycle;
+  private volatile boolean hasChanged;
   private final SnapshotRouter router;
 
   /**
@@ -336,6 +338,23 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     gateway.run(lifecycle::close);
   }
 
+  /**
+   * Takes all completed writes to stable storage before the client ends. It does nothing for a
+   * volume with a journal, which outlives the client, and whose owner decides how long to wait.
+   */
+  public CompletionStage<Result<Done>> syncDataBeforeExit() {
+    return parts.journals.isPresent() || !hasChanged
+        ? AsyncResultCombinators.done()
+        : gateway.call(parts.calls::flushToDisks);
+  }
+
+  /** Like {@link #syncDataBeforeExit}, for the metadata. */
+  public CompletionStage<Result<Done>> syncMetadataBeforeExit() {
+    return parts.journals.isPresent() || !hasChanged
+        ? AsyncResultCombinators.done()
+        : gateway.call(parts.syncs::syncMetadata);
+  }
+
   /** Whether the volume is closed and has nothing left to send to the cluster. */
   public boolean isDone() {
     return gateway.await(parts::isDone);
@@ -348,6 +367,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** Every call that changes the volume passes here, so that a snapshot can hold it back. */
   private <T> CompletionStage<Result<T>> change(Supplier<CompletionStage<Result<T>>> call) {
+    hasChanged = true;
     return gateway.call(() -> parts.quiesce.change(call));
   }
 

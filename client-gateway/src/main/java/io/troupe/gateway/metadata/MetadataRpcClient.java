@@ -289,6 +289,21 @@ public final class MetadataRpcClient {
         : Optional.empty();
   }
 
+  /** The number of the partition's incarnation that replied last; 0 if there is none. */
+  public long lastIncarnation(PartitionId partition) {
+    return incarnations.last(partition).map(MrcIncarnationCache.Entry::incarnation).orElse(0L);
+  }
+
+  /** Whether the metadata write-back queue has a change of the inode. */
+  public boolean isDeferred(long inode) {
+    return holder.get().filter(h -> h.isDeferred(inode)).isPresent();
+  }
+
+  /** See {@link DelegationClient#invalidateOuterCache}. */
+  public void invalidateOuterCache(long inode) {
+    holder.get().ifPresent(h -> h.invalidateOuterCache(inode));
+  }
+
   /** See {@link DelegationClient#changes}; 0 for a client without delegations. */
   public long changes() {
     return holder.get().map(DelegationClient::changes).orElse(0L);

@@ -28,6 +28,7 @@ import io.troupe.gateway.backlog.MetadataChangeRouter.CreateOutcome;
 import io.troupe.gateway.backlog.MetadataWriteBack;
 import io.troupe.gateway.backlog.WriteBackOpenCounts;
 import io.troupe.gateway.data.FileFlusher;
+import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.data.WriteDrainReason;
@@ -389,14 +390,20 @@ public final class FileOpener implements WriteBackOpenCounts {
     return mrc.about(inode).ask(partitionOf(inode), r -> new VolumeCommand.Describe(inode, r));
   }
 
+  /** Runs the flush that a close waits for. */
+  public CompletionStage<Result<Done>> flushForClose(OpenInode open) {
+    return closed || openFileTable.isFull()
+        ? flusher.flush(open, FlushDurabilityLevel.STABLE)
+        : flusher.close(open);
+  }
+
   /** Flushes the file, and releases the handle whatever the result. */
   public CompletionStage<Result<Done>> release(long handle) {
     OpenInode open = openFileTable.remove(handle);
     if (open == null) {
       return CompletableFuture.completedFuture(OpenFileTable.badHandle(handle));
     }
-    return flusher
-        .close(open)
+    return flushForClose(open)
         .thenApply(
             flushed -> {
               openFileTable.released(open, flushed, clock.localInstant());
@@ -405,9 +412,7 @@ public final class FileOpener implements WriteBackOpenCounts {
                   && open.releasedAt().isPresent()
                   && !open.isClean()) {
                 var unused =
-                    flusher
-                        .afterClose(open)
-                        .thenAccept(r -> openFileTable.flushed(open, r, clock.localInstant()));
+                    flusher.afterClose(open).thenAccept(r -> openFileTable.flushed(open, r));
               }
               return flushed;
             });
@@ -428,7 +433,7 @@ public final class FileOpener implements WriteBackOpenCounts {
     if (opens.hasLockClaim(partition, inode)) {
       return ok(false);
     }
-    if (openFileTable.ofInode(inode) == null) {
+    if (!openFileTable.isOpen(inode)) {
       return failed(Errno.EBADF, "inode " + inode + " is not open");
     }
     OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(partition, inode);
@@ -483,6 +488,20 @@ public final class FileOpener implements WriteBackOpenCounts {
           }
         });
     return allOf(drained);
+  }
+
+  @Override
+  public boolean hasBufferedWrites(long inode) {
+    OpenInode open = openFileTable.ofInode(inode);
+    return open != null && open.content().hasBufferedWrites();
+  }
+
+  @Override
+  public void unlinked(long inode) {
+    OpenInode open = openFileTable.ofInode(inode);
+    if (open != null) {
+      open.unlinked();
+    }
   }
 
   @Override

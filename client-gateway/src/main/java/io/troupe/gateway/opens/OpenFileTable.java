@@ -7,11 +7,13 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.gateway.actor.GatewayMailbox;
+import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.succession.IdempotencyRecord;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -26,19 +28,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This client's open files, by handle and by inode. A file that is released before it is fully
- * flushed stays for a while, so that the flush can be retried. Only the gateway actor changes the
- * table. The maps are concurrent because FUSE and NIO threads call {@link #ofHandle}, {@link
- * #ofInode} and {@link #overlay}.
+ * This client's open files, by handle and by inode. A released file stays until its writes are on
+ * stable storage, or it is deleted. Only the gateway actor changes the table. The maps are
+ * concurrent because FUSE and NIO threads call {@link #ofHandle}, {@link #ofInode} and {@link
+ * #overlay}.
  */
 public final class OpenFileTable {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFileTable.class);
 
-  /** The time that a node needs to restart, with a margin. */
-  public static final Duration UNFLUSHED_RETENTION = Duration.ofMinutes(5);
-
-  /** The limit of retained unflushed files, which take about 1 KB each. */
-  static final int MAX_UNFLUSHED = 10_000;
+  /** With this many released files, which take about 1 KB each, closes wait for the disks. */
+  private static final int MAX_UNFLUSHED = 10_000;
 
   private static final class Handle {
     final OpenInode file;
@@ -62,6 +61,10 @@ public final class OpenFileTable {
   private final Map<Long, Handle> byHandle = new ConcurrentHashMap<>();
   private long nextHandle = 1;
   private int unflushed;
+
+  /** The released files whose copies of writes no sync is about to free. */
+  private final Set<OpenInode> awaitingSync = new LinkedHashSet<>();
+
   private final RecentlyClosedFiles recentlyClosedFiles = new RecentlyClosedFiles();
 
   /**
@@ -120,6 +123,24 @@ public final class OpenFileTable {
 
   public @Nullable OpenInode ofInode(long inode) {
     return byInode.get(inode);
+  }
+
+  /** Whether the file has a handle. */
+  public boolean isOpen(long inode) {
+    OpenInode open = byInode.get(inode);
+    return open != null && open.releasedAt().isEmpty();
+  }
+
+  /** Whether closes have to wait for stable storage, so that no more released files accumulate. */
+  public boolean isFull() {
+    return unflushed >= MAX_UNFLUSHED;
+  }
+
+  /** Returns, once, the released files whose sync would free copies of writes. */
+  public List<OpenInode> takeAwaitingSync() {
+    List<OpenInode> files = List.copyOf(awaitingSync);
+    awaitingSync.clear();
+    return files;
   }
 
   /** Overlays the MRC's attributes with this client's unreported writes. */
@@ -250,33 +271,39 @@ public final class OpenFileTable {
           if (o.releasedAt().isPresent()) {
             unflushed++;
           }
-          return retainOrDispose(o, flushed, now);
+          // The program has got the error, and the client has nothing that it could send again.
+          boolean abandons =
+              unflushed > MAX_UNFLUSHED
+                  && flushed instanceof Result.Failed<?>
+                  && !o.hasPendingSyncs()
+                  && !o.hasUncommittedWrites();
+          return retainOrDispose(o, flushed, abandons);
         });
   }
 
   /** A file without handles was flushed in the background, with this outcome. */
-  public void flushed(OpenInode open, Result<?> flushed, Instant now) {
-    byInode.computeIfPresent(open.file().inode(), (i, o) -> retainOrDispose(o, flushed, now));
+  public void flushed(OpenInode open, Result<?> flushed) {
+    byInode.computeIfPresent(
+        open.file().inode(), (i, o) -> o.equals(open) ? retainOrDispose(o, flushed, false) : o);
   }
 
-  private @Nullable OpenInode retainOrDispose(OpenInode o, Result<?> flushed, Instant now) {
-    // The journal bounds the number of files with buffered writes, and their sender the time.
+  private @Nullable OpenInode retainOrDispose(OpenInode o, Result<?> flushed, boolean abandons) {
+    // The journal bounds the number of files with buffered writes.
     if (o.releasedAt().isEmpty() || o.content().hasBufferedWrites()) {
       return o;
     }
-    boolean clean = o.isClean();
-    boolean deleted =
-        flushed instanceof Result.Failed<?> f
-            && (f.errno() == Errno.ENOENT || f.errno() == Errno.ESTALE);
-    boolean late = now.isAfter(o.releasedAt().get().plus(UNFLUSHED_RETENTION));
-    if (!clean && !deleted && !late && unflushed <= MAX_UNFLUSHED) {
-      return o;
-    }
-    if (!clean && !deleted) {
+    if (!o.isStable() && !o.isDeleted() && !FileFlusher.meansDeleted(flushed)) {
+      if (!abandons) {
+        if (o.hasUncommittedWrites() && flushed instanceof Result.Ok<?>) {
+          awaitingSync.add(o);
+        }
+        return o;
+      }
       logAbandoned(o, flushed instanceof Result.Failed<?> f ? f.detail() : "");
       o.abandonUnflushed();
     }
     unflushed--;
+    awaitingSync.remove(o);
     recentlyClosedFiles.recordClose(o.file().inode(), o.content()::overlay);
     o.dispose();
     return null;

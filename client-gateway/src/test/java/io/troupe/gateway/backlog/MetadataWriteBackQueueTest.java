@@ -108,6 +108,18 @@ final class MetadataWriteBackQueueTest {
   }
 
   @Test
+  void aFileThatIsJustBeingWrittenWaitsForOneBatch() {
+    MetadataWriteBackQueue backlog = backlog(MemorySegment.ofArray(new long[100]));
+    List.of(10L, 11L).forEach(inode -> add(backlog, inode));
+
+    assertThat(backlog.nextBatchWithoutOpenFile(0).orElseThrow().opens()).containsOnlyKeys(10L);
+    assertThat(backlog.isUnsent(11)).isTrue();
+    backlog.onReply(1);
+
+    assertThat(backlog.nextBatchWithoutOpenFile(0).orElseThrow().opens()).containsOnlyKeys(11L);
+  }
+
+  @Test
   void rejectsChangesWhileTheOldestIsOverdue() {
     MetadataWriteBackQueue backlog = backlog(MemorySegment.ofArray(new long[100]));
     add(backlog, 10);

@@ -463,22 +463,47 @@ final class FileFlusherTest {
   }
 
   @Test
-  void pendingSyncsCompleteTogetherAndTheNextFsyncReportsALoss() {
+  void aPendingSyncIsSentOnceAndReportsTheLossOfWritesWithoutACopy() {
     wrote(100);
     assertDone(lazily.flush(openLazily, FlushDurabilityLevel.CLOSE));
-    assertDone(lazily.syncPending());
+    assertDone(lazily.flush(openLazily, FlushDurabilityLevel.STABLE));
     assertThat(scriptedCluster.syncedImmediately).containsExactly(ONE);
     scriptedCluster.syncedImmediately.clear();
-    assertDone(lazily.syncPending());
+    assertDone(lazily.flush(openLazily, FlushDurabilityLevel.STABLE));
     assertThat(scriptedCluster.syncedImmediately).isEmpty();
 
     wrote(200);
     assertDone(lazily.flush(openLazily, FlushDurabilityLevel.CLOSE));
     scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(6, BOOT + 1)));
-    assertEio(lazily.syncPending().toCompletableFuture().join());
-
-    assertEio(lazily.flush(openLazily, FlushDurabilityLevel.FSYNC).toCompletableFuture().join());
+    assertEio(lazily.flush(openLazily, FlushDurabilityLevel.STABLE).toCompletableFuture().join());
+    assertThat(openLazily.hasUnreportedLoss()).isTrue();
     assertDone(lazily.flush(openLazily, FlushDurabilityLevel.FSYNC));
+  }
+
+  @Test
+  void aReplicaSetLeavesNoPendingSync() {
+    OsdId set = OsdId.ofSet(1);
+    var location = new ReplicaLocation(new StripingPolicy(4096, 1), List.of(set));
+    var xlocs = Optional.of(new ReplicaLocationList(1, List.of(location)));
+    OpenInode file =
+        lazily.opened(open.file(), new AttributesAndLayout(ATTRIBUTES, xlocs, Optional.empty()));
+    scriptedCluster.answers.put(set, Result.ok(new DataSyncReply(5, BOOT)));
+    file.content().acknowledged(set, 5);
+
+    assertDone(lazily.flush(file, FlushDurabilityLevel.CLOSE));
+
+    assertThat(file.isStable()).isTrue();
+  }
+
+  @Test
+  void aCloseWaitsForTheDiskIfMemoryWasTooShortForACopy() {
+    wrote(100);
+    openLazily.content().uncommitted().notCopied(ONE);
+
+    assertDone(lazily.flush(openLazily, FlushDurabilityLevel.CLOSE));
+
+    assertThat(scriptedCluster.syncedImmediately).containsExactly(ONE);
+    assertThat(openLazily.hasPendingSyncs()).isFalse();
   }
 
   @Test

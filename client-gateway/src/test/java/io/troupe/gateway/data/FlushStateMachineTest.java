@@ -44,7 +44,7 @@ final class FlushStateMachineTest {
     FileId file = new FileId(new VolumeId(new UUID(0, 1)), 9);
     environment.syncsLater = syncsLater;
     return new FlushStateMachine(
-        file, content, new PostCloseSyncTracker(), environment, FlushSafetyRules.ALL);
+        file, content, new ClosedFileLossTracker(), environment, FlushSafetyRules.ALL);
   }
 
   private List<FlushAction> flush(String caller, FlushDurabilityLevel level) {

@@ -79,7 +79,7 @@ final class UncommittedWriteReplayerTest {
                 new ReplicaLocationList(
                     1, List.of(new ReplicaLocation(new StripingPolicy(LENGTH, 1), List.of(OSD))))),
             Optional.empty()),
-        new PostCloseSyncTracker(),
+        new ClosedFileLossTracker(),
         new FakeFlushEnvironment(),
         FlushSafetyRules.ALL);
   }

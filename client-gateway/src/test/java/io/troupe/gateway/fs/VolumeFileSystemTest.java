@@ -85,19 +85,35 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void abandonedWritesFailTheNextFsync() {
+  void noTimeoutAbandonsTheWritesOfAClosedFile() {
     long handle = open();
     write(handle, 0, 5000);
     cluster.osds.get(0).broken = true;
     assertFails(await(fs.release(handle)), Errno.EIO);
-    sim.advance(OpenFileTable.UNFLUSHED_RETENTION.plusSeconds(1));
+    sim.advance(Duration.ofDays(1));
     tick();
+    assertFails(await(fs.sync()), Errno.EIO);
+
     cluster.osds.get(0).broken = false;
+    tick();
 
-    long later = open();
+    assertThat(cluster.durableAt(0)).isEqualTo((byte) 7);
+    await(fs.fsync(open())).orThrow();
+  }
 
-    assertFails(await(fs.fsync(later)), Errno.EIO);
-    await(fs.fsync(later)).orThrow();
+  @Test
+  void anUnlinkFreesAClosedFileThatCannotBeFlushed() {
+    long handle = open();
+    write(handle, 0, 5000);
+    cluster.osds.get(0).broken = true;
+    assertFails(await(fs.release(handle)), Errno.EIO);
+    await(fs.unlink(FileId.ROOT_INODE, Name.of("file"))).orThrow();
+    fs.close();
+
+    sim.advance(Duration.ofMinutes(1));
+    tick();
+
+    assertThat(fs.isDone()).isTrue();
   }
 
   @Test
@@ -287,7 +303,7 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void unflushableFileIsAbandonedAndLogged() {
+  void unflushableFileIsLoggedWhenTheClientGivesUp() {
     Logger logger = LogbackLoggers.of(OpenFileTable.class);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
@@ -302,11 +318,7 @@ final class VolumeFileSystemTest {
       fs.report();
       sim.run();
       assertThat(fs.isDone()).isFalse();
-      sim.advance(OpenFileTable.UNFLUSHED_RETENTION.plusSeconds(1));
-      fs.report();
-      sim.run();
-
-      assertThat(fs.isDone()).isTrue();
+      fs.giveUp();
       assertThat(log.list)
           .singleElement()
           .satisfies(e -> assertThat(e.getFormattedMessage()).contains(":9 size=5000"));

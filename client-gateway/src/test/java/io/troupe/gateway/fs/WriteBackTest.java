@@ -48,6 +48,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests which requests result from buffered writes, and when. The objects have 4 KiB, on three
@@ -125,6 +127,7 @@ final class WriteBackTest {
     long generation = 1;
     boolean isExclusive = true;
     boolean isClaimed;
+    boolean isUnpublished;
 
     @Override
     public long holderId() {
@@ -168,7 +171,7 @@ final class WriteBackTest {
 
     @Override
     public boolean isUnpublished(long inode) {
-      return false;
+      return isUnpublished;
     }
 
     @Override
@@ -416,6 +419,7 @@ final class WriteBackTest {
 
   @Test
   void theCloseOfASmallNewFileDoesNotWaitForItsOsd() {
+    leases.isUnpublished = true;
     leases.isClaimed = true;
     refusal = Optional.of(Errno.EBUSY);
     assertThat(write(0, 100, 1)).isCompleted();
@@ -430,16 +434,45 @@ final class WriteBackTest {
   }
 
   @Test
-  void theBacklogWaitsForBufferedWritesOnlyIfItHasTheirSize() {
+  void theCloseOfAPublishedFileWaitsForItsOsdAndTheBacklogDoesNot() {
     leases.isClaimed = true;
     refusal = Optional.of(Errno.EBUSY);
     assertThat(write(0, 100, 1)).isCompleted();
-    await(flush.flush(open, FlushDurabilityLevel.REPORT));
+
+    assertThat(errno(await(flush.close(open)))).isEqualTo(Errno.EIO);
+
+    assertThat(cluster.size).isZero();
     assertThat(open.drain(WriteDrainReason.PUBLISH)).isCompletedWithValue(OK);
+  }
 
-    await(flush.close(open));
+  @ParameterizedTest
+  @CsvSource({"ENOSPC, ENOSPC", "EIO, EIO", "ESTALE, EIO", "EAGAIN, EIO", "ETIMEDOUT, EIO"})
+  void theBacklogWaitsUntilAClosedFileIsStored(Errno refused, Errno reported) {
+    leases.isClaimed = true;
+    leases.isUnpublished = true;
+    refusal = Optional.of(refused);
+    assertThat(write(0, 100, 1)).isCompleted();
+    assertThat(await(flush.close(open))).isEqualTo(OK);
+    leases.generation++;
 
-    assertThat(open.drain(WriteDrainReason.PUBLISH)).isNotDone();
+    assertThat(errno(await(open.drain(WriteDrainReason.PUBLISH)))).isEqualTo(reported);
+    sim.advance(Duration.ofDays(1));
+    assertThat(errno(await(open.drain(WriteDrainReason.PUBLISH)))).isEqualTo(reported);
+
+    refusal = Optional.empty();
+    assertThat(await(open.drain(WriteDrainReason.PUBLISH))).isEqualTo(OK);
+    assertThat(cluster.byteAt(99)).isEqualTo((byte) 1);
+  }
+
+  @Test
+  void anFsyncReportsNoSizeBeforeItsData() {
+    refusal = Optional.of(Errno.ENOSPC);
+    assertThat(write(0, 100, 1)).isCompleted();
+
+    assertThat(errno(open.withWriteError(await(flush.flush(open, FlushDurabilityLevel.FSYNC)))))
+        .isEqualTo(Errno.ENOSPC);
+
+    assertThat(cluster.size).isZero();
   }
 
   @Test

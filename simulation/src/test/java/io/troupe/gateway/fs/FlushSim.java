@@ -124,8 +124,7 @@ final class FlushSim {
     cluster.isShared = sim.random.nextInt(3) > 0;
     boolean isMemoryShort =
         replaysWrites && seed % 8 == 0; // some writes are then lost, and reported
-    this.replaysWrites =
-        replaysWrites && !isMemoryShort && cluster.durability == MetadataDurability.ALWAYS;
+    this.replaysWrites = replaysWrites && !isMemoryShort;
     this.memory = isMemoryShort ? 32 << 10 : this.replaysWrites ? 1 << 20 : 0;
     for (int i = 0; i < (cluster.isShared ? 2 : 1); i++) {
       clients.add(new Client(i, rules));

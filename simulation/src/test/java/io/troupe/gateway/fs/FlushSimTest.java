@@ -134,7 +134,8 @@ final class FlushSimTest {
     return new FlushSim(
         seed,
         FlushSafetyRules.without(rule),
-        rule == FlushSafetyRules.Rule.SYNC_REWRITES,
+        rule == FlushSafetyRules.Rule.SYNC_REWRITES
+            || rule == FlushSafetyRules.Rule.KEEP_UNTIL_DURABLE,
         "",
         sets);
   }
@@ -177,6 +178,7 @@ final class FlushSimTest {
       case SYNC_FOR_OTHERS -> 645;
       case REMEMBER_WHAT_IS_LEFT -> 3748;
       case SYNC_REWRITES -> 478;
+      case KEEP_UNTIL_DURABLE -> 1;
       case LOG_UNSYNCED_WRITES -> throw new AssertionError("only ClusterSim has takeovers");
     };
   }

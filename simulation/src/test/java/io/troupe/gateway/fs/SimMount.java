@@ -23,11 +23,13 @@ import io.troupe.testkit.SimNetworkLink;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -65,6 +67,9 @@ final class SimMount implements OuterCache {
 
   /** By inode, the locks that the next process inherits. */
   final Map<Long, List<Lock>> locks = new LinkedHashMap<>();
+
+  /** The cache keys that the kernel was told to drop because they have changed. */
+  final Set<Long> changedSubjects = new HashSet<>();
 
   /** How long the kernel still uses its cached names when a takeover begins. */
   Duration cachesExpireIn = Duration.ZERO;
@@ -344,6 +349,9 @@ final class SimMount implements OuterCache {
 
   @Override
   public CompletionStage<Void> recalled(List<Long> subjects, boolean changed) {
+    if (changed) {
+      changedSubjects.addAll(subjects);
+    }
     return invalidate(() -> subjects.forEach(attributes::remove));
   }
 
