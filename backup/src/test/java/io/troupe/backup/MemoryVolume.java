@@ -292,7 +292,8 @@ final class MemoryVolume implements VolumeSnapshots {
   }
 
   @Override
-  public CompletionStage<Result<Done>> setSchedule(Optional<SnapshotSchedule> schedule) {
+  public CompletionStage<Result<Done>> setSchedule(
+      Optional<SnapshotSchedule> schedule, Duration delay) {
     throw new UnsupportedOperationException();
   }
 

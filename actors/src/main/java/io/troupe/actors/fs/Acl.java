@@ -198,6 +198,31 @@ public record Acl(List<Entry> entries) {
                     || (e.tag() == NAMED_GROUP && groups.test(e.id())));
   }
 
+  /** Returns the ACL that is equivalent to a mode. */
+  public static Acl ofMode(int mode) {
+    return new Acl(List.of(new Entry(OWNER, 0, 0), new Entry(GROUP, 0, 0), new Entry(OTHERS, 0, 0)))
+        .withMode(mode);
+  }
+
+  /**
+   * Runs the access check algorithm of acl(5) for an unprivileged user. Unlike {@link #grants}, an
+   * entry that matches the user can also deny what others may do.
+   */
+  public boolean permits(int permissions, int user, IntPredicate groups, Attributes inode) {
+    if (user == inode.uid()) {
+      return (inode.mode() >> 6 & permissions) == permissions;
+    }
+    if (entries.stream().anyMatch(e -> e.tag() == USER && e.id() == user)) {
+      return grants(permissions, other -> other == user, group -> false, inode.gid());
+    }
+    boolean isInAnyGroup =
+        groups.test(inode.gid())
+            || entries.stream().anyMatch(e -> e.tag() == NAMED_GROUP && groups.test(e.id()));
+    return isInAnyGroup
+        ? grants(permissions, other -> false, groups, inode.gid())
+        : (inode.mode() & permissions) == permissions;
+  }
+
   /** Returns a copy with the ids of named users and groups translated. */
   public Acl mapIds(IntUnaryOperator users, IntUnaryOperator groups) {
     return new Acl(

@@ -23,6 +23,9 @@ public sealed interface StoreSnapshotRequest extends RequestWithErrorReply {
   record Install(SnapshotSet set, boolean isBeingTaken, ActorRef<Result<Done>> replyTo)
       implements StoreSnapshotRequest {}
 
+  /** Deletes the stored set of a volume that is being removed. Since protocol 22. */
+  record Forget(ActorRef<Result<Done>> replyTo) implements StoreSnapshotRequest {}
+
   /**
    * Frees some of the blocks that the removal of a snapshot has made obsolete.
    *

@@ -505,6 +505,9 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         DirServiceCommand.GetSites.class,
         DirServiceCommand.ChangeSites.class,
         VolumeCommand.ListLostAndFound.class,
-        LostAndFoundDirectory.class);
+        LostAndFoundDirectory.class,
+        SnapshotRequest.GetDirectoryName.class,
+        SnapshotRequest.SetDirectoryName.class,
+        StoreSnapshotRequest.Forget.class);
   }
 }

@@ -1,5 +1,7 @@
 package io.troupe.actors.snapshot;
 
+import io.troupe.actors.schema.AddedInLaterRelease;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -9,14 +11,26 @@ import java.util.Optional;
  * @param snapshots oldest first
  * @param removing the number of removed snapshots whose space is still being freed
  * @param scheduleFailure why the last scheduled snapshot could not be taken; empty after a success
+ * @param removalDelayedUntil until when the schedule spares the snapshots that a change of its
+ *     retention has expired
  */
 public record SnapshotList(
     List<SnapshotInfo> snapshots,
     int removing,
     Optional<SnapshotSchedule> schedule,
-    Optional<String> scheduleFailure) {
+    Optional<String> scheduleFailure,
+    @AddedInLaterRelease Optional<Instant> removalDelayedUntil) {
   public SnapshotList {
     snapshots = List.copyOf(snapshots);
+  }
+
+  /** Creates a list without a delayed removal. */
+  public SnapshotList(
+      List<SnapshotInfo> snapshots,
+      int removing,
+      Optional<SnapshotSchedule> schedule,
+      Optional<String> scheduleFailure) {
+    this(snapshots, removing, schedule, scheduleFailure, Optional.empty());
   }
 
   /** Finds a snapshot by its name. */

@@ -7,6 +7,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.snapshot.InformedStores;
 import io.troupe.actors.snapshot.QuiesceStep;
+import io.troupe.actors.snapshot.SnapshotDirectoryNames;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.snapshot.SnapshotSchedule;
@@ -43,8 +44,23 @@ public sealed interface SnapshotRequest extends RequestWithErrorReply {
   /** Removes a snapshot if it exists. */
   record Remove(int number, ActorRef<Result<Done>> replyTo) implements ToCoordinator {}
 
-  record SetSchedule(Optional<SnapshotSchedule> schedule, ActorRef<Result<Done>> replyTo)
+  /**
+   * Sets or ends the schedule.
+   *
+   * @param delaySeconds if the retention changes and expires existing snapshots, they stay for this
+   *     time. With 0 they are removed at once, and a running delay ends. Since protocol 22
+   */
+  record SetSchedule(
+      Optional<SnapshotSchedule> schedule,
+      ActorRef<Result<Done>> replyTo,
+      @AddedInLaterRelease int delaySeconds)
       implements ToCoordinator {}
+
+  /** Gets one of the {@link SnapshotDirectoryNames}. Since protocol 22. */
+  record GetDirectoryName(ActorRef<Result<String>> replyTo) implements ToCoordinator {}
+
+  /** Sets one of the {@link SnapshotDirectoryNames}. Since protocol 22. */
+  record SetDirectoryName(String name, ActorRef<Result<Done>> replyTo) implements ToCoordinator {}
 
   /**
    * Registers a client that changes the volume, and asks for its next step. The reply waits for up

@@ -23,7 +23,8 @@ class RetentionPolicyTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "0h", "-1h", "h", "1x", "1h,", "1h,2h", "1234567d"})
+  @ValueSource(
+      strings = {"", "0h", "-1h", "h", "1x", "1h,", "1h,2h", "1234567d", "7d@", "7d@Mars", "@UTC"})
   void rejectsInvalidText(String text) {
     assertThatThrownBy(() -> RetentionPolicy.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
@@ -63,5 +64,21 @@ class RetentionPolicyTest {
     assertThat(expired("2", "2026-01-01T01", "2026-01-01T02", "2026-01-01T02"))
         .containsExactly("2026-01-01T01");
     assertThat(expired("2")).isEmpty();
+  }
+
+  @Test
+  void daysFollowTheGivenZone() {
+    // 01:00 in Berlin on three days, around the start of summer time.
+    String[] nightly = {"2027-03-27T00", "2027-03-28T00", "2027-03-28T23"};
+
+    assertThat(expired("7d", nightly)).containsExactly("2027-03-28T00");
+    assertThat(expired("7d@Europe/Berlin", nightly)).isEmpty();
+  }
+
+  @Test
+  void spellsOutItsUnits() {
+    assertThat(RetentionPolicy.parse("5,60min,60m").describe())
+        .isEqualTo(
+            "the newest 5, and the newest of each of the last 60 minutes, and the newest of each of the last 60 months (UTC)");
   }
 }

@@ -102,11 +102,15 @@ final class RequestAllowList {
 
   private static RequiredPrivilege requiredFor(SnapshotRequest request) {
     return switch (request) {
-      case SnapshotRequest.ListAll _, SnapshotRequest.Poll _, SnapshotRequest.Leave _ ->
+      case SnapshotRequest.ListAll _,
+          SnapshotRequest.GetDirectoryName _,
+          SnapshotRequest.Poll _,
+          SnapshotRequest.Leave _ ->
           RequiredPrivilege.ANY_GUEST;
       case SnapshotRequest.Create _,
           SnapshotRequest.Remove _,
           SnapshotRequest.SetSchedule _,
+          SnapshotRequest.SetDirectoryName _,
           SnapshotRequest.ScanInodes _,
           SnapshotRequest.ScanEntries _,
           SnapshotRequest.GetInode _ ->

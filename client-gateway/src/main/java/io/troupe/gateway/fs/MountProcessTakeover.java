@@ -12,6 +12,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.locks.Lock;
+import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.backlog.BacklogShelf;
@@ -301,6 +302,7 @@ record MountProcessTakeover(
         .thenCompose(done -> awaitTime(cacheExpiryNanos))
         .thenCompose(
             done -> broadcast(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r)))
+        .thenCompose(done -> leaveSnapshots(dead))
         .thenCompose(done -> inBatches(handles, handle -> open(handle, connected)))
         .thenRun(() -> held.forEach(this::inheritClaim))
         .thenCompose(done -> inBatches(recovery.inodes(), this::resumeClosedFile))
@@ -404,6 +406,15 @@ record MountProcessTakeover(
                           .toArray(CompletableFuture<?>[]::new)));
     }
     return all;
+  }
+
+  /** Keeps later snapshots from naming the dead process as a client that does not respond. */
+  private CompletionStage<?> leaveSnapshots(Identity dead) {
+    return cluster.view().protocol() >= ProtocolVersions.SNAPSHOTS
+        ? cluster.<Done>askVolume(
+            new PartitionId(volume, 0),
+            r -> new VolumeCommand.Snapshots(new SnapshotRequest.Leave(dead.holder(), r, "")))
+        : CompletableFuture.completedFuture(Done.DONE);
   }
 
   /**

@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.volume.DirectoryPage;
@@ -23,6 +24,10 @@ import java.util.function.Supplier;
 /**
  * Reads inodes in snapshots. It translates their {@link SnapshotInodeNumbers}, and uses none of the
  * caches of live data.
+ *
+ * <p>Nobody can delete or patch a file in a snapshot, so this reader shows no privileges: no set-id
+ * bits, no file capabilities, and no access to devices. Restores and backups read the recorded
+ * values through {@link io.troupe.gateway.snapshot.SnapshotReader}.
  */
 record SnapshotInodeReader(
     SnapshotRpcClient rpc,
@@ -31,6 +36,9 @@ record SnapshotInodeReader(
     SnapshotFileHandles handles,
     Supplier<FileOpenAuthorizationClient> authorization)
     implements InodeReader {
+  private static final int SET_ID_BITS = 06000;
+  private static final Name FILE_CAPABILITIES = Name.of("security.capability");
+
   /** An operation on an inode, by its number in the volume. */
   private interface Operation<T> {
     CompletionStage<Result<T>> run(int snapshot, long inode);
@@ -43,7 +51,14 @@ record SnapshotInodeReader(
   }
 
   private static Attributes shown(int snapshot, Attributes a) {
-    return SnapshotInodeNumbers.renumber(a, SnapshotInodeNumbers.inSnapshot(snapshot, a.inode()));
+    int hiddenBits =
+        switch (a.type()) {
+          case REGULAR -> SET_ID_BITS;
+          case CHARACTER_DEVICE, BLOCK_DEVICE -> FileType.PERMISSION_MASK;
+          case DIRECTORY, SYMLINK, FIFO, SOCKET -> 0;
+        };
+    return SnapshotInodeNumbers.renumber(
+        a.withMode(a.mode() & ~hiddenBits), SnapshotInodeNumbers.inSnapshot(snapshot, a.inode()));
   }
 
   /**
@@ -111,6 +126,9 @@ record SnapshotInodeReader(
 
   @Override
   public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
+    if (name.equals(FILE_CAPABILITIES)) {
+      return AsyncResultCombinators.failed(Errno.ENODATA);
+    }
     return on(
         inode,
         (snapshot, i) -> rpc.readAt(snapshot, i, r -> new VolumeCommand.GetXattr(i, name, r)));
@@ -119,7 +137,11 @@ record SnapshotInodeReader(
   @Override
   public CompletionStage<Result<List<Name>>> listXattrs(long inode) {
     return on(
-        inode, (snapshot, i) -> rpc.readAt(snapshot, i, r -> new VolumeCommand.ListXattrs(i, r)));
+        inode,
+        (snapshot, i) ->
+            AsyncResultCombinators.map(
+                rpc.<List<Name>>readAt(snapshot, i, r -> new VolumeCommand.ListXattrs(i, r)),
+                names -> names.stream().filter(name -> !name.equals(FILE_CAPABILITIES)).toList()));
   }
 
   @Override

@@ -7,9 +7,9 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.gateway.actor.GatewayMailbox;
+import io.troupe.gateway.snapshot.SnapshotDirectorySetting;
 import io.troupe.gateway.snapshot.SnapshotFileHandles;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
-import io.troupe.gateway.snapshot.SnapshotRpcClient;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -21,14 +21,15 @@ import java.util.function.Supplier;
  */
 final class SnapshotRouter {
   private final GatewayMailbox gateway;
-  private final SnapshotRpcClient rpc;
+  private final SnapshotDirectorySetting directoryName;
   private final InodeReader live;
   private final InodeReader directories;
   private final InodeReader past;
 
-  SnapshotRouter(InodeReader live, SnapshotInodeReader past) {
-    this.rpc = past.rpc();
-    this.gateway = rpc.mrc().mailbox();
+  SnapshotRouter(
+      InodeReader live, SnapshotInodeReader past, SnapshotDirectorySetting directoryName) {
+    this.directoryName = directoryName;
+    this.gateway = past.rpc().mrc().mailbox();
     this.live = live;
     this.directories = new SnapshotsDirectoryReader(live, past, past.catalog());
     this.past = past;
@@ -48,28 +49,24 @@ final class SnapshotRouter {
     return gateway.call(() -> read.apply(reader));
   }
 
-  /**
-   * A stored entry named {@code .snapshots}, which an earlier release has created, hides the
-   * snapshots.
-   */
+  /** A stored entry with the name of the snapshot directory hides the snapshots. */
   CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
     return read(
         parent,
         reader ->
-            isReserved(parent, name)
+            SnapshotInodeNumbers.isLive(parent) && name.length() > 0 && name.bytes()[0] == '.'
                 ? AsyncResultCombinators.recover(
                     reader.lookup(parent, name),
                     Errno.ENOENT,
                     missing ->
-                        directories.getAttributes(
-                            SnapshotInodeNumbers.snapshotsDirectoryOf(parent)))
+                        AsyncResultCombinators.then(
+                            directoryName.matches(name),
+                            matches ->
+                                matches
+                                    ? directories.getAttributes(
+                                        SnapshotInodeNumbers.snapshotsDirectoryOf(parent))
+                                    : AsyncResultCombinators.failed(Errno.ENOENT)))
                 : reader.lookup(parent, name));
-  }
-
-  private boolean isReserved(long parent, Name name) {
-    return name.equals(SnapshotInodeNumbers.DIRECTORY_NAME)
-        && SnapshotInodeNumbers.isLive(parent)
-        && rpc.isSupported();
   }
 
   /** Starts a change of an inode if the inode is live. */
@@ -121,16 +118,24 @@ final class SnapshotRouter {
 
   private <T> CompletionStage<Result<T>> changeEntry(
       long parent, Name name, Errno ifReserved, Supplier<CompletionStage<Result<T>>> change) {
-    if (!isReserved(parent, name)) {
+    if (!SnapshotInodeNumbers.isLive(parent) || !directoryName.matchesCached(name)) {
       return change(parent, change);
     }
     IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
-    return AsyncResultCombinators.then(
-        lookup(parent, name),
-        found ->
-            SnapshotInodeNumbers.isLive(found.inode())
-                ? idempotency.during(change)
-                : AsyncResultCombinators.failed(
-                    ifReserved, "the name .snapshots is reserved for the directory's snapshots"));
+    return lookup(parent, name)
+        .thenCompose(
+            found ->
+                switch (found) {
+                  case Result.Ok<Attributes>(Attributes a)
+                      when !SnapshotInodeNumbers.isLive(a.inode()) ->
+                      AsyncResultCombinators.failed(
+                          ifReserved,
+                          "the name "
+                              + name
+                              + " is reserved for the directory's snapshots; troupe chvol --snapshot-dir changes it");
+                  case Result.Failed<Attributes> f when f.errno() != Errno.ENOENT ->
+                      AsyncResultCombinators.failed(f.errno(), f.detail());
+                  default -> idempotency.during(change);
+                });
   }
 }

@@ -48,6 +48,7 @@ import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.quiesce.SnapshotParticipant;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.UpgradeRequired;
+import io.troupe.gateway.snapshot.SnapshotDirectorySetting;
 import io.troupe.gateway.snapshot.SnapshotFileHandles;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
@@ -80,6 +81,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final ClientVolumeComponents parts;
   private final OpenVolumeLifecycle lifecycle;
   private volatile boolean hasChanged;
+  private final SnapshotDirectorySetting snapshotDirectory;
   private final SnapshotRouter router;
 
   /**
@@ -169,7 +171,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.volume = volume;
     this.cluster = parts.cluster;
     this.gateway = parts.gateway;
-    this.router = new SnapshotRouter(new LiveInodeReader(parts), parts.snapshotInodes);
+    this.snapshotDirectory = new SnapshotDirectorySetting(parts.snapshotInodes.rpc());
+    this.router =
+        new SnapshotRouter(new LiveInodeReader(parts), parts.snapshotInodes, snapshotDirectory);
   }
 
   /** Allows a cache to {@linkplain Delegations#takeFor enable delegations}. */
@@ -272,6 +276,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /** Returns the interface for taking, listing, reading and removing snapshots. */
   public VolumeSnapshots snapshots() {
     return parts.snapshots;
+  }
+
+  /** Returns the setting that renames or disables {@code .snapshots}. */
+  public SnapshotDirectorySetting snapshotDirectory() {
+    return snapshotDirectory;
   }
 
   /** Returns the interface for filling, listing and unpinning read-only replicas. */

@@ -10,6 +10,7 @@ import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.snapshot.SnapshotSchedule;
 import io.troupe.actors.volume.SnapshotInodeChange;
 import io.troupe.actors.volume.SnapshotRequest;
+import io.troupe.gateway.rpc.UpgradeRequired;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -132,8 +133,13 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
   }
 
   @Override
-  public CompletionStage<Result<Done>> setSchedule(Optional<SnapshotSchedule> schedule) {
-    return rpc.askCoordinator(r -> new SnapshotRequest.SetSchedule(schedule, r));
+  public CompletionStage<Result<Done>> setSchedule(
+      Optional<SnapshotSchedule> schedule, Duration delay) {
+    if (!rpc.supportsSettings() && schedule.filter(s -> !s.keep().zone().isEmpty()).isPresent()) {
+      return UpgradeRequired.refusal();
+    }
+    int delaySeconds = rpc.supportsSettings() ? Math.toIntExact(delay.toSeconds()) : 0;
+    return rpc.askCoordinator(r -> new SnapshotRequest.SetSchedule(schedule, r, delaySeconds));
   }
 
   @Override

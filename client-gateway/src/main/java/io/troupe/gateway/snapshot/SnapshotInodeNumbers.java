@@ -2,6 +2,7 @@ package io.troupe.gateway.snapshot;
 
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.snapshot.SnapshotDirectoryNames;
 import io.troupe.actors.snapshot.SnapshotInfo;
 
 /**
@@ -16,8 +17,8 @@ import io.troupe.actors.snapshot.SnapshotInfo;
  * for the {@code .snapshots} of a live directory. Numbers can be negative.
  */
 public final class SnapshotInodeNumbers {
-  /** The name under which each live directory shows its snapshots. */
-  public static final Name DIRECTORY_NAME = Name.of(".snapshots");
+  /** The default name under which each live directory shows its snapshots. */
+  public static final Name DIRECTORY_NAME = Name.of(SnapshotDirectoryNames.DEFAULT);
 
   private static final int INODE_BITS = 54;
   private static final int DIRECTORY_SLOT = SnapshotInfo.SLOTS + 1;

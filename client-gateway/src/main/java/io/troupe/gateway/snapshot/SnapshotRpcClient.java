@@ -36,6 +36,11 @@ public record SnapshotRpcClient(
     return cluster.view().protocol() >= ProtocolVersions.SNAPSHOTS;
   }
 
+  /** Whether all nodes can store a directory name, a time zone and a delay of the retention. */
+  boolean supportsSettings() {
+    return cluster.view().protocol() >= ProtocolVersions.SAFE_WRITE_BACK;
+  }
+
   <T> CompletionStage<Result<T>> askCoordinator(
       Function<ActorRef<Result<T>>, SnapshotRequest> request) {
     return ask(new PartitionId(volume, 0), request);

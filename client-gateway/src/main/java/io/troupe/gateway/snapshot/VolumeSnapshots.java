@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.snapshot.SnapshotSchedule;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -31,8 +32,13 @@ public interface VolumeSnapshots {
    */
   CompletionStage<Result<Done>> remove(String name);
 
-  /** Sets or ends the schedule. Existing snapshots stay when the schedule ends. */
-  CompletionStage<Result<Done>> setSchedule(Optional<SnapshotSchedule> schedule);
+  /**
+   * Sets or ends the schedule. Existing snapshots stay when the schedule ends.
+   *
+   * @param delay for how long the snapshots stay that a changed retention expires. A cluster that
+   *     is still being upgraded removes them at once; see {@link SnapshotList#removalDelayedUntil}
+   */
+  CompletionStage<Result<Done>> setSchedule(Optional<SnapshotSchedule> schedule, Duration delay);
 
   /**
    * Returns for each snapshot number the bytes of file data that only this snapshot holds, without

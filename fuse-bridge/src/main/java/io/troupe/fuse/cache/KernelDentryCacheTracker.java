@@ -74,6 +74,11 @@ public final class KernelDentryCacheTracker {
    * @param inode the name's inode, or 0 for a missing name on a coherent mount
    */
   public KernelCacheTimeout grant(long directory, Name name, long inode) {
+    // The lookup of a snapshot's name checks the caller's permissions, so every caller must send
+    // it.
+    if (SnapshotInodeNumbers.isSnapshotsDirectory(directory)) {
+      return KernelCacheTimeout.NONE;
+    }
     if (!delegations.areTaken()) {
       return maxTimeout;
     }

@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -16,9 +17,11 @@ final class FuseLookupHandler implements FuseOpcodeHandler {
   private static final Name SELF = Name.of(".");
 
   private final FuseSession session;
+  private final RecordedParentCheck recordedParents;
 
   FuseLookupHandler(FuseSession session) {
     this.session = session;
+    this.recordedParents = new RecordedParentCheck(session.fs());
   }
 
   @Override
@@ -30,6 +33,10 @@ final class FuseLookupHandler implements FuseOpcodeHandler {
         name.equals(SELF)
             ? session.fs().getAttributes(r.nodeId())
             : session.preopener().lookup(r.pid(), r.nodeId(), name);
+    if (SnapshotInodeNumbers.isSnapshotsDirectory(r.nodeId())) {
+      CallerCredentials caller = CallerCredentials.of(r);
+      found = AsyncResultCombinators.then(found, a -> recordedParents.check(caller, a));
+    }
     r.replyWhenDone(
         found.thenApply(FuseLookupHandler::presence),
         (request, presence) -> replyPresence(request, name, presence));

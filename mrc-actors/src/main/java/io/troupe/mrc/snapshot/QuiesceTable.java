@@ -21,10 +21,13 @@ import java.util.stream.Collectors;
  */
 final class QuiesceTable {
   /**
-   * A silent client is named as left out for this long. Later only its delegations show that it
-   * existed.
+   * A silent client may be cut off and still have changes, so snapshots name it for this long. The
+   * limit ends the warnings about a client that has crashed. Later only its delegations name it.
    */
-  private static final long FORGET_MILLIS = 10_000;
+  private static final long SILENT_MILLIS = 3_600_000;
+
+  /** The entry of a client that has left outlasts its delayed polls by this time. */
+  private static final long DEPARTED_MILLIS = 10_000;
 
   private static final int MAX_CLIENTS = 50_000;
 
@@ -149,7 +152,12 @@ final class QuiesceTable {
   }
 
   void forgetSilent() {
-    if (clients.values().removeIf(c -> services.millis() - c.heardMillis > FORGET_MILLIS)) {
+    long now = services.millis();
+    // Crashed clients must not fill the table, and keep live ones from registering.
+    long limit = clients.size() < MAX_CLIENTS_PER_KEY ? SILENT_MILLIS : DEPARTED_MILLIS;
+    if (clients
+        .values()
+        .removeIf(c -> now - c.heardMillis > (c.hasLeft ? DEPARTED_MILLIS : limit))) {
       clientsPerKey.clear();
       clients.keySet().forEach(this::countClient);
     }

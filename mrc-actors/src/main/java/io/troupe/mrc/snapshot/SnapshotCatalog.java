@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.snapshot.InformedStores;
 import io.troupe.actors.snapshot.RetentionPolicy;
+import io.troupe.actors.snapshot.SnapshotDirectoryNames;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotSchedule;
 import io.troupe.actors.snapshot.SnapshotSet;
@@ -15,6 +16,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,8 +36,12 @@ import java.util.stream.Stream;
  * <pre>
  *   head     | format 1 (u8) | {@link Installed} | pending (i32) | removals (u16) | each: number (i32) |
  *            | interval (i64, s; 0 for none) | retention (text) |
+ *   format 2 | the same, and | directory name (text) | spared up to (i32) | spared until (i64, s) |
  *   snapshot | format 1 (u8) | token (i64) | created (i64, ns) | origin (text) | name (text) | left out (u8) | each: text |
  * </pre>
+ *
+ * <p>The head has format 2 only if it needs it, after a request that clients send from protocol 22
+ * on.
  *
  * @param installed what all partitions and stores are to have
  * @param pending the number of the snapshot that is being taken, or 0. Only that attempt may send
@@ -46,15 +53,42 @@ record SnapshotCatalog(
     Installed installed,
     int pending,
     List<Integer> removing,
-    Optional<SnapshotSchedule> schedule,
+    Settings settings,
     List<Entry> entries) {
   static final SnapshotCatalog EMPTY =
-      new SnapshotCatalog(Installed.NONE, 0, List.of(), Optional.empty(), List.of());
+      new SnapshotCatalog(Installed.NONE, 0, List.of(), Settings.DEFAULT, List.of());
 
   private static final byte FORMAT = 1;
 
+  private static final byte FORMAT_WITH_SETTINGS = 2;
+
+  /** What administrators have set. */
+  record Settings(Optional<SnapshotSchedule> schedule, RemovalDelay delay, String directoryName) {
+    static final Settings DEFAULT =
+        new Settings(Optional.empty(), RemovalDelay.NONE, SnapshotDirectoryNames.DEFAULT);
+
+    private boolean fitsFirstFormat() {
+      return delay.equals(RemovalDelay.NONE)
+          && directoryName.equals(SnapshotDirectoryNames.DEFAULT)
+          && schedule.map(s -> s.keep().zone().isEmpty()).orElse(true);
+    }
+  }
+
+  /** The schedule removes no snapshot with at most this number before that time. */
+  record RemovalDelay(int upToNumber, Instant until) {
+    static final RemovalDelay NONE = new RemovalDelay(0, Instant.EPOCH);
+
+    boolean spares(SnapshotInfo snapshot, Instant now) {
+      return snapshot.number() <= upToNumber && now.isBefore(until);
+    }
+  }
+
   /** A snapshot, with the token of the request that created it. */
   record Entry(SnapshotInfo info, long token) {}
+
+  Optional<SnapshotSchedule> schedule() {
+    return settings.schedule();
+  }
 
   SnapshotSet set() {
     return installed.set();
@@ -82,7 +116,7 @@ record SnapshotCatalog(
             number,
             Stream.concat(set().live().stream(), Stream.of(number)).toList());
     return new SnapshotCatalog(
-        new Installed(next, installed.informed()), number, removing, schedule, entries);
+        new Installed(next, installed.informed()), number, removing, settings, entries);
   }
 
   /** Completes the pending snapshot. */
@@ -91,7 +125,7 @@ record SnapshotCatalog(
             installed,
             0,
             removing,
-            schedule,
+            settings,
             Stream.concat(entries.stream(), Stream.of(entry)).toList())
         .withInformed(informed);
   }
@@ -113,7 +147,7 @@ record SnapshotCatalog(
         new Installed(next, next.live().isEmpty() ? InformedStores.ALL : installed.informed()),
         pending == number ? 0 : pending,
         List.copyOf(lowestOfRun.values()),
-        schedule,
+        settings,
         entries.stream().filter(e -> e.info().number() != number).toList());
   }
 
@@ -122,7 +156,7 @@ record SnapshotCatalog(
         new Installed(new SnapshotSet(set().version() + 1, set().last(), set().live()), informed),
         pending,
         removing,
-        schedule,
+        settings,
         entries);
   }
 
@@ -131,12 +165,31 @@ record SnapshotCatalog(
         installed,
         pending,
         removing.stream().filter(n -> n != removed).toList(),
-        schedule,
+        settings,
         entries);
   }
 
-  SnapshotCatalog withSchedule(Optional<SnapshotSchedule> next) {
-    return new SnapshotCatalog(installed, pending, removing, next, entries);
+  /**
+   * Changes the schedule.
+   *
+   * @param delayUntil see {@link io.troupe.actors.volume.SnapshotRequest.SetSchedule}
+   */
+  SnapshotCatalog withSchedule(Optional<SnapshotSchedule> next, Optional<Instant> delayUntil) {
+    RemovalDelay delay = RemovalDelay.NONE;
+    if (next.isPresent() && delayUntil.isPresent()) {
+      if (next.map(SnapshotSchedule::keep).equals(schedule().map(SnapshotSchedule::keep))) {
+        delay = settings.delay();
+      } else if (!next.get().expired(snapshots()).isEmpty()) {
+        delay = new RemovalDelay(set().last(), delayUntil.get().truncatedTo(ChronoUnit.SECONDS));
+      }
+    }
+    return new SnapshotCatalog(
+        installed, pending, removing, new Settings(next, delay, settings.directoryName()), entries);
+  }
+
+  SnapshotCatalog withDirectoryName(String name) {
+    return new SnapshotCatalog(
+        installed, pending, removing, new Settings(schedule(), settings.delay(), name), entries);
   }
 
   // ---- records
@@ -150,9 +203,13 @@ record SnapshotCatalog(
             .collect(Collectors.toCollection(HashSet::new));
     entries.stream()
         .filter(e -> !old.remove(e.info().number()))
-        .forEach(e -> changes.put(e.info().number(), Optional.of(encode(out -> write(e, out)))));
+        .forEach(
+            e -> changes.put(e.info().number(), Optional.of(encode(FORMAT, out -> write(e, out)))));
     old.forEach(number -> changes.put(number, Optional.empty()));
-    changes.put(0, Optional.of(encode(this::writeHead)));
+    changes.put(
+        0,
+        Optional.of(
+            encode(settings.fitsFirstFormat() ? FORMAT : FORMAT_WITH_SETTINGS, this::writeHead)));
     return changes;
   }
 
@@ -160,10 +217,10 @@ record SnapshotCatalog(
     void write(DataOutputStream out) throws IOException;
   }
 
-  private static byte[] encode(Encoder encoder) {
+  private static byte[] encode(byte format, Encoder encoder) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeByte(FORMAT);
+      out.writeByte(format);
       encoder.write(out);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -178,8 +235,13 @@ record SnapshotCatalog(
     for (int number : removing) {
       out.writeInt(number);
     }
-    out.writeLong(schedule.map(s -> s.every().toSeconds()).orElse(0L));
-    write(schedule.map(s -> s.keep().toString()).orElse(""), out);
+    out.writeLong(schedule().map(s -> s.every().toSeconds()).orElse(0L));
+    write(schedule().map(s -> s.keep().toString()).orElse(""), out);
+    if (!settings.fitsFirstFormat()) {
+      write(settings.directoryName(), out);
+      out.writeInt(settings.delay().upToNumber());
+      out.writeLong(settings.delay().until().getEpochSecond());
+    }
   }
 
   private static void write(Entry entry, DataOutputStream out) throws IOException {
@@ -211,23 +273,31 @@ record SnapshotCatalog(
       removing.add(in.getInt());
     }
     long seconds = in.getLong();
+    String retention = text(in);
     Optional<SnapshotSchedule> schedule =
         seconds == 0
             ? Optional.empty()
             : Optional.of(
-                new SnapshotSchedule(Duration.ofSeconds(seconds), RetentionPolicy.parse(text(in))));
+                new SnapshotSchedule(
+                    Duration.ofSeconds(seconds), RetentionPolicy.parse(retention)));
+    boolean hasSettings = in.get(0) == FORMAT_WITH_SETTINGS;
+    String directoryName = hasSettings ? text(in) : SnapshotDirectoryNames.DEFAULT;
+    RemovalDelay delay =
+        hasSettings
+            ? new RemovalDelay(in.getInt(), Instant.ofEpochSecond(in.getLong()))
+            : RemovalDelay.NONE;
     return new SnapshotCatalog(
         installed,
         pending,
         removing,
-        schedule,
+        new Settings(schedule, delay, directoryName),
         records.tailMap(1).entrySet().stream()
             .map(e -> entry(e.getKey(), open(e.getValue())))
             .toList());
   }
 
   private static ByteBuffer open(byte[] record) {
-    if (record[0] != FORMAT) {
+    if (record[0] != FORMAT && record[0] != FORMAT_WITH_SETTINGS) {
       throw new IllegalStateException(
           "the catalog of snapshots has unsupported format " + record[0]);
     }

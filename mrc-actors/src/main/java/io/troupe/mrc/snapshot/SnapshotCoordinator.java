@@ -7,6 +7,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.snapshot.QuiesceStep;
 import io.troupe.actors.snapshot.RetentionPolicy;
+import io.troupe.actors.snapshot.SnapshotDirectoryNames;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.snapshot.SnapshotSchedule;
@@ -127,9 +128,20 @@ public final class SnapshotCoordinator {
                           listed(),
                           catalog.get().removing().size(),
                           catalog.get().schedule(),
-                          scheduleFailure)));
+                          scheduleFailure,
+                          Optional.of(catalog.get().settings().delay().until())
+                              .filter(services.now()::isBefore))));
       case SnapshotRequest.Remove r -> remove(r.number(), r.replyTo()::tell);
       case SnapshotRequest.SetSchedule r -> setSchedule(r);
+      case SnapshotRequest.GetDirectoryName r ->
+          r.replyTo().tell(Result.ok(catalog.get().settings().directoryName()));
+      case SnapshotRequest.SetDirectoryName r -> {
+        if (SnapshotDirectoryNames.isValid(r.name())) {
+          catalog.update(c -> c.withDirectoryName(r.name()), r.replyTo()::tell);
+        } else {
+          r.refuse(Errno.EINVAL, "the snapshot directory needs a file name that starts with a dot");
+        }
+      }
       case SnapshotRequest.Poll r -> {
         clients.poll(r);
         attempt.ifPresent(SnapshotAttempt::check);
@@ -187,9 +199,8 @@ public final class SnapshotCoordinator {
             .filter(s -> s.origin() == SnapshotInfo.Origin.SCHEDULE)
             .toList();
     if (catalog.isIdle()) {
-      schedule
-          .keep()
-          .expired(own, s -> s.created().toInstant())
+      schedule.expired(own).stream()
+          .filter(s -> !catalog.get().settings().delay().spares(s, services.now()))
           .forEach(s -> remove(s.number(), result -> {}));
     }
     long seconds = schedule.every().toSeconds();
@@ -250,7 +261,11 @@ public final class SnapshotCoordinator {
     }
     scheduleFailure = Optional.empty();
     scheduleRetryMillis = Long.MIN_VALUE;
-    catalog.update(c -> c.withSchedule(request.schedule()), request.replyTo()::tell);
+    Optional<Instant> delayUntil =
+        request.delaySeconds() > 0
+            ? Optional.of(services.now().plusSeconds(request.delaySeconds()))
+            : Optional.empty();
+    catalog.update(c -> c.withSchedule(request.schedule(), delayUntil), request.replyTo()::tell);
   }
 
   /** The catalog stores the retention as text, and must be able to read it again. */

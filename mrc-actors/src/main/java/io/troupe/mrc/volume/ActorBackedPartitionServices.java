@@ -1,6 +1,9 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.NetworkDistance;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -9,6 +12,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.StoreSnapshotRequest;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
@@ -75,6 +79,23 @@ record ActorBackedPartitionServices(
   @Override
   public Set<OsdId> stores() {
     return ClusterViewCache.get(context.getSystem()).view().stores();
+  }
+
+  @Override
+  public void forgetSnapshotsInStores() {
+    DirectoryView view = ClusterViewCache.get(context.getSystem()).view();
+    if (partition.number() == 0 && view.protocol() >= ProtocolVersions.SAFE_WRITE_BACK) {
+      for (OsdId store : view.stores()) {
+        if (view.canServe(store)) {
+          CompletionStage<Result<Done>> unused =
+              entities.ask(
+                  store,
+                  file(FileId.ROOT_INODE),
+                  r -> new ReplicaCommand.Snapshots(new StoreSnapshotRequest.Forget(r)),
+                  timeout);
+        }
+      }
+    }
   }
 
   @Override

@@ -73,6 +73,7 @@ final class PartitionPurger {
       position = PurgePosition.START;
       step();
     } else {
+      context.forgetSnapshotsInStores();
       changes.accept(
           QueuedMetadataChange.<Done>reclaiming(
                   n -> {

@@ -71,6 +71,12 @@ interface PartitionRuntimeServices extends DirectoryEntryResolver.RemotePartitio
     return Set.of();
   }
 
+  /**
+   * Asks the online stores to delete their record of the volume's snapshots, without waiting for
+   * them. Only the first partition sends the requests.
+   */
+  default void forgetSnapshotsInStores() {}
+
   /** Whether one of the {@link #stores} is expected to answer. */
   default boolean isOnline(OsdId store) {
     return true;

@@ -65,10 +65,16 @@ class SnapshotCoordinatorTest {
   }
 
   private Result<Done> schedule(Duration every, String keep) {
+    return schedule(every, keep, 0);
+  }
+
+  private Result<Done> schedule(Duration every, String keep, int delaySeconds) {
     return services.ask(
         r ->
             new SnapshotRequest.SetSchedule(
-                Optional.of(new SnapshotSchedule(every, RetentionPolicy.parse(keep))), r));
+                Optional.of(new SnapshotSchedule(every, RetentionPolicy.parse(keep))),
+                r,
+                delaySeconds));
   }
 
   private SnapshotList list() {
@@ -189,11 +195,13 @@ class SnapshotCoordinatorTest {
   // ---- clients
 
   @Test
-  void aSilentClientIsLeftOutAndLaterForgotten() {
+  void aSilentClientIsNamedForAnHour() {
     client(1, "lap\ntop").isSilent = true;
 
     assertThat(create("").orThrow().leftOut()).containsExactly("lap?top (does not respond)");
-    runSeconds(11);
+    runSeconds(1_800);
+    assertThat(create("").orThrow().leftOut()).containsExactly("lap?top (does not respond)");
+    runSeconds(1_800);
     assertThat(create("").orThrow().leftOut()).isEmpty();
   }
 
@@ -516,9 +524,65 @@ class SnapshotCoordinatorTest {
     runSeconds(150);
 
     assertAllHaveOnly(1, 5, 6, 7);
-    services.<Done>ask(r -> new SnapshotRequest.SetSchedule(Optional.empty(), r)).orThrow();
+    services.<Done>ask(r -> new SnapshotRequest.SetSchedule(Optional.empty(), r, 0)).orThrow();
     runSeconds(300);
     assertAllHaveOnly(1, 5, 6, 7);
+  }
+
+  /** Leaves the snapshots 1 to 3, and a schedule that takes no more within the test. */
+  private void takeThreeScheduledSnapshots() {
+    schedule(Duration.ofMinutes(1), "60min").orThrow();
+    for (int seconds = 0; seconds < 300 && list().snapshots().size() < 3; seconds++) {
+      runSeconds(1);
+    }
+    schedule(Duration.ofDays(36_500), "60min").orThrow();
+  }
+
+  @Test
+  void aChangedRetentionRemovesSnapshotsOnlyAfterItsDelay() {
+    takeThreeScheduledSnapshots();
+
+    schedule(Duration.ofDays(36_500), "60m", 100).orThrow();
+    runSeconds(40);
+    services.restart();
+    schedule(Duration.ofDays(36_500), "60m", 100).orThrow();
+    runSeconds(40);
+
+    assertAllHaveOnly(1, 2, 3);
+    assertThat(list().removalDelayedUntil()).isPresent();
+    runSeconds(20);
+    assertAllHaveOnly(3);
+    assertThat(list().removalDelayedUntil()).isEmpty();
+  }
+
+  @Test
+  void aMistakenRetentionCanBeUndoneOrForced() {
+    takeThreeScheduledSnapshots();
+
+    schedule(Duration.ofDays(36_500), "60m", 100).orThrow();
+    schedule(Duration.ofDays(36_500), "60min", 100).orThrow();
+    assertThat(list().removalDelayedUntil()).isEmpty();
+    runSeconds(200);
+    assertAllHaveOnly(1, 2, 3);
+
+    schedule(Duration.ofDays(36_500), "60m", 100).orThrow();
+    schedule(Duration.ofDays(36_500), "60m", 0).orThrow();
+    assertAllHaveOnly(3);
+  }
+
+  @Test
+  void theDirectoryNameAndTheZoneSurviveARestart() {
+    services.<Done>ask(r -> new SnapshotRequest.SetDirectoryName(".snap", r)).orThrow();
+    assertFails(
+        services.<Done>ask(r -> new SnapshotRequest.SetDirectoryName("../x", r)), Errno.EINVAL);
+    services.restart();
+    schedule(Duration.ofDays(1), "7d@Europe/Berlin").orThrow();
+
+    services.restart();
+
+    assertThat(services.<String>ask(SnapshotRequest.GetDirectoryName::new).orThrow())
+        .isEqualTo(".snap");
+    assertThat(list().schedule().orElseThrow().keep()).hasToString("7d@Europe/Berlin");
   }
 
   @Test
@@ -556,7 +620,8 @@ class SnapshotCoordinatorTest {
                 new InformedStores(false, Set.of(STORE, OTHER_STORE)))
             .withSchedule(
                 Optional.of(
-                    new SnapshotSchedule(Duration.ofHours(1), RetentionPolicy.parse("5,24h,7d"))))
+                    new SnapshotSchedule(Duration.ofHours(1), RetentionPolicy.parse("5,24h,7d"))),
+                Optional.empty())
             .withPending();
 
     services.commit(catalog.changesSince(SnapshotCatalog.EMPTY), done -> {});

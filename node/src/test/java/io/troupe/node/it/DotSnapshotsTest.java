@@ -202,6 +202,73 @@ final class DotSnapshotsTest {
   }
 
   @Test
+  void aDirectoryThatWasOutOfReachKeepsItsPastPrivate() {
+    run(
+        """
+        mkdir -p moved/open; cd moved
+        for parent in private group acl denied; do
+          mkdir -p $parent/deep/project; echo notes >$parent/deep/project/notes
+        done
+        chmod 700 private acl; chgrp 77 group; chmod 750 group
+        setfacl -m u:1000:x acl; setfacl -m u:1000:- denied
+        """);
+    ClientCalls.get(fixture.home.createSnapshot("unshared"));
+    run(
+        """
+        cd moved; rm */deep/project/notes
+        for parent in private group acl denied; do mv $parent/deep/project open/$parent; done
+        """);
+    String notes = "cat moved/open/%s/.snapshots/unshared/notes";
+
+    for (String parent : List.of("private", "group", "denied")) {
+      // Root's calls fill the kernel's caches first.
+      String asRoot = "ls -l moved/open/" + parent + "/.snapshots; " + notes.formatted(parent);
+      assertThat(failure(mount, asRoot + " && " + ALICE + notes.formatted(parent)))
+          .contains("notes\n", "Permission denied");
+    }
+    assertThat(run(ALICE + notes.formatted("acl"))).isEqualTo("notes\n");
+    assertThat(run("setpriv --reuid 1000 --regid 1000 --groups 77 " + notes.formatted("group")))
+        .isEqualTo("notes\n");
+  }
+
+  @Test
+  void aDeletedProgramGrantsNoPrivilegesUntilItIsRestored() throws IOException {
+    String capability = "0x0100000200200000000000000000000000000000";
+    run(
+        "mkdir tools; cd tools; cp /usr/bin/id id; chmod 6755 id; mknod -m 666 null c 1 3; setfattr -n security.capability -v "
+            + capability
+            + " id");
+    ClientCalls.get(fixture.home.createSnapshot("unpatched"));
+    run("rm tools/*");
+
+    assertThat(run("cd tools/.snapshots/unpatched; stat -c %a id null; getfattr -m - id"))
+        .isEqualTo("755\n0\n");
+    assertThat(run(ALICE + "tools/.snapshots/unpatched/id -u")).isEqualTo("1000\n");
+    assertThat(failure(mount, "getfattr -n security.capability tools/.snapshots/unpatched/id"))
+        .contains("No such attribute");
+
+    fixture.output("changed", "snapshot restore home unpatched /tools");
+    assertThat(run("cd tools; stat -c %a id null; getfattr -e hex -n security.capability id"))
+        .contains("6755\n666\n", capability);
+  }
+
+  @Test
+  void aVolumeCanRenameOrHideTheDirectory() throws IOException {
+    try {
+      fixture.output("in .snap", "chvol home --snapshot-dir .snap");
+      assertThat(run("cat d/.snap/before/f; mkdir -p snapper/.snapshots/1; ls -A snapper"))
+          .isEqualTo("old\n.snapshots\n");
+
+      fixture.output("hides", "chvol home --snapshot-dir off");
+      assertThat(failure(mount, "ls d/.snap")).contains("No such file");
+      assertThat(failure(mount, "ls a/.snapshots")).contains("No such file");
+    } finally {
+      fixture.output("in .snapshots", "chvol home --snapshot-dir .snapshots");
+    }
+    assertThat(run("cat d/.snapshots/before/f")).isEqualTo("old\n");
+  }
+
+  @Test
   void aNameAppearsAndDisappearsWithItsSnapshot() throws IOException {
     Path file = Files.writeString(mount.resolve("brief"), "first");
     Path past = mount.resolve(".snapshots/again/brief");

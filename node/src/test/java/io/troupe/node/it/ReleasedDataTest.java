@@ -15,6 +15,8 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
+import io.troupe.gateway.snapshot.SnapshotReader;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
@@ -159,8 +161,30 @@ final class ReleasedDataTest {
       long snapshots =
           await(files.lookup(FileId.ROOT_INODE, Name.of(".snapshots"))).orThrow().inode();
       long root = await(files.lookup(snapshots, Name.of(name))).orThrow().inode();
-      assertThat(VolumeTreeListing.of(files, root)).isEqualTo(expectedListing(listing));
+      assertThat(VolumeTreeListing.of(files, root))
+          .isEqualTo(
+              expectedListing(listing).stream().map(ReleasedDataTest::withoutPrivileges).toList());
+      SnapshotReader recorded =
+          files
+              .snapshots()
+              .reader(await(files.snapshots().list()).orThrow().named(name).orElseThrow());
+      long modes = await(files.lookup(root, Name.of("modes"))).orThrow().inode();
+      long program = await(files.lookup(modes, Name.of("4755"))).orThrow().inode();
+      assertThat(
+              recorded
+                      .inode(SnapshotInodeNumbers.inVolume(program))
+                      .orElseThrow()
+                      .attributes()
+                      .mode()
+                  & 07777)
+          .isEqualTo(04755);
     }
+  }
+
+  /** Returns a line of a listing as {@code .snapshots} shows it. */
+  private static String withoutPrivileges(String line) {
+    return line.replaceFirst(" file [24]755 ", " file 0755 ")
+        .replaceFirst(" (block|char) 0600 ", " $1 0000 ");
   }
 
   /** Covers ACLs, whiteouts and other features that the first version lacked. */

@@ -40,6 +40,8 @@ public record StoreSnapshotOperations(ObjectStore store, VolumeId volume) {
         case StoreSnapshotRequest.Install r ->
             reply(
                 store.snapshotSets().install(volume, r.set(), r.isBeingTaken()), r.replyTo()::tell);
+        case StoreSnapshotRequest.Forget r ->
+            reply(store.snapshotSets().forget(volume), r.replyTo()::tell);
         case StoreSnapshotRequest.Trim r ->
             reply(trim(r.removed(), r.position()), r.replyTo()::tell);
         case StoreSnapshotRequest.Retain r -> reply(retain(r.files()), r.replyTo()::tell);

@@ -143,6 +143,25 @@ final class StoreSnapshotSets {
             });
   }
 
+  /**
+   * See {@link StoreSnapshotRequest.Forget}. The set stays in memory, so that the volume's other
+   * partitions can finish their removal, and a late repetition of its install stores nothing.
+   */
+  CompletionStage<Result<Done>> forget(VolumeId id) {
+    if (current(id).version() == 0) {
+      return AsyncResultCombinators.done();
+    }
+    return CompletableFuture.completedFuture(id)
+        .thenCompose(volume -> index.versions().deleteVolumeRecord(volume))
+        .handle(
+            (sequence, failure) ->
+                failure == null
+                    ? Result.ok(Done.DONE)
+                    : Result.failed(
+                        Errno.EBUSY,
+                        "the OSD cannot delete the list of snapshots: " + failure.getMessage()));
+  }
+
   /** Fails with EBUSY if this store has not heard of the snapshot yet. */
   void requireKnown(VolumeId volume, int snapshot) throws ObjectStoreException {
     if (snapshot > current(volume).last()) {

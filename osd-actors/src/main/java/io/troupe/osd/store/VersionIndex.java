@@ -225,6 +225,12 @@ public final class VersionIndex {
         Durability.SYNC);
   }
 
+  /** Deletes a volume's record with a sync, even on a full disk. */
+  CompletionStage<Long> deleteVolumeRecord(VolumeId volume) {
+    return records.commit(
+        new WriteBatch().delete(snapshots, key(volume, 0).array()).reclaiming(), Durability.SYNC);
+  }
+
   private static ByteBuffer key(VolumeId volume, int more) {
     return ByteBuffer.allocate(VOLUME_BYTES + more)
         .putLong(volume.uuid().getMostSignificantBits())

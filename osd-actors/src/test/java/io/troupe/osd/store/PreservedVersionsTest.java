@@ -538,4 +538,23 @@ final class PreservedVersionsTest {
 
     assertThat(read(1, 0, 0)).isEqualTo((byte) 3);
   }
+
+  @Test
+  void theRecordOfARemovedVolumeIsDeletedAndStaysDeleted() throws ObjectStoreException {
+    takeSnapshot();
+    assertThat(storedSet()).isPresent();
+
+    SnapshotRequests.<Done>ask(root, () -> false, StoreSnapshotRequest.Forget::new).orThrow();
+    install(set);
+
+    assertThat(storedSet()).isEmpty();
+  }
+
+  private Optional<byte[]> storedSet() throws ObjectStoreException {
+    return root.versions()
+        .ofStore()
+        .store()
+        .index()
+        .readVersions(ROOT, v -> v.volumeRecord(VOLUME));
+  }
 }

@@ -3,6 +3,7 @@ package io.troupe.node.cli.snapshot;
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.snapshot.SnapshotSchedule;
 import io.troupe.node.cli.output.JsonOutput;
 import java.util.LinkedHashMap;
@@ -72,8 +73,8 @@ final class SnapshotFormatter {
         .toList();
   }
 
-  static Map<String, Object> scheduleToJson(
-      Optional<SnapshotSchedule> schedule, Optional<String> failure) {
+  static Map<String, Object> scheduleToJson(SnapshotList list) {
+    Optional<SnapshotSchedule> schedule = list.schedule();
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("enabled", schedule.isPresent());
     schedule.ifPresent(
@@ -81,7 +82,8 @@ final class SnapshotFormatter {
           all.put("everySeconds", s.every().toSeconds());
           all.put("keep", s.keep().toString());
         });
-    failure.ifPresent(cause -> all.put("lastFailure", cause));
+    list.scheduleFailure().ifPresent(cause -> all.put("lastFailure", cause));
+    list.removalDelayedUntil().ifPresent(until -> all.put("removalDelayedUntil", until.toString()));
     return all;
   }
 }

@@ -104,6 +104,6 @@ final class SnapshotListCommand extends AbstractSnapshotCommand {
         "removing",
         list.removing(),
         "schedule",
-        SnapshotFormatter.scheduleToJson(list.schedule(), list.scheduleFailure()));
+        SnapshotFormatter.scheduleToJson(list));
   }
 }

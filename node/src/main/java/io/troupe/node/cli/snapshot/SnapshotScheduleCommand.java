@@ -1,5 +1,6 @@
 package io.troupe.node.cli.snapshot;
 
+import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.snapshot.RetentionPolicy;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
@@ -8,8 +9,13 @@ import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.node.cli.output.Pluralizer;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -29,6 +35,9 @@ final class SnapshotScheduleCommand extends AbstractSnapshotCommand {
   /** The schedule takes a snapshot before it removes the expired ones. */
   private static final int MAX_KEPT = SnapshotInfo.MAX_PER_VOLUME - 1;
 
+  /** The time in which an administrator can undo a mistaken retention. */
+  private static final Duration REMOVAL_DELAY = Duration.ofHours(1);
+
   @Spec private CommandSpec spec = CommandSpec.create();
 
   @Option(
@@ -43,11 +52,17 @@ final class SnapshotScheduleCommand extends AbstractSnapshotCommand {
       paramLabel = "POLICY",
       converter = RetentionConverter.class,
       description =
-          "24h,7d,4w keeps the newest snapshot of each of the last 24 hours, 7 days and 4 weeks, in UTC; other units are min, m (months) and y, and a plain number keeps that many of the newest")
+          "24h,7d,4w keeps the newest snapshot of each of the last 24 hours, 7 days and 4 weeks, in UTC unless a zone follows, as in 7d@Europe/Berlin; other units are min, m (months) and y, and a plain number keeps that many of the newest")
   private @Nullable RetentionPolicy keep;
 
   @Option(names = "--off", description = "end the schedule, and keep its snapshots")
   private boolean isOff;
+
+  @Option(
+      names = "--force",
+      description =
+          "remove the snapshots that a new --keep expires at once, instead of after an hour")
+  private boolean force;
 
   /** Reads a retention policy that fits into a volume. */
   static final class RetentionConverter implements ITypeConverter<RetentionPolicy> {
@@ -82,19 +97,47 @@ final class SnapshotScheduleCommand extends AbstractSnapshotCommand {
   @Override
   int run(CliConnection troupe, VolumeFileSystem fs) throws InterruptedException {
     SnapshotList list = list(troupe, fs);
-    Optional<SnapshotSchedule> schedule = list.schedule();
-    Optional<String> failure = list.scheduleFailure();
-    if (isOff || every != null || keep != null) {
-      schedule = isOff ? Optional.empty() : Optional.of(changed(schedule));
-      failure = Optional.empty();
-      troupe.await(fs.snapshots().setSchedule(schedule)).orThrow();
+    List<SnapshotInfo> snapshots = list.snapshots();
+    Optional<SnapshotSchedule> before = list.schedule();
+    if (isOff || every != null || keep != null || force) {
+      Optional<SnapshotSchedule> wanted = isOff ? Optional.empty() : Optional.of(changed(before));
+      troupe
+          .await(fs.snapshots().setSchedule(wanted, force ? Duration.ZERO : REMOVAL_DELAY))
+          .orThrow();
+      list = list(troupe, fs);
     }
+    List<SnapshotInfo> expiring =
+        keep != null || force || list.removalDelayedUntil().isPresent()
+            ? list.schedule().map(s -> s.expired(snapshots)).orElse(List.of())
+            : List.of();
     if (json) {
-      System.out.println(JsonOutput.of(SnapshotFormatter.scheduleToJson(schedule, failure)));
+      Map<String, Object> all = SnapshotFormatter.scheduleToJson(list);
+      all.put("expiring", expiring.stream().map(SnapshotInfo::name).toList());
+      System.out.println(JsonOutput.of(all));
     } else {
-      SnapshotFormatter.scheduleLines(schedule, failure).forEach(System.out::println);
+      SnapshotFormatter.scheduleLines(list.schedule(), list.scheduleFailure())
+          .forEach(System.out::println);
+    }
+    if (keep != null) {
+      System.err.println("troupe: " + keep + " keeps " + keep.describe());
+    }
+    if (!expiring.isEmpty()) {
+      System.err.println(expiryWarning(expiring, list.removalDelayedUntil()));
     }
     return 0;
+  }
+
+  private static String expiryWarning(List<SnapshotInfo> expiring, Optional<Instant> delayedUntil) {
+    return "troupe: warning: the schedule removes %s %s:%s"
+        .formatted(
+            Pluralizer.count(expiring.size(), "snapshot"),
+            delayedUntil
+                .map(
+                    until -> "at " + until + ", unless you change --keep or give --off before then")
+                .orElse("now"),
+            expiring.stream()
+                .map(s -> "\n  " + FileNameTextEncoding.escape(s.name()))
+                .collect(Collectors.joining()));
   }
 
   /** An option that is not given keeps its value. */

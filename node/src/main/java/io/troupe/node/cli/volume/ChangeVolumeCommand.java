@@ -3,7 +3,10 @@ package io.troupe.node.cli.volume;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.policy.PolicyKind;
+import io.troupe.actors.snapshot.SnapshotDirectoryNames;
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.gateway.snapshot.SnapshotDirectorySetting;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -48,6 +51,13 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
       description = "enable or disable the audit log, which troupe audit prints")
   private @Nullable Switch audit;
 
+  @Option(
+      names = "--snapshot-dir",
+      paramLabel = "NAME|off",
+      description =
+          "name under which each directory shows its snapshots, starting with a dot (default: .snapshots), or off to hide them")
+  private @Nullable String snapshotDirectory;
+
   @Mixin private final VolumePolicyOptions policies = new VolumePolicyOptions();
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -61,11 +71,15 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     if (durability == null
         && audit == null
+        && snapshotDirectory == null
         && policies.given().isEmpty()
         && policies.sites().isEmpty()) {
       throw new ParameterException(
           spec.commandLine(),
-          "nothing to change: specify --durability, --audit, --sites, --placement, --replica-selection or --authorization");
+          "nothing to change: specify --durability, --audit, --snapshot-dir, --sites, --placement, --replica-selection or --authorization");
+    }
+    if (snapshotDirectory != null) {
+      changeSnapshotDirectory(snapshotDirectory);
     }
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
@@ -107,5 +121,25 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
       }
     }
     return 0;
+  }
+
+  private void changeSnapshotDirectory(String option) throws InterruptedException {
+    boolean isOff = option.equals("off");
+    if (!isOff && (option.isEmpty() || !SnapshotDirectoryNames.isValid(option))) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "--snapshot-dir needs off, or a file name that starts with a dot, such as .snap");
+    }
+    try (CliConnection troupe =
+            CliConnection.connect(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()));
+        VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(name))) {
+      troupe
+          .await(fs.snapshotDirectory().set(isOff ? SnapshotDirectoryNames.OFF : option))
+          .orThrow();
+    }
+    // The next command of a script may rely on the new name in any mount.
+    Thread.sleep(SnapshotDirectorySetting.VALIDITY);
+    System.out.printf(
+        "volume %s %s%n", name, isOff ? "hides its snapshots" : "shows its snapshots in " + option);
   }
 }
