@@ -7,6 +7,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.SnapshotInode;
 import io.troupe.gateway.fs.InodeFileSystem;
@@ -27,10 +28,17 @@ final class FileRestorer {
 
   private static final String TEMPORARY_PREFIX = ".troupe-restore-";
   private static final int OWNER_ONLY = 0600;
+  private static final int ACCESS_BITS = 0777;
+
+  /** From this size on, asking for the free space costs less than a copy that fails. */
+  private static final long LARGE_FILE_BYTES = 16 << 20;
+
   private final InodeFileSystem fs;
   private final SnapshotReader reader;
   private final boolean isDryRun;
   private final boolean comparesContent;
+  private final boolean prefersInPlace;
+  private final HardLinkNames linkNames;
   private final FileContentRestorer content;
   private final AttributeRestorer attributes;
 
@@ -41,11 +49,17 @@ final class FileRestorer {
 
   private final Set<Long> usedLiveInodes = ConcurrentHashMap.newKeySet();
 
-  FileRestorer(InodeFileSystem fs, SnapshotReader reader, Set<SnapshotRestore.Option> options) {
+  FileRestorer(
+      InodeFileSystem fs,
+      SnapshotReader reader,
+      HardLinkNames linkNames,
+      Set<SnapshotRestore.Option> options) {
     this.fs = fs;
     this.reader = reader;
     this.isDryRun = options.contains(SnapshotRestore.Option.DRY_RUN);
     this.comparesContent = options.contains(SnapshotRestore.Option.COMPARE_CONTENT);
+    this.prefersInPlace = options.contains(SnapshotRestore.Option.IN_PLACE);
+    this.linkNames = linkNames;
     this.content = new FileContentRestorer(fs);
     this.attributes = new AttributeRestorer(fs);
   }
@@ -74,10 +88,19 @@ final class FileRestorer {
       return Optional.of(renewal);
     }
     if (live.isPresent() && mayChange(wanted, live.get())) {
-      boolean hasContent = hasContent(wanted, live.get());
-      if (hasContent || (live.get().isRegular() && live.get().nlink() > 1)) {
-        remember(wanted, live.get().inode());
-        return updateInPlace(wanted, live.get(), hasContent);
+      Attributes file = live.get();
+      boolean hasContent = hasContent(wanted, file);
+      if (hasContent && attributes.isEqual(wanted, file)) {
+        remember(wanted, file.inode());
+        return Optional.empty();
+      }
+      if (file.nlink() == 1
+          ? hasContent
+          : (hasContent || file.isRegular()) && linkNames.hasOnlyOldNames(wanted, file)) {
+        return Optional.of(updateInPlace(wanted, file, hasContent));
+      }
+      if (file.nlink() == 1 && mayOverwrite(wanted, file)) {
+        return Optional.of(replaceOrOverwrite(wanted, name, file));
       }
     } else if (live.isPresent() && isIntactLink(wanted, live.get())) {
       usedLiveInodes.add(live.get().inode());
@@ -88,9 +111,37 @@ final class FileRestorer {
     return Optional.of(renewal);
   }
 
+  /** Another user's file must not receive the content, because that user may have it open. */
+  private static boolean mayOverwrite(SnapshotInode wanted, Attributes live) {
+    return live.isRegular()
+        && (live.inode() == wanted.attributes().inode() || live.uid() == wanted.attributes().uid());
+  }
+
+  /** Replaces a file with a single name atomically, if there is room for a second copy. */
+  private RestoreAction.Kind replaceOrOverwrite(
+      SnapshotInode wanted, EntryLocation name, Attributes live) {
+    Optional<Long> original = relink(wanted, name);
+    long bytes = wanted.attributes().sizeBytes();
+    if (original.isEmpty()
+        && (prefersInPlace
+            || (bytes >= LARGE_FILE_BYTES
+                && BlockingCalls.await(fs.statistics(live.inode())).freeBytes() < bytes))) {
+      return updateInPlace(wanted, live, false);
+    }
+    try {
+      remember(wanted, original.orElseGet(() -> copy(wanted, name, true)));
+      return RestoreAction.Kind.REPLACE;
+    } catch (FsException e) {
+      if (e.errno() != Errno.EDQUOT && e.errno() != Errno.ENOSPC) {
+        throw e;
+      }
+      return updateInPlace(wanted, live, false);
+    }
+  }
+
   /**
    * A change shows under all names of a file, so it must spare unrelated files and newer hard
-   * links.
+   * links. An equal number of names does not exclude those; see {@link HardLinkNames}.
    */
   private boolean mayChange(SnapshotInode wanted, Attributes live) {
     return live.type() == wanted.attributes().type()
@@ -121,18 +172,21 @@ final class FileRestorer {
         };
   }
 
-  private Optional<RestoreAction.Kind> updateInPlace(
+  private RestoreAction.Kind updateInPlace(
       SnapshotInode wanted, Attributes live, boolean hasContent) {
-    if (hasContent && attributes.isEqual(wanted, live)) {
-      return Optional.empty();
-    }
     if (!isDryRun) {
       if (!hasContent) {
+        // While the content is mixed, only those may open the file whom both modes allow.
+        int mode = live.mode() & wanted.attributes().mode() & ACCESS_BITS;
+        if (mode != (live.mode() & FileType.PERMISSION_MASK)) {
+          BlockingCalls.await(fs.setAttributes(live.inode(), AttributeChange.NONE.withMode(mode)));
+        }
         content.overwrite(new SnapshotFile(reader, wanted), live);
       }
       attributes.restore(wanted, live);
     }
-    return Optional.of(hasContent ? RestoreAction.Kind.ATTRIBUTES : RestoreAction.Kind.OVERWRITE);
+    remember(wanted, live.inode());
+    return hasContent ? RestoreAction.Kind.ATTRIBUTES : RestoreAction.Kind.OVERWRITE;
   }
 
   private void remember(SnapshotInode wanted, long liveInode) {

@@ -9,12 +9,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 
 /**
  * Deletes files of the live volume for a restore, and reports each. Files that disappear meanwhile
  * are no error.
+ *
+ * @param isMovedAway selects the directories that a dry run has only pretended to move
  */
-record LiveTreeRemover(InodeFileSystem fs, boolean isDryRun, Consumer<RestoreAction> listener) {
+record LiveTreeRemover(
+    InodeFileSystem fs,
+    boolean isDryRun,
+    LongPredicate isMovedAway,
+    Consumer<RestoreAction> listener) {
   private static final int PAGE_ENTRIES = 256;
 
   boolean isEmpty(Attributes directory) {
@@ -43,7 +50,9 @@ record LiveTreeRemover(InodeFileSystem fs, boolean isDryRun, Consumer<RestoreAct
         return;
       }
       List<DirectoryEntry> entries =
-          page.get().entries().stream().filter(e -> !kept.contains(e.name())).toList();
+          page.get().entries().stream()
+              .filter(e -> !kept.contains(e.name()) && !isMovedAway.test(e.attributes().inode()))
+              .toList();
       for (DirectoryEntry entry : entries) {
         if (entry.attributes().isDirectory()) {
           removeEntries(EntryLocation.join(path, entry.name()), entry.attributes(), Set.of());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.SnapshotInode;
@@ -30,17 +31,50 @@ final class FileRestorerTest {
             Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {InodeFileSystem.class},
-                (_, method, _) ->
+                (_, method, arguments) ->
                     switch (method.getName()) {
                       case "listXattrs" -> CompletableFuture.completedFuture(Result.ok(List.of()));
+                      case "getAttributes" -> attributesOf(live, Optional.of((Long) arguments[0]));
+                      case "lookup" ->
+                          attributesOf(
+                              live,
+                              new SnapshotDirectoryCursor(live)
+                                  .lookup((Long) arguments[0], (Name) arguments[1]));
                       case "mayOpen" -> throw new FsException(Errno.EIO, "opened the live file");
                       default -> throw new AssertionError("unexpected call of " + method.getName());
                     });
-    return new FileRestorer(fs, snapshot, EnumSet.of(SnapshotRestore.Option.DRY_RUN, more))
+    return new FileRestorer(
+            fs,
+            snapshot,
+            new HardLinkNames(fs, snapshot),
+            EnumSet.of(SnapshotRestore.Option.DRY_RUN, more))
         .restore(
             snapshot.inode(INODE).orElseThrow(),
             NAME,
             live.inode(INODE).map(SnapshotInode::attributes));
+  }
+
+  private static CompletableFuture<Result<Attributes>> attributesOf(
+      InMemorySnapshot live, Optional<Long> inode) {
+    return CompletableFuture.completedFuture(
+        inode
+            .flatMap(live::inode)
+            .map(found -> Result.ok(found.attributes()))
+            .orElse(Result.failed(Errno.ENOENT)));
+  }
+
+  @Test
+  void aHardLinkThatHasReplacedAnOldOneKeepsItsContent() {
+    snapshot.link("/file", "/monday");
+
+    assertThat(
+            plan(
+                snapshot
+                    .next()
+                    .write("/file", "edited")
+                    .remove("/monday")
+                    .link("/file", "/friday")))
+        .contains(RestoreAction.Kind.REPLACE);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.troupe.gateway.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.snapshot.SnapshotReader;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -16,8 +17,19 @@ final class SnapshotDiffTest {
           .create("/a/file", "file")
           .create("/top", "top");
 
+  private static List<PathChange> changes(
+      SnapshotReader from, SnapshotReader to, int batchChanges) {
+    List<PathChange> changes = new ArrayList<>();
+    SnapshotDiff.between(from, to, _ -> {}, changes::add, batchChanges);
+    return changes;
+  }
+
+  /** Also checks that the result is the same if all sorts spill and all batches are tiny. */
   private static List<String> diff(SnapshotReader from, SnapshotReader to) {
-    return SnapshotDiff.between(from, to).stream()
+    List<PathChange> inMemory = changes(from, to, Integer.MAX_VALUE);
+    assertThat(changes(from, to, 1)).isEqualTo(inMemory);
+    assertThat(changes(from, to, 3)).isEqualTo(inMemory);
+    return inMemory.stream()
         .map(c -> c.kind() + " " + c.oldPath().map(old -> old + " ").orElse("") + c.path())
         .toList();
   }
@@ -131,7 +143,17 @@ final class SnapshotDiffTest {
             .write("/last/file", "x")
             .create("/last/new", "");
 
-    assertThat(diff(before, after)).hasSize(4);
+    assertThat(changes(before, after, Integer.MAX_VALUE)).hasSize(4);
     assertThat(before.scannedEntries() + after.scannedEntries()).isLessThan(2_500);
+  }
+
+  @Test
+  void mergesRunsThatExceedTheirReadBuffers() {
+    InMemorySnapshot after = before.next();
+    List<String> paths =
+        IntStream.range(0, 500).mapToObj(i -> "/a/" + i + "ü".repeat(100)).sorted().toList();
+    paths.reversed().forEach(path -> after.create(path, ""));
+
+    assertThat(changes(before, after, 150)).extracting(PathChange::path).isEqualTo(paths);
   }
 }

@@ -59,14 +59,17 @@ final class SnapshotCommandTest {
 
   private ShellRunner.Outcome attempt(String subcommand, String... more)
       throws IOException, InterruptedException {
+    return troupe("snapshot", subcommand, more);
+  }
+
+  private ShellRunner.Outcome troupe(String command, String subcommand, String... more)
+      throws IOException, InterruptedException {
     List<String> args =
         new ArrayList<>(
-            List.of(
-                "snapshot",
-                subcommand,
-                "--node",
-                Objects.requireNonNull(volume).address(),
-                "home"));
+            List.of(command, subcommand, "--node", Objects.requireNonNull(volume).address()));
+    if (command.equals("snapshot")) {
+      args.add("home");
+    }
     args.addAll(List.of(more));
     Process process =
         InJvmCommand.canRun(args)
@@ -214,6 +217,61 @@ final class SnapshotCommandTest {
     assertFails("has no /edited/new", "restore", "original", "/edited/new");
   }
 
+  private void limit(String directory, String bytes) throws Exception {
+    ShellRunner.Outcome outcome = troupe("quota", "set", "home:" + directory, "--bytes", bytes);
+    assertThat(outcome.status()).as(outcome.output()).isZero();
+  }
+
+  @Test
+  void restoresADirectoryWithItsQuota() throws Exception {
+    shell(
+        "kept",
+        "mkdir -p renamed/sub deleted plain; echo old >renamed/sub/f; echo old >deleted/f; echo old >plain/f");
+    limit("/kept/renamed", "1MiB");
+    limit("/kept/deleted", "1MiB");
+    String before = shell("kept", DESCRIBE);
+    String inodes = shell("kept", "stat -c %i renamed renamed/sub/f plain/f");
+    snapshot("create", "limited");
+    shell(
+        "kept",
+        "mv renamed ../elsewhere; echo later >../elsewhere/new; rm -r deleted; mkdir a; mv plain a/b");
+
+    List<String> plan = snapshot("restore", "limited", "/kept", "--delete", "--dry-run");
+    List<String> done = snapshot("restore", "limited", "/kept", "--delete");
+
+    assertThat(done)
+        .contains(
+            "move        /elsewhere/ -> /kept/renamed/",
+            "move        /kept/a/b/ -> /kept/plain/",
+            "delete      /kept/renamed/new",
+            "quota       /kept/deleted/")
+        .anyMatch(line -> line.contains("/kept/deleted is a new directory, so access keys"));
+    assertThat(plan.stream().filter(line -> line.contains("  /")))
+        .containsExactlyInAnyOrderElementsOf(
+            done.stream().filter(line -> line.contains("  /")).toList());
+    assertThat(shell("kept", DESCRIBE)).isEqualTo(before);
+    assertThat(shell("kept", "stat -c %i renamed renamed/sub/f plain/f")).isEqualTo(inodes);
+    assertThat(shell("kept", "cat ../.snapshots/before-restore-*/elsewhere/new"))
+        .isEqualTo("later\n");
+    assertThat(ShellRunner.attempt(mount, "LC_ALL=C fallocate -l 2M kept/deleted/large").output())
+        .contains("Disk quota exceeded");
+  }
+
+  @Test
+  void restoresNearAQuota() throws Exception {
+    shell("tight", "mkdir a z; head -c 6M /dev/urandom >a/image; head -c 3M /dev/urandom >a/gone");
+    limit("/tight", "10MiB");
+    String before = shell("tight", DESCRIBE);
+    snapshot("create", "fitting");
+    shell(
+        "tight",
+        "echo changed 1<>a/image; rm a/gone; mkdir z/new; head -c 3M /dev/urandom >z/new/junk");
+
+    assertThat(snapshot("restore", "fitting", "/tight", "--delete"))
+        .containsSubsequence("delete      /tight/z/new/junk", "overwrite   /tight/a/image");
+    assertThat(shell("tight", DESCRIBE)).isEqualTo(before);
+  }
+
   @Test
   void aScheduleKeepsItsNewestSnapshotsAndAllOthers() throws Exception {
     snapshot("create", "by-hand");
@@ -236,6 +294,9 @@ final class SnapshotCommandTest {
           return seen.size() > 2 && scheduled.size() == 2;
         });
 
+    assertThat(snapshot("schedule", "--every", "1d", "--keep", "60m"))
+        .anyMatch(line -> line.contains("the last 60 months"))
+        .anyMatch(line -> line.contains("unless you change --keep"));
     assertThat(snapshot("schedule", "--off")).containsExactly("schedule: off");
     assertThat(listed()).extracting(s -> s.getString("name")).contains("by-hand");
   }

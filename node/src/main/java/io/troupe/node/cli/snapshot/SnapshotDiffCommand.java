@@ -8,7 +8,6 @@ import io.troupe.gateway.snapshot.SnapshotReader;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
@@ -33,12 +32,14 @@ final class SnapshotDiffCommand extends AbstractSnapshotCommand {
     SnapshotReader first = fs.snapshots().reader(find(list, from));
     SnapshotReader second = fs.snapshots().reader(find(list, to));
     AtomicLong examined = new AtomicLong();
-    List<PathChange> changes;
-    try (TerminalStatusLine _ =
+    try (TerminalStatusLine status =
         new TerminalStatusLine(() -> "compared " + Pluralizer.count(examined.get(), "record"))) {
-      changes = SnapshotDiff.between(first, second, examined::set);
+      SnapshotDiff.between(
+          first,
+          second,
+          examined::set,
+          change -> status.println(json ? toJson(change) : toText(change)));
     }
-    changes.forEach(change -> System.out.println(json ? toJson(change) : toText(change)));
     return 0;
   }
 

@@ -43,6 +43,12 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
           "also compare files whose size and times are unchanged; use this after a writing client has crashed")
   private boolean comparesContent;
 
+  @Option(
+      names = "--in-place",
+      description =
+          "write only the differing blocks of a changed file, instead of replacing it atomically; this is automatic where there is no room for a second copy")
+  private boolean isInPlace;
+
   @Option(names = "--dry-run", description = "print the changes without making them")
   private boolean isDryRun;
 
@@ -72,13 +78,16 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
     if (comparesContent) {
       options.add(SnapshotRestore.Option.COMPARE_CONTENT);
     }
+    if (isInPlace) {
+      options.add(SnapshotRestore.Option.IN_PLACE);
+    }
     if (isDryRun) {
       options.add(SnapshotRestore.Option.DRY_RUN);
     }
     SnapshotRestore restore;
     try (TerminalStatusLine status = new TerminalStatusLine(() -> "restoring")) {
       SnapshotRestore running =
-          new SnapshotRestore(fs, reader, options, action -> report(action, status));
+          new SnapshotRestore(fs, reader, options, action -> report(action, status), status::warn);
       status.show(
           () ->
               "compared "
@@ -107,14 +116,25 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
         return;
       }
     }
-    status.println(
-        json
-            ? JsonOutput.of(
-                SnapshotFormatter.toJson("action", action.kind(), action.type(), action.path()))
-            : "%-10s  %s"
-                .formatted(
-                    SnapshotFormatter.label(action.kind()),
-                    SnapshotFormatter.path(action.path(), action.type())));
+    status.println(json ? toJson(action) : toText(action));
+  }
+
+  private static String toText(RestoreAction action) {
+    return "%-10s  %s%s"
+        .formatted(
+            SnapshotFormatter.label(action.kind()),
+            action
+                .oldPath()
+                .map(old -> SnapshotFormatter.path(old, action.type()) + " -> ")
+                .orElse(""),
+            SnapshotFormatter.path(action.path(), action.type()));
+  }
+
+  private static String toJson(RestoreAction action) {
+    Map<String, Object> all =
+        SnapshotFormatter.toJson("action", action.kind(), action.type(), action.path());
+    action.oldPath().ifPresent(old -> JsonOutput.putPath(all, "oldPath", old));
+    return JsonOutput.of(all);
   }
 
   private String summary(long copiedBytes) {

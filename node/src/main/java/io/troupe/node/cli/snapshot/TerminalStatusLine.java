@@ -44,6 +44,12 @@ final class TerminalStatusLine implements AutoCloseable {
     System.out.println(line);
   }
 
+  /** Prints a warning to standard error, above the status line. */
+  synchronized void warn(String text) {
+    erase();
+    System.err.println("troupe: warning: " + text);
+  }
+
   private synchronized void draw() {
     if (!isClosed) {
       System.err.print(ERASE_LINE + text.get());
