@@ -178,7 +178,8 @@ final class MetadataOperationMeter {
               var handsBack,
               var setsMark,
               var removesMark,
-              var deadHolder) ->
+              var deadHolder,
+              var gaplessFrom) ->
           new ReportSize(
               inode,
               truncateEpoch,
@@ -189,7 +190,8 @@ final class MetadataOperationMeter {
               handsBack,
               setsMark,
               removesMark,
-              deadHolder);
+              deadHolder,
+              gaplessFrom);
       case SetXattr(var inode, var name, var value, var mode, var to) ->
           new SetXattr(inode, name, value, mode, timed(to, FileSystemOperationKind.SETXATTR));
       case RemoveXattr(var inode, var name, var to) ->

@@ -125,6 +125,7 @@ public record UserIdTranslator(UidGidMap uids, UidGidMap gids, int fallbackGroup
         d.pendingCut(),
         d.newFileReplicas(),
         d.hasNoOtherOpener(),
-        d.newFileCode());
+        d.newFileCode(),
+        d.gaplessBytes());
   }
 }

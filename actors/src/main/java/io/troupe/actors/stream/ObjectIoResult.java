@@ -1,5 +1,7 @@
 package io.troupe.actors.stream;
 
+import java.util.OptionalInt;
+
 /**
  * The result of a successful object read or write.
  *
@@ -9,7 +11,8 @@ package io.troupe.actors.stream;
  *     data was written only if it starts there. For a read, the file's truncate epoch at the OSD,
  *     or 0 if not reported
  * @param sequence a write's sequence number across all incarnations of the OSD, used to {@linkplain
- *     ObjectRequest.Rewrite replay} it. Arbitrary for a read; 0 if the OSD does not support replay
+ *     ObjectRequest.Rewrite replay} it. For a read, see {@link #firstUnwritten}. 0 if the OSD does
+ *     not support replay
  */
 public record ObjectIoResult(int bytes, long incarnation, long end, long sequence) {
   /** The {@code end} of a write that the OSD has synced before its reply. */
@@ -23,6 +26,22 @@ public record ObjectIoResult(int bytes, long incarnation, long end, long sequenc
     return request.kind() == ObjectRequest.Kind.WRITE
         && request.append().isEmpty()
         && end == SYNCED;
+  }
+
+  /**
+   * Returns this result of a read with the offset, within the read, of the first byte that the OSD
+   * has never stored.
+   */
+  public ObjectIoResult withUnwrittenAt(int offsetInRead) {
+    return new ObjectIoResult(bytes, incarnation, end, ~offsetInRead);
+  }
+
+  /**
+   * Returns the offset, within a read, of the first zero that stands for a hole or for lost data.
+   * Empty if there is none, or if the OSD does not tell: before release 0.4, and without replay.
+   */
+  public OptionalInt firstUnwritten() {
+    return sequence < 0 ? OptionalInt.of((int) ~sequence) : OptionalInt.empty();
   }
 
   /** Creates the result of an OSD without write replay. */

@@ -17,6 +17,8 @@ import java.util.Optional;
  *     replies to a holder's {@link VolumeCommand.Describe} and to a truncate
  * @param newFileCode the {@link Redundancy#number} of a directory's erasure code, or 0. It has its
  *     own component so that older clients do not read it as a number of copies
+ * @param gaplessBytes every byte below this offset was written, so that data which an OSD lacks
+ *     there is lost, and no hole. It grows with the file until the first gap
  */
 public record AttributesAndLayout(
     Attributes attributes,
@@ -24,7 +26,8 @@ public record AttributesAndLayout(
     Optional<PendingTruncate> pendingCut,
     @AddedInLaterRelease int newFileReplicas,
     @AddedInLaterRelease boolean hasNoOtherOpener,
-    @AddedInLaterRelease int newFileCode) {
+    @AddedInLaterRelease int newFileCode,
+    @AddedInLaterRelease long gaplessBytes) {
   /**
    * Creates a description without information on opens.
    *
@@ -41,7 +44,8 @@ public record AttributesAndLayout(
         pendingTruncate,
         newFileRedundancy == 0 ? 0 : new Redundancy(newFileRedundancy).copies(),
         false,
-        newFileRedundancy > Redundancy.MAX_COPIES ? newFileRedundancy : 0);
+        newFileRedundancy > Redundancy.MAX_COPIES ? newFileRedundancy : 0,
+        0);
   }
 
   /** Describes a non-directory, or a directory that uses the volume's replica count. */
@@ -54,7 +58,12 @@ public record AttributesAndLayout(
 
   public AttributesAndLayout withNoOtherOpener(boolean hasNone) {
     return new AttributesAndLayout(
-        attributes, xlocs, pendingCut, newFileReplicas, hasNone, newFileCode);
+        attributes, xlocs, pendingCut, newFileReplicas, hasNone, newFileCode, gaplessBytes);
+  }
+
+  public AttributesAndLayout withGaplessBytes(long bytes) {
+    return new AttributesAndLayout(
+        attributes, xlocs, pendingCut, newFileReplicas, hasNoOtherOpener, newFileCode, bytes);
   }
 
   /** Returns a directory's {@link Redundancy#number} for new files; 0 for the volume's default. */

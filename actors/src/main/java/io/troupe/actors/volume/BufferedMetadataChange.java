@@ -225,7 +225,8 @@ public sealed interface BufferedMetadataChange {
       int truncateEpoch,
       long sizeBytes,
       FileTime mtime,
-      boolean clearPrivileges)
+      boolean clearPrivileges,
+      @AddedInLaterRelease Optional<Long> gaplessFrom)
       implements Mutation {
     @Override
     public OptionalInt uid() {
@@ -240,7 +241,14 @@ public sealed interface BufferedMetadataChange {
     @Override
     public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
       return new VolumeCommand.ReportSize(
-          inode, truncateEpoch, sizeBytes, mtime, clearPrivileges, unanswered.unsafeUpcast());
+          inode,
+          truncateEpoch,
+          sizeBytes,
+          mtime,
+          clearPrivileges,
+          unanswered.unsafeUpcast(),
+          false,
+          gaplessFrom);
     }
   }
 

@@ -781,6 +781,9 @@ public sealed interface VolumeCommand {
    * @param removesMark identifies the client's size mark, which this report makes obsolete
    * @param deadHolder in a takeover, the dead holder whose writes this report covers, so that its
    *     mark is obsolete; 0 in other reports
+   * @param gaplessFrom the client has written every byte from this offset up to the size. Empty if
+   *     the file may have holes anywhere: before a hole is punched, and from a client or in a
+   *     cluster older than {@link io.troupe.actors.directory.ProtocolVersions#SAFE_WRITE_BACK}
    */
   record ReportSize(
       long inode,
@@ -792,7 +795,8 @@ public sealed interface VolumeCommand {
       @AddedInLaterRelease boolean handsBack,
       @AddedInLaterRelease Optional<FileTime> setsMark,
       @AddedInLaterRelease Optional<FileTime> removesMark,
-      @AddedInLaterRelease long deadHolder)
+      @AddedInLaterRelease long deadHolder,
+      @AddedInLaterRelease Optional<Long> gaplessFrom)
       implements Change {
     public ReportSize(
         long inode,
@@ -801,7 +805,8 @@ public sealed interface VolumeCommand {
         FileTime mtime,
         boolean clearPrivileges,
         ActorRef<Result<Attributes>> replyTo,
-        boolean forRecall) {
+        boolean forRecall,
+        Optional<Long> gaplessFrom) {
       this(
           inode,
           truncateEpoch,
@@ -812,9 +817,11 @@ public sealed interface VolumeCommand {
           forRecall,
           Optional.empty(),
           Optional.empty(),
-          0);
+          0,
+          gaplessFrom);
     }
 
+    /** Creates the report of a file that may have holes anywhere. */
     public ReportSize(
         long inode,
         int truncateEpoch,
@@ -822,7 +829,15 @@ public sealed interface VolumeCommand {
         FileTime mtime,
         boolean clearPrivileges,
         ActorRef<Result<Attributes>> replyTo) {
-      this(inode, truncateEpoch, sizeBytes, mtime, clearPrivileges, replyTo, false);
+      this(
+          inode,
+          truncateEpoch,
+          sizeBytes,
+          mtime,
+          clearPrivileges,
+          replyTo,
+          false,
+          Optional.empty());
     }
   }
 

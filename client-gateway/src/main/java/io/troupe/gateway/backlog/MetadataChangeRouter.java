@@ -325,12 +325,19 @@ public record MetadataChangeRouter(
 
   /** See {@link VolumeCommand.ReportSize}. */
   public CompletionStage<Result<Attributes>> reportSize(
-      long inode, int epoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {
+      long inode,
+      int epoch,
+      long sizeBytes,
+      FileTime mtime,
+      boolean clearPrivileges,
+      Optional<Long> gaplessFrom) {
     return changeInode(
         inode,
         MetadataWriteBack.Kind.REPORT,
         IdempotencyRecord.NONE,
-        (f, places) -> f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges),
-        r -> new VolumeCommand.ReportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, r));
+        (f, places) -> f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom),
+        r ->
+            new VolumeCommand.ReportSize(
+                inode, epoch, sizeBytes, mtime, clearPrivileges, r, false, gaplessFrom));
   }
 }

@@ -384,7 +384,12 @@ public final class MetadataWriteBack {
    * @return empty if the report has still to be sent by itself
    */
   public CompletionStage<Result<Optional<Attributes>>> reportDurably(
-      long inode, int truncateEpoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {
+      long inode,
+      int truncateEpoch,
+      long sizeBytes,
+      FileTime mtime,
+      boolean clearPrivileges,
+      Optional<Long> gaplessFrom) {
     PartitionId partition = PartitionId.ofInode(context.volume(), inode);
     if (!isUnsent(inode)) {
       return notReported();
@@ -394,7 +399,8 @@ public final class MetadataWriteBack {
             partition,
             Kind.REPORT,
             IdempotencyRecord.NONE,
-            (f, places) -> f.reportSize(inode, truncateEpoch, sizeBytes, mtime, clearPrivileges))
+            (f, places) ->
+                f.reportSize(inode, truncateEpoch, sizeBytes, mtime, clearPrivileges, gaplessFrom))
         .thenCompose(
             report ->
                 report

@@ -304,8 +304,10 @@ public final class CachedReads {
       }
       int stored =
           Math.clamp(version.lengthBytes() - request.offsetInObject(), 0, request.lengthBytes());
+      ObjectIoResult whole =
+          new ObjectIoResult(request.lengthBytes(), 0, list.get().truncateEpoch());
       Result<ObjectIoResult> result =
-          Result.ok(new ObjectIoResult(request.lengthBytes(), 0, list.get().truncateEpoch()));
+          Result.ok(stored < request.lengthBytes() ? whole.withUnwrittenAt(stored) : whole);
       memory.asSlice(stored).fill((byte) 0);
       if (stored == 0) {
         return completedFuture(result);

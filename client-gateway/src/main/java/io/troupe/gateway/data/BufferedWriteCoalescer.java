@@ -79,6 +79,7 @@ final class BufferedWriteCoalescer {
       copies.forEach(WriteMemoryBudget.Copy::close);
       return false;
     }
+    open.content().filled(target.epoch(), offset, offset + source.data().byteSize());
     truncateEpoch = target.epoch();
     lastWriteTime = time.filter(this::isAfterLastWrite).orElse(lastWriteTime);
     latestSizeBytes = sizeBefore;

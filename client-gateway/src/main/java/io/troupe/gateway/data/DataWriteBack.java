@@ -321,7 +321,9 @@ public final class DataWriteBack {
                         0,
                         visibleAttributes.mtime(),
                         false,
-                        r));
+                        r,
+                        false,
+                        Optional.of(0L)));
     return map(reported, attributes -> Done.DONE);
   }
 

@@ -392,7 +392,8 @@ public final class FileFlusher {
               sizeReport.truncateEpoch(),
               sizeReport.sizeBytes(),
               sizeReport.mtime(),
-              sizeReport.clearPrivileges());
+              sizeReport.clearPrivileges(),
+              gaplessFrom(sizeReport));
     }
     if (!durable
         || backlogs.isEmpty()
@@ -408,7 +409,8 @@ public final class FileFlusher {
                 sizeReport.truncateEpoch(),
                 sizeReport.sizeBytes(),
                 sizeReport.mtime(),
-                sizeReport.clearPrivileges());
+                sizeReport.clearPrivileges(),
+                gaplessFrom(sizeReport));
     return then(
         withBacklog,
         reported ->
@@ -434,7 +436,8 @@ public final class FileFlusher {
                       answersRecall,
                       sizeReport.setsMark(),
                       sizeReport.removesMark(),
-                      0);
+                      0,
+                      gaplessFrom(sizeReport));
               return durable ? new VolumeCommand.Durable(report) : report;
             });
   }
@@ -448,6 +451,10 @@ public final class FileFlusher {
   public static boolean meansDeleted(Result<?> result) {
     return result instanceof Result.Failed<?> f
         && (f.errno() == Errno.ENOENT || f.errno() == Errno.ESTALE);
+  }
+
+  private Optional<Long> gaplessFrom(FileWriteState.SizeReport sizeReport) {
+    return mrc.recordsGaplessBytes() ? Optional.of(sizeReport.gaplessFrom()) : Optional.empty();
   }
 
   private CompletionStage<Result<Attributes>> attributes(FileId file) {

@@ -47,7 +47,8 @@ public final class FileWriteState {
       FileTime mtime,
       boolean clearPrivileges,
       Optional<FileTime> setsMark,
-      Optional<FileTime> removesMark) {}
+      Optional<FileTime> removesMark,
+      long gaplessFrom) {}
 
   private final FlushSafetyRules rules;
   private ReplicaLocationList xlocs;
@@ -110,6 +111,17 @@ public final class FileWriteState {
   /** The largest size that the MRC has shown in this truncate epoch. */
   private long confirmedBytes;
 
+  private final WrittenRuns writtenRuns = new WrittenRuns();
+
+  /** Unwritten bytes from this offset on are known to be holes, until the next truncate. */
+  private long holesFromBytes;
+
+  /** The truncate epoch for which the MRC has stored that this client punches holes. */
+  private int holesAnnouncedEpoch = -1;
+
+  /** See {@link #writesUnchecked}. */
+  private boolean hasUncheckedWrites;
+
   private int truncatesInFlight;
   private int losses;
 
@@ -134,6 +146,7 @@ public final class FileWriteState {
     this.truncateEpoch = d.attributes().truncateEpoch();
     this.completedEpoch = d.truncatePending() ? truncateEpoch - 1 : truncateEpoch;
     this.readLimitBytes = readLimitOf(d);
+    this.holesFromBytes = holesFrom(d);
     this.mtime = d.attributes().mtime();
     this.changedAt = d.attributes().ctime();
     this.lastSeenCtime = changedAt;
@@ -147,6 +160,10 @@ public final class FileWriteState {
 
   private static long readLimitOf(AttributesAndLayout d) {
     return d.pendingCut().map(PendingTruncate::sizeBytes).orElse(Long.MAX_VALUE);
+  }
+
+  private static long holesFrom(AttributesAndLayout d) {
+    return d.gaplessBytes() < d.attributes().sizeBytes() ? d.gaplessBytes() : Long.MAX_VALUE;
   }
 
   private Target newTarget() {
@@ -265,6 +282,7 @@ public final class FileWriteState {
   synchronized void bufferDiscarded(int epoch, long sizeBeforeBytes) {
     if (epoch == truncateEpoch) {
       sizeBytes = Math.max(confirmedBytes, Math.min(sizeBytes, sizeBeforeBytes));
+      writtenRuns.truncate(sizeBytes);
     }
   }
 
@@ -423,6 +441,41 @@ public final class FileWriteState {
     return privileged;
   }
 
+  /**
+   * Records a write for which no MRC has confirmed the truncate epoch. If the next accepted report
+   * shows a truncate, that may have discarded the write although it came earlier.
+   */
+  synchronized void writesUnchecked() {
+    hasUncheckedWrites = true;
+  }
+
+  // ---- holes
+
+  /** Records a range that a successful or buffered write has filled. */
+  synchronized void filled(int epoch, long offset, long endOffset) {
+    if (epoch == truncateEpoch) {
+      writtenRuns.add(offset, endOffset);
+    }
+  }
+
+  /** Whether only the MRC can tell if an unwritten byte at the offset is a hole or lost data. */
+  synchronized boolean mayBeLost(long offset) {
+    return offset < Math.min(confirmedBytes, holesFromBytes)
+        && rules.isEnabled(FlushSafetyRules.Rule.DETECT_LOST_DATA);
+  }
+
+  synchronized boolean hasAnnouncedHoles(int epoch) {
+    return holesAnnouncedEpoch == epoch || !rules.isEnabled(FlushSafetyRules.Rule.ANNOUNCE_HOLES);
+  }
+
+  synchronized void holesAnnounced(int epoch) {
+    holesAnnouncedEpoch = epoch;
+  }
+
+  boolean follows(FlushSafetyRules.Rule rule) {
+    return rules.isEnabled(rule);
+  }
+
   // ---- MRC requests and replies
 
   /** Merges the MRC's description of the file into this state. */
@@ -433,6 +486,7 @@ public final class FileWriteState {
     }
     if (d.attributes().truncateEpoch() == truncateEpoch) {
       readLimitBytes = readLimitOf(d);
+      holesFromBytes = holesFrom(d);
     }
     d.xlocs().filter(x -> x.version() > xlocs.version()).ifPresent(x -> xlocs = x);
     needsDescription = false;
@@ -449,6 +503,12 @@ public final class FileWriteState {
     if (a.truncateEpoch() > truncateEpoch) {
       truncateEpoch = a.truncateEpoch();
       readLimitBytes = 0; // until the MRC returns a full description
+      holesFromBytes = Long.MAX_VALUE;
+      writtenRuns.truncate(0);
+      if (hasUncheckedWrites) {
+        hasUncheckedWrites = false;
+        recordLoss();
+      }
       sizeBytes = a.sizeBytes();
       confirmedBytes = sizeBytes;
       mtime = a.mtime();
@@ -582,7 +642,9 @@ public final class FileWriteState {
   private SizeReport report(boolean clearPrivileges, boolean marks) {
     Optional<FileTime> sets = marks ? mark.set(mtime) : Optional.empty();
     Optional<FileTime> removes = sets.isEmpty() ? mark.remove() : Optional.empty();
-    return new SizeReport(truncateEpoch, reportableBytes(), mtime, clearPrivileges, sets, removes);
+    long size = reportableBytes();
+    return new SizeReport(
+        truncateEpoch, size, mtime, clearPrivileges, sets, removes, writtenRuns.gaplessFrom(size));
   }
 
   /**
@@ -622,6 +684,7 @@ public final class FileWriteState {
    */
   synchronized void onReported(SizeReport report, DirtyFileSizeFlag.Lease lease) {
     reporting = false;
+    hasUncheckedWrites = false;
     report.removesMark().ifPresent(mark::wasRemoved);
     if (report.setsMark().isPresent() && report.truncateEpoch() == truncateEpoch) {
       mark.wasSet(report, lease);

@@ -35,7 +35,13 @@ public record FlushSafetyRules(Set<Rule> enabled) {
     /** A write and its size are kept, to be sent again, until they are on stable storage. */
     KEEP_UNTIL_DURABLE,
     /** After a takeover, an fsync also checks the writes that were not in the journal. */
-    LOG_UNSYNCED_WRITES
+    LOG_UNSYNCED_WRITES,
+    /** A read returns EIO instead of zeros for data that was written and is missing. */
+    DETECT_LOST_DATA,
+    /** The MRC stores that a file has holes before the first one is punched. */
+    ANNOUNCE_HOLES,
+    /** A writer without a delegation asks the MRC every few seconds for a pending truncate. */
+    CHECK_FOR_TRUNCATES
   }
 
   public static final FlushSafetyRules ALL = new FlushSafetyRules(EnumSet.allOf(Rule.class));

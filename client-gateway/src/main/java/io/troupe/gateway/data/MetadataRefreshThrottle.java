@@ -39,7 +39,11 @@ final class MetadataRefreshThrottle {
   }
 
   boolean isStale(long nowNanos) {
-    return nowNanos - refreshedNanos > MAX_AGE.toNanos();
+    return isOlderThan(MAX_AGE, nowNanos);
+  }
+
+  boolean isOlderThan(Duration age, long nowNanos) {
+    return nowNanos - refreshedNanos > age.toNanos();
   }
 
   /** Sends a request, or returns the one in flight. */

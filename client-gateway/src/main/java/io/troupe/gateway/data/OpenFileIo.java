@@ -17,6 +17,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.FirstUnwrittenByte;
 import io.troupe.gateway.io.ObjectRange;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
@@ -33,6 +34,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads and writes open files. */
 public record OpenFileIo(
@@ -41,7 +44,8 @@ public record OpenFileIo(
     RetryExecutor retry,
     Clock clock,
     UncommittedWriteReplayer writeReplayer,
-    QuotaVoucherClient quotaVoucherClient) {
+    QuotaVoucherClient quotaVoucherClient,
+    ReplayGracePeriod replayGrace) {
   /** Creates an instance for a volume without quotas. */
   public OpenFileIo(
       MetadataRpcClient mrc,
@@ -55,11 +59,21 @@ public record OpenFileIo(
         retry,
         clock,
         writeReplayer,
-        new QuotaVoucherClient(() -> false, mrc, retry.timer()));
+        new QuotaVoucherClient(() -> false, mrc, retry.timer()),
+        new ReplayGracePeriod(retry.timer()));
   }
+
+  private static final Logger LOG = LoggerFactory.getLogger(OpenFileIo.class);
 
   /** After this time, an append or a read of existing data proceeds without the MRC's reply. */
   private static final Duration SIZE_REFRESH_TIMEOUT = Duration.ofSeconds(1);
+
+  /**
+   * A writer without a delegation relies for this long on the truncate epoch that the MRC has
+   * shown. A truncate whose outcome is unknown waits as long before it fails, so that every later
+   * write knows of it.
+   */
+  public static final Duration TRUNCATE_CHECK_INTERVAL = Duration.ofSeconds(5);
 
   /** Records that the MRC has just described the file. */
   public void opened(OpenInode open) {
@@ -161,9 +175,45 @@ public record OpenFileIo(
                 open, t, result, () -> readWithinKnownSize(open, offset, destination));
           }
           return replies.isCurrent()
-              ? CompletableFuture.completedFuture(result)
-              : readAfterReplay(open, offset, destination, replies, result);
+              ? unlessLost(open, offset, destination, replies.unwritten(), t, result)
+              : readAfterReplay(open, offset, destination, replies, t, result);
         });
+  }
+
+  /** Returns the result of a read, unless some of its zeros stand for data that was written. */
+  private CompletionStage<Result<Integer>> unlessLost(
+      OpenInode open,
+      long offset,
+      MemorySegment destination,
+      FirstUnwrittenByte unwritten,
+      FileWriteState.Target asked,
+      Result<Integer> result) {
+    if (!(result instanceof Result.Ok<Integer>) || !open.content().mayBeLost(unwritten.offset())) {
+      return CompletableFuture.completedFuture(result);
+    }
+    return then(
+        wasWritten(open, unwritten.offset()),
+        isLost -> {
+          if (open.content().target().epoch() != asked.epoch()) {
+            return readWithinKnownSize(open, offset, destination);
+          }
+          if (!isLost) {
+            return CompletableFuture.completedFuture(result);
+          }
+          CompletableFuture<Done> due = new CompletableFuture<>();
+          if (replayGrace.retry(() -> due.complete(Done.DONE))) {
+            return due.thenCompose(now -> readWithinKnownSize(open, offset, destination));
+          }
+          LOG.warn("file={} offset={} event=written-data-missing", open.file(), unwritten.offset());
+          return CompletableFuture.completedFuture(unwritten.asLoss(open.file()));
+        });
+  }
+
+  /** Tells whether a byte that its OSD lacks was written, and is therefore no hole. */
+  public CompletionStage<Result<Boolean>> wasWritten(OpenInode open, long offset) {
+    return open.content().mayBeLost(offset)
+        ? map(describe(open, 0), d -> offset < d.gaplessBytes())
+        : ok(false);
   }
 
   /** Handles a read from an OSD that lacked some of this client's writes. */
@@ -172,13 +222,14 @@ public record OpenFileIo(
       long offset,
       MemorySegment destination,
       UncommittedWriteReplayer.ReadObserver replies,
+      FileWriteState.Target asked,
       Result<Integer> before) {
     return then(
         replies.replayMissing(),
         isNewer ->
             isNewer
                 ? readWithinKnownSize(open, offset, destination)
-                : CompletableFuture.completedFuture(before));
+                : unlessLost(open, offset, destination, replies.unwritten(), asked, before));
   }
 
   /** Handles a read that revealed a truncate: zeros that were read may lie beyond the new end. */
@@ -221,7 +272,7 @@ public record OpenFileIo(
    */
   public CompletionStage<Result<Integer>> write(OpenInode open, long offset, MemorySegment source) {
     Write write = new Write(open, new FixedPosition(offset), source, retry.begin());
-    writeReplayer.admitWrite(open, write.length(), () -> attempt(write));
+    writeReplayer.admitWrite(open, write.length(), () -> begin(write));
     return write.done();
   }
 
@@ -236,11 +287,46 @@ public record OpenFileIo(
    * @return the first failure in offset order, after which parts of the range may be unchanged
    */
   CompletionStage<Result<Done>> punch(OpenInode open, long offset, long end) {
+    return offset < end && mustAnnounceHoles(open)
+        ? then(announceHoles(open), announced -> punchParts(open, offset, end))
+        : punchParts(open, offset, end);
+  }
+
+  private boolean mustAnnounceHoles(OpenInode open) {
+    return mrc.recordsGaplessBytes()
+        && !open.content().hasAnnouncedHoles(open.content().target().epoch());
+  }
+
+  /**
+   * Has the MRC store durably that the file has holes, or readers would take them for lost data.
+   */
+  private CompletionStage<Result<Done>> announceHoles(OpenInode open) {
+    FileWriteState state = open.content();
+    int epoch = state.target().epoch();
+    // Once the size is above 0, no other client's report can make the file gapless again.
+    long sizeBytes = state.reportableBytes();
+    FileTime mtime = state.written().mtime();
+    long inode = open.file().inode();
+    CompletionStage<Result<Attributes>> stored =
+        mrc.once(
+            open.file().partition(),
+            r ->
+                new VolumeCommand.Durable(
+                    new VolumeCommand.ReportSize(inode, epoch, sizeBytes, mtime, false, r)));
+    return map(
+        stored,
+        attributes -> {
+          state.holesAnnounced(epoch);
+          return Done.DONE;
+        });
+  }
+
+  private CompletionStage<Result<Done>> punchParts(OpenInode open, long offset, long end) {
     CompletionStage<Result<Done>> all = done();
     for (long at = offset; at < end; ) {
       long next = Math.min(end, (at / ZeroBuffer.MAX_BYTES + 1) * ZeroBuffer.MAX_BYTES);
       Write write = new Write(open, new HolePosition(at), ZeroBuffer.of(next - at), retry.begin());
-      writeReplayer.admitWrite(open, 0, () -> attempt(write));
+      writeReplayer.admitWrite(open, 0, () -> begin(write));
       all = both(all, map(write.done(), written -> Done.DONE));
       at = next;
     }
@@ -282,7 +368,7 @@ public record OpenFileIo(
               end.isReserved = true;
             });
     Write write = new Write(open, end, source, retry.begin());
-    Runnable begin = () -> writeReplayer.admitWrite(open, write.length(), () -> attempt(write));
+    Runnable begin = () -> writeReplayer.admitWrite(open, write.length(), () -> begin(write));
     if (open.sizeRefresh()
         .isStale(now())) { // another client may have written far beyond the known end
       var unused = refreshSizeBestEffort(open).thenRun(begin);
@@ -374,6 +460,38 @@ public record OpenFileIo(
     }
   }
 
+  /**
+   * Starts a write once the client knows of any truncate that failed before it. An OSD that has yet
+   * to apply that truncate would accept the write, and discard it later.
+   */
+  private void begin(Write w) {
+    OpenInode open = w.open();
+    if (!mayMissTruncate(open)) {
+      attempt(w);
+      return;
+    }
+    var unused =
+        refreshSizeBestEffort(open)
+            .thenRun(
+                () -> {
+                  if (mayMissTruncate(open)) { // the file stays writable while no MRC answers
+                    open.content().writesUnchecked();
+                  }
+                  attempt(w);
+                })
+            .exceptionally(
+                e -> {
+                  w.done().completeExceptionally(e);
+                  return null;
+                });
+  }
+
+  private boolean mayMissTruncate(OpenInode open) {
+    return open.sizeRefresh().isOlderThan(TRUNCATE_CHECK_INTERVAL, now())
+        && mrc.aloneSince(open.file().inode()) == 0
+        && open.content().follows(FlushSafetyRules.Rule.CHECK_FOR_TRUNCATES);
+  }
+
   private void attempt(Write w) {
     OpenInode open = w.open();
     FileWriteState.Target t = open.content().target();
@@ -384,6 +502,21 @@ public record OpenFileIo(
     long offset = w.position().offset(t);
     if (offset > Attributes.MAX_SIZE_BYTES - w.length()) {
       w.done().complete(fileTooLarge(open));
+      return;
+    }
+    if (w.position() instanceof HolePosition && mustAnnounceHoles(open)) {
+      var unused =
+          announceHoles(open)
+              .whenComplete(
+                  (announced, failure) -> {
+                    if (failure != null) {
+                      w.done().completeExceptionally(failure);
+                    } else if (announced instanceof Result.Failed<Done> f) {
+                      w.done().complete(f.as());
+                    } else {
+                      attempt(w);
+                    }
+                  });
       return;
     }
     long end = w.position().minFileSize(offset, w.length());
@@ -477,6 +610,9 @@ public record OpenFileIo(
       @Nullable Result<Integer> result,
       @Nullable Throwable failure) {
     OpenInode open = w.open();
+    if (result instanceof Result.Ok<Integer> && !(w.position() instanceof HolePosition)) {
+      open.content().filled(t.epoch(), offset, offset + w.length());
+    }
     boolean isIntact =
         endWrite(
             open,

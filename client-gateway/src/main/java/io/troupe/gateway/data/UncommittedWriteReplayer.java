@@ -9,6 +9,7 @@ import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.gateway.actor.GatewayMailbox;
+import io.troupe.gateway.io.FirstUnwrittenByte;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.journal.WriteJournal;
 import java.lang.foreign.MemorySegment;
@@ -174,8 +175,11 @@ public final class UncommittedWriteReplayer {
     /** The newest truncate epoch in the OSDs' replies. */
     private int truncateEpoch;
 
+    private final FirstUnwrittenByte unwritten;
+
     private ReadObserver(OpenInode open) {
       this.open = open;
+      this.unwritten = new FirstUnwrittenByte(open.content().target().xlocs());
       this.replayedAtStart = open.content().uncommitted().replayed();
     }
 
@@ -185,6 +189,7 @@ public final class UncommittedWriteReplayer {
       return reply -> {
         if (reply instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)) {
           truncateEpoch = Math.max(truncateEpoch, (int) t.end());
+          unwritten.onReply(request, t);
           UncommittedWrites uncommitted = open.content().uncommitted();
           if (t.sequence() != 0
               && !uncommitted.isEmpty()
@@ -197,6 +202,10 @@ public final class UncommittedWriteReplayer {
 
     int truncateEpoch() {
       return truncateEpoch;
+    }
+
+    FirstUnwrittenByte unwritten() {
+      return unwritten;
     }
 
     /** Whether the read has missed no lost write. */

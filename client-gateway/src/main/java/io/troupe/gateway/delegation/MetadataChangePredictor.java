@@ -303,7 +303,12 @@ public final class MetadataChangePredictor {
   }
 
   public Optional<PredictedMetadataChange> reportSize(
-      long inode, int epoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {
+      long inode,
+      int epoch,
+      long sizeBytes,
+      FileTime mtime,
+      boolean clearPrivileges,
+      Optional<Long> gaplessFrom) {
     return ifClaimed(inode)
         .filter(a -> a.isRegular() && a.truncateEpoch() == epoch)
         .map(a -> clearPrivileges ? AttributeUpdateRules.withoutPrivileges(a) : a)
@@ -311,7 +316,7 @@ public final class MetadataChangePredictor {
             a ->
                 new PredictedMetadataChange(
                     new BufferedMetadataChange.ReportSize(
-                        now, inode, epoch, sizeBytes, mtime, clearPrivileges),
+                        now, inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom),
                     List.of(
                         AttributeUpdateRules.afterSizeReport(
                             a, sizeBytes, Optional.of(mtime), now)),

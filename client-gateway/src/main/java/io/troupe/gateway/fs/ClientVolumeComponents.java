@@ -24,6 +24,7 @@ import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushSafetyRules;
 import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.QuotaVoucherClient;
+import io.troupe.gateway.data.ReplayGracePeriod;
 import io.troupe.gateway.data.UncommittedWriteReplayer;
 import io.troupe.gateway.data.WriteBackDelegationView;
 import io.troupe.gateway.data.WriteJournalRecovery;
@@ -196,7 +197,14 @@ final class ClientVolumeComponents {
         new FileOpenAuthorizationClient(
             volume, cluster, mrc, new HeldCapabilities(sharedCluster, sharedRetry.timer()));
     OpenFileIo content =
-        new OpenFileIo(mrc, io, retry, this.clock, writeReplayer, quotaVoucherClient);
+        new OpenFileIo(
+            mrc,
+            io,
+            retry,
+            this.clock,
+            writeReplayer,
+            quotaVoucherClient,
+            new ReplayGracePeriod(retry.timer()));
     WriteBackDelegationView leases =
         new WriteBackDelegationAdapter(
             holder,

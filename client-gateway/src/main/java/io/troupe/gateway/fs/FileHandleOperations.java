@@ -216,7 +216,30 @@ record FileHandleOperations(
         synced.thenCompose(
             unused ->
                 open.afterDrain(WriteDrainReason.READ, () -> content.revalidateSize(open, offset)));
-    return then(revalidated, done -> space.seek(open, offset, hole));
+    return then(revalidated, done -> seekPastLostData(open, offset, hole));
+  }
+
+  /** Reports lost data as data, so that a sparse copy reads it and gets the error. */
+  private CompletionStage<Result<Long>> seekPastLostData(
+      OpenInode open, long offset, boolean hole) {
+    long size = open.content().sizeBytes();
+    return space
+        .seek(open, offset, hole)
+        .thenCompose(
+            found -> {
+              long firstHole =
+                  found instanceof Result.Ok<Long>(Long at) && (hole || at == offset)
+                      ? (hole ? at : size)
+                      : offset;
+              return offset < 0 || firstHole >= size
+                  ? CompletableFuture.completedFuture(found)
+                  : then(
+                      content.wasWritten(open, firstHole),
+                      isLost ->
+                          isLost
+                              ? ok(hole ? size : offset)
+                              : CompletableFuture.completedFuture(found));
+            });
   }
 
   CompletionStage<Result<Done>> flush(long handle) {

@@ -481,7 +481,8 @@ record MountProcessTakeover(
                         true,
                         Optional.empty(),
                         Optional.empty(),
-                        dead.holder())));
+                        dead.holder(),
+                        Optional.of(Long.MAX_VALUE))));
   }
 
   /**

@@ -197,8 +197,9 @@ public final class StripedIo {
   }
 
   /** Fills the whole segment with a range of the file in a snapshot. Holes read as zeros. */
-  public CompletionStage<Result<Done>> readSnapshot(
+  public CompletionStage<Result<FirstUnwrittenByte>> readSnapshot(
       FileId file, ReplicaLocationList xlocs, int snapshot, long offset, MemorySegment memory) {
+    FirstUnwrittenByte unwritten = new FirstUnwrittenByte(xlocs);
     List<CompletionStage<Result<Done>>> parts = new ArrayList<>();
     for (ObjectRange r :
         ObjectRange.of(xlocs.first().striping(), offset, (int) memory.byteSize())) {
@@ -218,6 +219,7 @@ public final class StripedIo {
               objects.transfer(xlocs.first().osdOf(r.object()), request, part),
               read -> {
                 part.asSlice(read.bytes()).fill((byte) 0);
+                unwritten.onReply(request, read);
                 return Done.DONE;
               }));
     }
@@ -226,7 +228,7 @@ public final class StripedIo {
             parts.stream()
                 .map(CompletionStage::toCompletableFuture)
                 .toArray(CompletableFuture<?>[]::new))
-        .thenCompose(all -> allOf(parts));
+        .thenCompose(all -> map(allOf(parts), done -> unwritten));
   }
 
   /** See {@link ThrottledObjectIo#transferOnce}. */

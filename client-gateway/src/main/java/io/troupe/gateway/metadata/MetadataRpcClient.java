@@ -304,6 +304,11 @@ public final class MetadataRpcClient {
     holder.get().ifPresent(h -> h.invalidateOuterCache(inode));
   }
 
+  /** Whether all nodes support {@link io.troupe.actors.volume.AttributesAndLayout#gaplessBytes}. */
+  public boolean recordsGaplessBytes() {
+    return cluster.view().protocol() >= ProtocolVersions.SAFE_WRITE_BACK;
+  }
+
   /** See {@link DelegationClient#changes}; 0 for a client without delegations. */
   public long changes() {
     return holder.get().map(DelegationClient::changes).orElse(0L);

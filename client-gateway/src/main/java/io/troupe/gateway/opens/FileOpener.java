@@ -99,7 +99,7 @@ public final class FileOpener implements WriteBackOpenCounts {
     this.openFileTable = openFileTable;
     this.opens = new OpenCountReporter(cluster, leases, this::incarnation, session);
     this.closeBatcher = new FileCloseBatcher(timer, opens::close);
-    this.truncateClient = new TruncateClient(mrc, clock, openFileTable, opens);
+    this.truncateClient = new TruncateClient(mrc, clock, timer, openFileTable, opens);
   }
 
   /** Fetches the partition's incarnation, and adjusts the clock to the time in the reply. */

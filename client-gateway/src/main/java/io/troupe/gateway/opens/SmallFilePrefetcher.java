@@ -148,17 +148,20 @@ public record SmallFilePrefetcher(
         });
   }
 
-  /** Discards the data if the OSD reports a newer truncate epoch than the description has. */
+  /**
+   * Discards the data if the OSD reports a newer truncate epoch than the description has, or
+   * unwritten bytes, which may be lost data.
+   */
   private CompletionStage<Optional<MemorySegment>> fetch(AttributesAndLayout file) {
     Attributes a = file.attributes();
     MemorySegment content = MemorySegment.ofArray(new byte[(int) a.sizeBytes()]);
-    AtomicBoolean isTruncated = new AtomicBoolean();
+    AtomicBoolean isDoubtful = new AtomicBoolean();
     StripedIo.PartObserver partObserver =
         (osd, request, memory) ->
             answer -> {
               if (answer instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)
-                  && t.end() > a.truncateEpoch()) {
-                isTruncated.set(true);
+                  && (t.end() > a.truncateEpoch() || t.firstUnwritten().isPresent())) {
+                isDoubtful.set(true);
               }
             };
     return io.transfer(
@@ -171,7 +174,7 @@ public record SmallFilePrefetcher(
             partObserver)
         .handle(
             (result, failure) ->
-                result instanceof Result.Ok<Integer> && !isTruncated.get()
+                result instanceof Result.Ok<Integer> && !isDoubtful.get()
                     ? Optional.of(content)
                     : Optional.empty());
   }

@@ -50,7 +50,10 @@ final class SpeculativeOpen {
                 holder
                     .attributes(inode)
                     .filter(now -> isSameVersion(now, d.attributes()))
-                    .map(now -> new AttributesAndLayout(now, d.xlocs(), d.pendingCut())));
+                    .map(
+                        now ->
+                            new AttributesAndLayout(now, d.xlocs(), d.pendingCut())
+                                .withGaplessBytes(d.gaplessBytes())));
   }
 
   static boolean isSameVersion(Attributes a, Attributes b) {

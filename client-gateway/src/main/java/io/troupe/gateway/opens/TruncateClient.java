@@ -5,13 +5,16 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.data.WriteDrainReason;
+import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.MrcSyncedClock;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -23,6 +26,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 record TruncateClient(
     MetadataRpcClient mrc,
     MrcSyncedClock clock,
+    Timer timer,
     OpenFileTable openFileTable,
     OpenCountReporter opens) {
   CompletionStage<Result<AttributesAndLayout>> truncate(
@@ -54,17 +58,30 @@ record TruncateClient(
             file,
             idempotency,
             (attempt, r) -> new FileCommand.Truncate(attempt, sizeBytes, writer, writtenBytes, r));
-    return reply.whenComplete(
-        (result, failure) -> {
-          if (result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)) {
-            clock.onReply(requestedAt, d.attributes().ctime());
-          } else if (MetadataRpcClient.isOutcomeUnknown(result)) {
-            // The truncate may be pending, and would discard writes with the old epoch.
-            OpenInode open = openFileTable.ofInode(file.inode()); // perhaps opened meanwhile
-            if (open != null) {
-              open.content().invalidateLocation();
-            }
-          }
-        });
+    CompletionStage<Result<AttributesAndLayout>> noted =
+        reply.whenComplete(
+            (result, failure) -> {
+              if (result instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)) {
+                clock.onReply(requestedAt, d.attributes().ctime());
+              } else if (MetadataRpcClient.isOutcomeUnknown(result)) {
+                // The truncate may be pending, and would discard writes with the old epoch.
+                OpenInode open = openFileTable.ofInode(file.inode()); // perhaps opened meanwhile
+                if (open != null) {
+                  open.content().invalidateLocation();
+                }
+              }
+            });
+    return noted.thenCompose(this::afterAllWritersKnow);
+  }
+
+  /** Delays a failure until every write that begins after it learns of the pending truncate. */
+  private CompletionStage<Result<AttributesAndLayout>> afterAllWritersKnow(
+      Result<AttributesAndLayout> result) {
+    if (!MetadataRpcClient.isOutcomeUnknown(result)) {
+      return CompletableFuture.completedFuture(result);
+    }
+    CompletableFuture<Result<AttributesAndLayout>> delayed = new CompletableFuture<>();
+    timer.after(OpenFileIo.TRUNCATE_CHECK_INTERVAL, () -> delayed.complete(result));
+    return delayed;
   }
 }

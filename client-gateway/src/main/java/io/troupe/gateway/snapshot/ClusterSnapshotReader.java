@@ -31,6 +31,7 @@ import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -254,6 +255,12 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
       columns.add(
           new PrefetchingPageIterator<>(
               objectPage(file.attributes().inode(), since, column, 0, objects)));
+    }
+    if (since == 0) { // an object that was written and is lost is no hole
+      columns.add(
+          LongStream.range(
+                  0, Math.ceilDiv(file.layout().gaplessBytes(), striping.objectSizeBytes()))
+              .iterator());
     }
     return new SortedUnionIterator<>(columns, Long::longValue);
   }

@@ -17,8 +17,10 @@ import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.StripedIo;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
@@ -35,6 +37,11 @@ public final class SnapshotDataReader {
 
   private static final int EXTENT_PAGES_PER_STAT = 4;
 
+  private static final int MAX_SPARSE_FILES = 1024;
+
+  private record Version(int snapshot, long inode) {}
+
+  private final Map<Version, Long> gaplessBytes = new ConcurrentHashMap<>();
   private final SnapshotRpcClient rpc;
   private final SnapshotLayoutCache layouts;
   private final StripedIo io;
@@ -100,10 +107,38 @@ public final class SnapshotDataReader {
     }
     FileId id = new FileId(rpc.volume(), file.inode());
     MemorySegment range = destination.asSlice(0, length);
-    return AsyncResultCombinators.map(
+    return AsyncResultCombinators.then(
         withLayout(
             snapshot, file.inode(), xlocs -> io.readSnapshot(id, xlocs, snapshot, offset, range)),
-        done -> length);
+        unwritten ->
+            unwritten.offset() == Long.MAX_VALUE
+                ? AsyncResultCombinators.ok(length)
+                : AsyncResultCombinators.then(
+                    gaplessBytes(snapshot, file.inode()),
+                    gapless ->
+                        CompletableFuture.completedFuture(
+                            unwritten.offset() < gapless
+                                ? unwritten.asLoss(id)
+                                : Result.ok(length))));
+  }
+
+  /**
+   * Returns {@link AttributesAndLayout#gaplessBytes} of a file, which never changes in a snapshot.
+   */
+  private CompletionStage<Result<Long>> gaplessBytes(int snapshot, long inode) {
+    Version version = new Version(snapshot, inode);
+    Long known = gaplessBytes.get(version);
+    return known != null
+        ? AsyncResultCombinators.ok(known)
+        : AsyncResultCombinators.map(
+            describe(snapshot, inode),
+            layout -> {
+              if (gaplessBytes.size() >= MAX_SPARSE_FILES) {
+                gaplessBytes.clear();
+              }
+              gaplessBytes.put(version, layout.gaplessBytes());
+              return layout.gaplessBytes();
+            });
   }
 
   /** Returns an inode's attributes in the snapshot, and the current location of its data. */
@@ -117,7 +152,16 @@ public final class SnapshotDataReader {
         ? AsyncResultCombinators.failed(Errno.ENXIO, "offset is outside the file")
         : AsyncResultCombinators.then(
             scanner(snapshot, file),
-            scanner -> hole ? scanner.nextHole(offset) : scanner.nextData(offset));
+            scanner ->
+                AsyncResultCombinators.then(
+                    gaplessBytes(snapshot, file.inode()),
+                    // Lost data counts as data, so that a sparse copy reads it and gets the error.
+                    gapless ->
+                        hole
+                            ? scanner.nextHole(Math.max(offset, gapless))
+                            : offset < gapless
+                                ? AsyncResultCombinators.ok(offset)
+                                : scanner.nextData(offset)));
   }
 
   /** Returns the allocated size of a regular file; ETIMEDOUT if that takes too long. */

@@ -26,7 +26,8 @@ final class WriteBackBatchBoundaryTest {
             Caller.ROOT,
             Optional.empty(),
             Optional.empty())
-        : new BufferedMetadataChange.ReportSize(FileTime.EPOCH, inode, 0, 1, FileTime.EPOCH, false);
+        : new BufferedMetadataChange.ReportSize(
+            FileTime.EPOCH, inode, 0, 1, FileTime.EPOCH, false, Optional.empty());
   }
 
   @ParameterizedTest

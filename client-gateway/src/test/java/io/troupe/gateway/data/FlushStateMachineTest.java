@@ -223,7 +223,8 @@ final class FlushStateMachineTest {
                     content.overlay(attributesWithSize(0).orThrow()).mtime(),
                     false,
                     Optional.empty(),
-                    Optional.empty()),
+                    Optional.empty(),
+                    200),
                 true));
   }
 

@@ -241,7 +241,9 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
       return failure.get().as();
     }
     var unused = end(truncation);
-    return Result.ok(new AttributesAndLayout(d.attributes(), d.xlocs(), Optional.empty()));
+    return Result.ok(
+        new AttributesAndLayout(d.attributes(), d.xlocs(), Optional.empty())
+            .withGaplessBytes(d.gaplessBytes()));
   }
 
   <T> CompletionStage<Result<T>> askVolume(Function<ActorRef<Result<T>>, VolumeCommand> command) {

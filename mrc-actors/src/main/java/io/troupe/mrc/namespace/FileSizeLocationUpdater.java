@@ -18,7 +18,12 @@ import java.util.OptionalLong;
  */
 record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
   Result<Attributes> reportSize(
-      long inode, int epoch, long sizeBytes, Optional<FileTime> mtime, boolean clearPrivileges) {
+      long inode,
+      int epoch,
+      long sizeBytes,
+      Optional<FileTime> mtime,
+      boolean clearPrivileges,
+      Optional<Long> gaplessFrom) {
     Result<InodeRecord> found = regular(inode, sizeBytes);
     if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
       return NamespaceReader.failure(found);
@@ -38,15 +43,18 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
               + " of inode "
               + inode);
     }
+    long gapless = gaplessFrom.isEmpty() ? 0 : r.gaplessBytes();
     if (epoch != a.truncateEpoch()) {
-      // A later truncate has superseded this write.
-      if (plain.mode() != a.mode()) {
-        tables.put(r.with(plain));
+      // A later truncate has superseded this write, but not a hole that it has punched.
+      if (plain.mode() != a.mode() || gapless != r.gaplessBytes()) {
+        tables.put(r.with(plain).withGaplessBytes(gapless));
       }
       return Result.ok(plain);
     }
     Attributes next = AttributeUpdateRules.afterSizeReport(plain, sizeBytes, mtime, now);
-    resized(r, r.with(next));
+    boolean staysGapless =
+        gapless == a.sizeBytes() && gaplessFrom.filter(from -> from <= a.sizeBytes()).isPresent();
+    resized(r, r.with(next).withGaplessBytes(staysGapless ? next.sizeBytes() : gapless));
     return Result.ok(next);
   }
 
@@ -75,7 +83,10 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
         Math.min(Math.min(sizeBytes, dataEnd), r.pendingTruncate().orElse(Long.MAX_VALUE));
     Attributes truncated =
         a.withSize(sizeBytes, a.truncateEpoch() + 1).withTimes(a.atime(), now, now);
-    InodeRecord next = r.with(truncated).withPendingTruncate(OptionalLong.of(truncateAt));
+    InodeRecord next =
+        r.with(truncated)
+            .withPendingTruncate(OptionalLong.of(truncateAt))
+            .withGaplessBytes(Math.min(r.gaplessBytes(), truncateAt));
     // The recorded size may lag: a truncate to what was written must still free the preallocation.
     boolean keepsCharge = sizeBytes > dataEnd && tables.accounts().isCounted(inode);
     long charged = keepsCharge ? tables.accounts().records().chargedBytes(a) : 0;

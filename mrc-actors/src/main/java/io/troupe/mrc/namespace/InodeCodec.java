@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  * | flag 16: btime: seconds (i64), nanos (i32); absent in older inodes |
  * | flag 32: a directory's replica count for new files (u8) |
  * | flag 64: number of enclosing subtrees (u8), then each (i64) |
+ *   | flag 128: length of a file's gapless start (i64), if it is not 0; since data format 6 |
  * | symlink: target, to the end | regular file: xloc set, see ReplicaLocationCodec |
  * </pre>
  *
@@ -34,8 +35,9 @@ final class InodeCodec {
   private static final int BTIME = 16;
   private static final int REPLICAS = 32;
   private static final int SUBTREES = 64;
-  private static final int KNOWN_FLAGS =
-      PENDING | XLOCS | TARGET | TRUNCATE_SIZE | BTIME | REPLICAS | SUBTREES;
+
+  /** The last free flag. A further one needs a new format. */
+  private static final int GAPLESS = 128;
 
   private InodeCodec() {}
 
@@ -52,7 +54,8 @@ final class InodeCodec {
             | (r.target().isPresent() ? TARGET : 0)
             | (r.attributes().btime().isPresent() ? BTIME : 0)
             | (r.newFileReplicas() > 0 ? REPLICAS : 0)
-            | (r.attributes().trees().isEmpty() ? 0 : SUBTREES);
+            | (r.attributes().trees().isEmpty() ? 0 : SUBTREES)
+            | (r.gaplessBytes() == 0 ? 0 : GAPLESS);
     Attributes a = r.attributes();
     ByteBuffer out =
         ByteBuffer.allocate(
@@ -61,6 +64,7 @@ final class InodeCodec {
                 + (a.btime().isPresent() ? TIME_BYTES : 0)
                 + (r.newFileReplicas() > 0 ? 1 : 0)
                 + (a.trees().isEmpty() ? 0 : 1 + Long.BYTES * a.trees().size())
+                + (r.gaplessBytes() == 0 ? 0 : Long.BYTES)
                 + tail.length);
     out.put(FORMAT).put((byte) flags);
     out.putInt(a.mode()).putInt(a.nlink()).putInt(a.uid()).putInt(a.gid()).putInt(a.rdev());
@@ -80,6 +84,9 @@ final class InodeCodec {
       out.put((byte) a.trees().size());
       a.trees().forEach(out::putLong);
     }
+    if (r.gaplessBytes() != 0) {
+      out.putLong(r.gaplessBytes());
+    }
     return out.put(tail).array();
   }
 
@@ -90,12 +97,6 @@ final class InodeCodec {
       throw new IllegalStateException("inode " + inode + " has unsupported format " + format);
     }
     int flags = in.get();
-    if ((flags & ~KNOWN_FLAGS) != 0) {
-      // Flags determine the layout, so ignoring one would misparse the rest.
-      throw new IllegalStateException(
-          "inode %d has the flags %x, but this release supports only %x"
-              .formatted(inode, flags & 0xff, KNOWN_FLAGS));
-    }
     int mode = in.getInt();
     int nlink = in.getInt();
     int uid = in.getInt();
@@ -118,6 +119,7 @@ final class InodeCodec {
     if ((flags & SUBTREES) != 0) {
       attributes = attributes.withTrees(Stream.generate(in::getLong).limit(in.get()).toList());
     }
+    long gaplessBytes = (flags & GAPLESS) != 0 ? in.getLong() : 0;
     Optional<ReplicaLocationList> xlocs =
         (flags & XLOCS) != 0 ? Optional.of(ReplicaLocationCodec.decode(in)) : Optional.empty();
     Optional<byte[]> target = Optional.empty();
@@ -126,7 +128,8 @@ final class InodeCodec {
       in.get(t);
       target = Optional.of(t);
     }
-    return new InodeRecord(attributes, parent, pendingTruncate, xlocs, target, replicas);
+    return new InodeRecord(
+        attributes, parent, pendingTruncate, xlocs, target, replicas, gaplessBytes);
   }
 
   private static void put(ByteBuffer out, FileTime t) {

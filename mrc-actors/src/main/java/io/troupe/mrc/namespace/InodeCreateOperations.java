@@ -186,7 +186,8 @@ record InodeCreateOperations(
             OptionalLong.empty(),
             xlocs,
             target,
-            isDirectory ? directory.newFileReplicas() : 0);
+            isDirectory ? directory.newFileReplicas() : 0,
+            0);
     if (!isNamed) {
       tree.markUnnamed(inode);
     } else if (tree.addEntry(parent, name, inode)) {

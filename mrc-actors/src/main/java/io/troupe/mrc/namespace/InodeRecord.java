@@ -20,6 +20,7 @@ import java.util.OptionalLong;
  * @param target a symlink's target
  * @param newFileReplicas a directory's replica count for new files, which new subdirectories
  *     inherit; 0 for the volume's default
+ * @param gaplessBytes see {@link AttributesAndLayout#gaplessBytes}
  */
 record InodeRecord(
     Attributes attributes,
@@ -27,7 +28,8 @@ record InodeRecord(
     OptionalLong pendingTruncate,
     Optional<ReplicaLocationList> xlocs,
     Optional<byte[]> target,
-    int newFileReplicas) {
+    int newFileReplicas,
+    long gaplessBytes) {
   /** Creates a record without a replica count for new files. */
   InodeRecord(
       Attributes attributes,
@@ -35,15 +37,17 @@ record InodeRecord(
       OptionalLong pendingTruncate,
       Optional<ReplicaLocationList> xlocs,
       Optional<byte[]> target) {
-    this(attributes, parent, pendingTruncate, xlocs, target, 0);
+    this(attributes, parent, pendingTruncate, xlocs, target, 0, 0);
   }
 
   InodeRecord with(Attributes a) {
-    return new InodeRecord(a, parent, pendingTruncate, xlocs, target, newFileReplicas);
+    return new InodeRecord(
+        a, parent, pendingTruncate, xlocs, target, newFileReplicas, gaplessBytes);
   }
 
   InodeRecord inDirectory(long newParent) {
-    return new InodeRecord(attributes, newParent, pendingTruncate, xlocs, target, newFileReplicas);
+    return new InodeRecord(
+        attributes, newParent, pendingTruncate, xlocs, target, newFileReplicas, gaplessBytes);
   }
 
   /** Updates the parent after a link was added, removed or moved; 0 stands for no directory. */
@@ -57,15 +61,29 @@ record InodeRecord(
   }
 
   InodeRecord withPendingTruncate(OptionalLong sizeBytes) {
-    return new InodeRecord(attributes, parent, sizeBytes, xlocs, target, newFileReplicas);
+    return new InodeRecord(
+        attributes, parent, sizeBytes, xlocs, target, newFileReplicas, gaplessBytes);
   }
 
   InodeRecord withNewFileReplicas(int replicas) {
-    return new InodeRecord(attributes, parent, pendingTruncate, xlocs, target, replicas);
+    return new InodeRecord(
+        attributes, parent, pendingTruncate, xlocs, target, replicas, gaplessBytes);
+  }
+
+  InodeRecord withGaplessBytes(long bytes) {
+    return new InodeRecord(
+        attributes, parent, pendingTruncate, xlocs, target, newFileReplicas, bytes);
   }
 
   InodeRecord locatedAt(ReplicaLocationList now) {
-    return new InodeRecord(attributes, parent, pendingTruncate, Optional.of(now), target);
+    return new InodeRecord(
+        attributes,
+        parent,
+        pendingTruncate,
+        Optional.of(now),
+        target,
+        newFileReplicas,
+        gaplessBytes);
   }
 
   /** Returns the inode with a new ctime and an adjusted link count. */
@@ -89,12 +107,13 @@ record InodeRecord(
 
   AttributesAndLayout describe() {
     return new AttributesAndLayout(
-        attributes,
-        xlocs,
-        pendingTruncate.isPresent()
-            ? Optional.of(
-                new PendingTruncate(attributes.truncateEpoch(), pendingTruncate.getAsLong()))
-            : Optional.empty(),
-        newFileReplicas);
+            attributes,
+            xlocs,
+            pendingTruncate.isPresent()
+                ? Optional.of(
+                    new PendingTruncate(attributes.truncateEpoch(), pendingTruncate.getAsLong()))
+                : Optional.empty(),
+            newFileReplicas)
+        .withGaplessBytes(gaplessBytes);
   }
 }

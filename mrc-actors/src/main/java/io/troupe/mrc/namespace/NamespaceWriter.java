@@ -510,10 +510,17 @@ public final class NamespaceWriter {
    * Applies a writer's size report.
    *
    * @param mtime the time of the write; empty if the mtime has been set explicitly since
+   * @param gaplessFrom see {@link VolumeCommand.ReportSize}
    */
   public Result<Attributes> reportSize(
-      long inode, int epoch, long sizeBytes, Optional<FileTime> mtime, boolean clearPrivileges) {
-    return fileSizeOperations.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges);
+      long inode,
+      int epoch,
+      long sizeBytes,
+      Optional<FileTime> mtime,
+      boolean clearPrivileges,
+      Optional<Long> gaplessFrom) {
+    return fileSizeOperations.reportSize(
+        inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom);
   }
 
   public Optional<DirtyFileSizeRecords.Mark> sizeMark(long inode) {

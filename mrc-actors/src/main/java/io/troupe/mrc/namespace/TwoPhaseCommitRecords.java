@@ -210,7 +210,8 @@ record TwoPhaseCommitRecords(
             OptionalLong.empty(),
             Optional.empty(),
             Optional.empty(),
-            m.newFileReplicas()));
+            m.newFileReplicas(),
+            0));
     tables.put(head.serialTaken().plusUsage(1, 0));
     return inode;
   }

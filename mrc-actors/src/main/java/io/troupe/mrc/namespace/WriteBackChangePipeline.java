@@ -266,7 +266,8 @@ final class WriteBackChangePipeline {
                   c.truncateEpoch(),
                   c.sizeBytes(),
                   Optional.of(c.mtime()),
-                  c.clearPrivileges());
+                  c.clearPrivileges(),
+                  c.gaplessFrom());
       case VolumeCommand.CreateFile _,
           VolumeCommand.SetXattr _,
           VolumeCommand.RemoveXattr _,

@@ -220,7 +220,7 @@ final class FileSizeRecovery {
     int objectSizeBytes = file.xlocs().orElseThrow().first().striping().objectSizeBytes();
     long sizeBytes = PackedFileOffsetCodec.offset(end.position(), objectSizeBytes);
     Optional<FileTime> mtime = Optional.of(end.mtime()).filter(t -> !touched.wasSetSince(inode, t));
-    return n.reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false)
+    return n.reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false, Optional.of(sizeBytes))
         instanceof Result.Ok<?>;
   }
 }

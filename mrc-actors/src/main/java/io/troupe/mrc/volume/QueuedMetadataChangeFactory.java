@@ -181,7 +181,13 @@ final class QueuedMetadataChangeFactory {
             ? Optional.empty()
             : Optional.of(c.mtime());
     Result<Attributes> result =
-        n.reportSize(c.inode(), c.truncateEpoch(), c.sizeBytes(), mtime, c.clearPrivileges());
+        n.reportSize(
+            c.inode(),
+            c.truncateEpoch(),
+            c.sizeBytes(),
+            mtime,
+            c.clearPrivileges(),
+            c.gaplessFrom());
     if (result instanceof Result.Failed<Attributes> f && f.errno() == Errno.EAGAIN) {
       if (c.handsBack()) { // the truncate waits for this report, and has set the size
         return Result.failed(Errno.ESTALE, "inode " + c.inode() + " is being truncated");

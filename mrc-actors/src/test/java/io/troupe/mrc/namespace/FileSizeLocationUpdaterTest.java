@@ -44,7 +44,8 @@ class FileSizeLocationUpdaterTest {
 
   @Test
   void reportAfterLostTruncateFails() {
-    volume.assertRefused(Errno.EIO, n -> n.reportSize(file, 1, 4_096, Optional.empty(), false));
+    volume.assertRefused(
+        Errno.EIO, n -> n.reportSize(file, 1, 4_096, Optional.empty(), false, Optional.empty()));
   }
 
   @Test
@@ -71,7 +72,9 @@ class FileSizeLocationUpdaterTest {
     volume.grow(file, 10_000);
     volume.commit(n -> n.beginTruncate(file, 0, Long.MAX_VALUE));
 
-    volume.assertRefused(Errno.EAGAIN, n -> n.reportSize(file, 0, 20_000, Optional.empty(), false));
+    volume.assertRefused(
+        Errno.EAGAIN,
+        n -> n.reportSize(file, 0, 20_000, Optional.empty(), false, Optional.empty()));
   }
 
   @Test
@@ -105,7 +108,8 @@ class FileSizeLocationUpdaterTest {
 
     FileTime later = new FileTime(1_000_000, 0);
     Attributes answered =
-        volume.commit(n -> n.reportSize(file, 0, 20_000, Optional.of(later), false));
+        volume.commit(
+            n -> n.reportSize(file, 0, 20_000, Optional.of(later), false, Optional.empty()));
 
     assertThat(answered).isEqualTo(before);
     assertThat(attributes()).isEqualTo(before);
@@ -116,9 +120,9 @@ class FileSizeLocationUpdaterTest {
     FileTime earlier = volume.now();
     volume.file("another");
     FileTime later = volume.now();
-    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(later), false));
+    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(later), false, Optional.empty()));
 
-    volume.commit(n -> n.reportSize(file, 0, 10, Optional.of(earlier), false));
+    volume.commit(n -> n.reportSize(file, 0, 10, Optional.of(earlier), false, Optional.empty()));
 
     assertThat(attributes().mtime()).isEqualTo(later);
   }
@@ -129,17 +133,24 @@ class FileSizeLocationUpdaterTest {
     FileTime behind = volume.now();
     volume.file("another");
     FileTime ahead = new FileTime(volume.now().seconds() + 1, 0);
-    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(ahead), false));
+    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(ahead), false, Optional.empty()));
     Attributes copied = attributes();
 
-    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(behind), false));
+    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(behind), false, Optional.empty()));
 
     assertThat(attributes().mtime()).isEqualTo(copied.mtime());
     assertThat(attributes().ctime()).isGreaterThan(copied.ctime());
 
     Attributes after = attributes();
     volume.commit(
-        n -> n.reportSize(file, 0, 30, Optional.of(after.mtime()), false)); // changes only the size
+        n ->
+            n.reportSize(
+                file,
+                0,
+                30,
+                Optional.of(after.mtime()),
+                false,
+                Optional.empty())); // changes only the size
     assertThat(attributes()).isEqualTo(after.withSize(30, 0));
   }
 
@@ -149,9 +160,10 @@ class FileSizeLocationUpdaterTest {
     volume.grow(file, 20);
     Attributes copied = attributes();
 
-    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(copied.mtime()), false));
+    volume.commit(
+        n -> n.reportSize(file, 0, 20, Optional.of(copied.mtime()), false, Optional.empty()));
     Attributes sameTime = attributes();
-    volume.commit(n -> n.reportSize(file, 0, 20, Optional.empty(), false));
+    volume.commit(n -> n.reportSize(file, 0, 20, Optional.empty(), false, Optional.empty()));
 
     assertThat(sameTime.mtime()).isEqualTo(copied.mtime());
     assertThat(sameTime.ctime()).isGreaterThan(copied.ctime());
@@ -168,7 +180,7 @@ class FileSizeLocationUpdaterTest {
                 AttributeChange.NONE.withMtime(new FileTime(volume.now().seconds() + 99, 0))));
     FileTime written = volume.now();
 
-    volume.commit(n -> n.reportSize(file, 0, 10, Optional.of(written), false));
+    volume.commit(n -> n.reportSize(file, 0, 10, Optional.of(written), false, Optional.empty()));
 
     assertThat(attributes().mtime()).isEqualTo(written);
   }
@@ -186,7 +198,10 @@ class FileSizeLocationUpdaterTest {
     volume.commit(n -> n.endTruncate(program, 1));
 
     Attributes a =
-        volume.commit(n -> n.reportSize(program, 0, 9, Optional.of(new FileTime(1, 0)), true));
+        volume.commit(
+            n ->
+                n.reportSize(
+                    program, 0, 9, Optional.of(new FileTime(1, 0)), true, Optional.empty()));
 
     assertThat(a.mode()).isEqualTo(0100755);
     assertThat(a.mtime()).isEqualTo(truncated);

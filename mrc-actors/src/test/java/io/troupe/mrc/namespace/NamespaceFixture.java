@@ -103,7 +103,7 @@ final class NamespaceFixture {
 
   void grow(long inode, long sizeBytes) {
     int epoch = namespace().attributes(inode).orThrow().truncateEpoch();
-    commit(n -> n.reportSize(inode, epoch, sizeBytes, Optional.of(now()), false));
+    commit(n -> n.reportSize(inode, epoch, sizeBytes, Optional.of(now()), false, Optional.empty()));
   }
 
   long usedBytes() {

@@ -165,7 +165,8 @@ class NamespaceInvalidInputTest {
     volume.assertRefused(Errno.ENOENT, n -> n.link(MISSING_INODE, ROOT, NEW));
     volume.assertRefused(
         Errno.ENOENT, n -> n.setAttributes(MISSING_INODE, AttributeChange.NONE.withMode(0)));
-    volume.assertRefused(Errno.ENOENT, n -> n.reportSize(MISSING_INODE, 0, 1, t, true));
+    volume.assertRefused(
+        Errno.ENOENT, n -> n.reportSize(MISSING_INODE, 0, 1, t, true, Optional.empty()));
     volume.assertRefused(Errno.ENOENT, n -> n.beginTruncate(MISSING_INODE, 0, Long.MAX_VALUE));
     volume.assertRefused(Errno.ENOENT, n -> n.endTruncate(MISSING_INODE, 1));
     volume.assertRefused(
@@ -190,13 +191,15 @@ class NamespaceInvalidInputTest {
     bad.forEach(
         (size, errno) -> {
           volume.assertRefused(errno, n -> n.beginTruncate(file, size, Long.MAX_VALUE));
-          volume.assertRefused(errno, n -> n.reportSize(file, 0, size, t, true));
+          volume.assertRefused(errno, n -> n.reportSize(file, 0, size, t, true, Optional.empty()));
         });
     for (long size : new long[] {-1, 0, 5, Long.MAX_VALUE}) {
       volume.assertRefused(Errno.EISDIR, n -> n.beginTruncate(directory, size, Long.MAX_VALUE));
-      volume.assertRefused(Errno.EISDIR, n -> n.reportSize(directory, 0, size, t, true));
+      volume.assertRefused(
+          Errno.EISDIR, n -> n.reportSize(directory, 0, size, t, true, Optional.empty()));
       volume.assertRefused(Errno.EINVAL, n -> n.beginTruncate(link, size, Long.MAX_VALUE));
-      volume.assertRefused(Errno.EINVAL, n -> n.reportSize(link, 0, size, t, true));
+      volume.assertRefused(
+          Errno.EINVAL, n -> n.reportSize(link, 0, size, t, true, Optional.empty()));
     }
   }
 

@@ -247,7 +247,7 @@ class NamespaceModelTest {
               Optional.of(new FileTime(clock + (op.y() % 3) - 1, 0)).filter(t -> op.bits() % 5 > 0);
           assertSameResult(
               op,
-              real.reportSize(x, epoch, size, mtime, flag),
+              real.reportSize(x, epoch, size, mtime, flag, Optional.empty()),
               model.reportSize(x, epoch, size, mtime, flag));
         }
         case BEGIN_TRUNCATE ->

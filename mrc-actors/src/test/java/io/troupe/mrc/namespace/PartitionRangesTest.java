@@ -201,7 +201,7 @@ class PartitionRangesTest {
           case UNLINK -> n.unlink(x, name);
           case RMDIR -> n.removeDirectory(x, name);
           case RENAME -> n.rename(x, name, y, NAMES.getFirst(), RenameMode.REPLACE);
-          case SIZE -> n.reportSize(x, 0, 10_000, Optional.of(now), false);
+          case SIZE -> n.reportSize(x, 0, 10_000, Optional.of(now), false, Optional.empty());
           case TRUNCATE -> n.beginTruncate(x, 10, Long.MAX_VALUE);
           case SET_XATTR -> n.setXattr(x, name, new byte[] {1}, XattrMode.SET);
           case REMOVE_XATTR -> n.removeXattr(x, name);

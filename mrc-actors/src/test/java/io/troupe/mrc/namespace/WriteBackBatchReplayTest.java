@@ -94,7 +94,11 @@ final class WriteBackBatchReplayTest {
   }
 
   private void write(long second, long inode) {
-    at(second, n -> n.reportSize(inode, 0, 5, Optional.of(new FileTime(second, 0)), false));
+    at(
+        second,
+        n ->
+            n.reportSize(
+                inode, 0, 5, Optional.of(new FileTime(second, 0)), false, Optional.empty()));
   }
 
   private WriteBackBatchAck flush(long first, BufferedMetadataChange... changes) {
@@ -142,7 +146,8 @@ final class WriteBackBatchReplayTest {
   }
 
   private static BufferedMetadataChange size(long inode) {
-    return new BufferedMetadataChange.ReportSize(ACKNOWLEDGED, inode, 0, 9, ACKNOWLEDGED, false);
+    return new BufferedMetadataChange.ReportSize(
+        ACKNOWLEDGED, inode, 0, 9, ACKNOWLEDGED, false, Optional.empty());
   }
 
   private static BufferedMetadataChange unlink(Name name, long inode) {

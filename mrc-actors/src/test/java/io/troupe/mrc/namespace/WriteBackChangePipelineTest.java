@@ -312,7 +312,8 @@ final class WriteBackChangePipelineTest {
     restricted(
         make(shared, A, first, FILE),
         new BufferedMetadataChange.Vouch(volume.now(), writer, 60),
-        new BufferedMetadataChange.ReportSize(volume.now(), first, 0, 40, volume.now(), false));
+        new BufferedMetadataChange.ReportSize(
+            volume.now(), first, 0, 40, volume.now(), false, Optional.empty()));
     assertThat(balance().used()).isEqualTo(new Amount(40, 1));
     assertThat(balance().consumed()).isEqualTo(new Amount(100, 2));
 
@@ -349,7 +350,8 @@ final class WriteBackChangePipelineTest {
     List<String> conflicts =
         restricted(
             make(shared, A, first, FILE),
-            new BufferedMetadataChange.ReportSize(volume.now(), first, 0, 40, volume.now(), false));
+            new BufferedMetadataChange.ReportSize(
+                volume.now(), first, 0, 40, volume.now(), false, Optional.empty()));
 
     assertThat(conflicts).singleElement().asString().contains("EACCES");
     assertThat(setAside(ROOT, first, A).sizeBytes()).isEqualTo(40);

@@ -303,7 +303,7 @@ final class QuotaSim {
                   Optional.empty()),
               new BufferedMetadataChange.Vouch(at, new VolumeCommand.Writer(inode, id, 1), bytes),
               new BufferedMetadataChange.ReportSize(
-                  at, inode, 0, random.nextLong(bytes + 1), at, false));
+                  at, inode, 0, random.nextLong(bytes + 1), at, false, Optional.empty()));
       return () -> flush(holder, changes, then);
     }
 

@@ -8,14 +8,17 @@ import java.nio.file.Path;
 /**
  * The format version of a data directory, stored in its file {@code format}. Version 1 has no such
  * file, version 2 prefixes serialized records with their length, version 3 adds file migration
- * between OSDs, version 4 adds snapshots, and version 5 erasure codes and policies. Older formats
- * are read and upgraded; a newer format is refused and left unchanged.
+ * between OSDs, version 4 adds snapshots, version 5 erasure codes and policies, and version 6 the
+ * records of {@link io.troupe.actors.directory.ProtocolVersions#SAFE_WRITE_BACK}. Older formats are
+ * read and upgraded; a newer format is refused and left unchanged.
  *
- * <p>A directory gets version 4 or 5 only once all nodes support it. Until then you can return a
- * node to the previous release.
+ * <p>A directory gets version 4 or later only once all nodes support it. Until then you can return
+ * a node to the previous release.
  */
 final class DataDirectoryFormat {
-  static final int NEWEST = 5;
+  static final int NEWEST = 6;
+
+  static final int WITH_CODES = 5;
 
   static final int WITH_SNAPSHOTS = 4;
 

@@ -38,14 +38,22 @@ final class DataFormatUpgrader {
       return false;
     }
     try {
-      boolean isNewest = clusterProtocol >= ProtocolVersions.CODES;
-      DataDirectoryFormat.raiseTo(
-          root, isNewest ? DataDirectoryFormat.NEWEST : DataDirectoryFormat.WITH_SNAPSHOTS);
-      return isNewest;
+      int format = formatOf(clusterProtocol);
+      DataDirectoryFormat.raiseTo(root, format);
+      return format == DataDirectoryFormat.NEWEST;
     } catch (IOException e) {
       // On a full disk the node must keep running, so that files can be deleted.
       LOG.debug("data={} event=format-not-raised", root, e);
       return false;
     }
+  }
+
+  private static int formatOf(int clusterProtocol) {
+    if (clusterProtocol >= ProtocolVersions.SAFE_WRITE_BACK) {
+      return DataDirectoryFormat.NEWEST;
+    }
+    return clusterProtocol >= ProtocolVersions.CODES
+        ? DataDirectoryFormat.WITH_CODES
+        : DataDirectoryFormat.WITH_SNAPSHOTS;
   }
 }

@@ -135,7 +135,7 @@ final class ReleasedDataTest {
       assertFilesCanBeChanged(node);
       assertSnapshotIntact(node, "upgraded", "1ef71b5/tree.txt");
     }
-    assertThat(dir.resolve("format")).hasContent("5");
+    assertThat(dir.resolve("format")).hasContent("6");
   }
 
   @Test

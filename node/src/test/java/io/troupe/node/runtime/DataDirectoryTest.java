@@ -367,8 +367,11 @@ final class DataDirectoryTest {
     assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.SNAPSHOTS)).isFalse();
     assertThat(dir.resolve("format")).hasContent("4");
 
-    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.CODES)).isTrue();
-    start(dir, true, "");
+    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.SITES)).isFalse();
     assertThat(dir.resolve("format")).hasContent("5");
+
+    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.SAFE_WRITE_BACK)).isTrue();
+    start(dir, true, "");
+    assertThat(dir.resolve("format")).hasContent("6");
   }
 }

@@ -478,7 +478,7 @@ final class PerFileRequestScheduler {
     ObjectRequest r = task.request();
     try {
       objects.requireKnownEpoch(r.truncateEpoch());
-      ObjectReadPlan range = objects.locate(r);
+      ObjectReadPlan range = replicaWriteHandler.locate(r);
       if (r.referral().isPresent()
           && effects.tryRedirect(range, r.referral().get(), task.responder())) {
         return;

@@ -7,6 +7,7 @@ import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.osd.store.FileDataHandle;
+import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -128,6 +129,12 @@ final class ReplicaWriteHandler {
    */
   private long rankForClient(long rank) {
     return objects.sequencer().isReplayEnabled() ? rank : 0;
+  }
+
+  /** Looks up the range of a client's read. */
+  ObjectReadPlan locate(ObjectRequest read) throws ObjectStoreException {
+    ObjectReadPlan range = objects.locate(read);
+    return read.snapshot() == 0 ? writeSequenceTracker.markUnwritten(range) : range;
   }
 
   // ---- write replay

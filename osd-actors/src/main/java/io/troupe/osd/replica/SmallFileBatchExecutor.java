@@ -137,6 +137,11 @@ final class SmallFileBatchExecutor {
   private static SmallIoBatchCodec.MemberResult read(FileDataHandle objects, ObjectRequest request)
       throws ObjectStoreException {
     ObjectReadPlan range = objects.locate(request);
+    if (request.snapshot() == 0) {
+      WriteSequenceTracker writes = trackerOf(objects);
+      range = writes.markUnwritten(range);
+      writes.close();
+    }
     MemorySegment bytes =
         range.read(ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes()));
     return new SmallIoBatchCodec.MemberResult(
@@ -146,16 +151,19 @@ final class SmallFileBatchExecutor {
         MemorySegment.ofArray(bytes.toArray(ValueLayout.JAVA_BYTE)));
   }
 
+  private static WriteSequenceTracker trackerOf(FileDataHandle objects) {
+    return new WriteSequenceTracker(
+        objects.commitRecord(),
+        objects.incarnation(),
+        objects.isCommitRecordCurrent(),
+        objects.sequencer());
+  }
+
   /** Ranks the write as an entity does, so that no replay of an older write overwrites it. */
   private static PendingWrite write(int index, FileDataHandle objects, MemorySegment bytes)
       throws ObjectStoreException {
     objects.write(0, 0, bytes);
-    WriteSequenceTracker writeSequenceTracker =
-        new WriteSequenceTracker(
-            objects.commitRecord(),
-            objects.incarnation(),
-            objects.isCommitRecordCurrent(),
-            objects.sequencer());
+    WriteSequenceTracker writeSequenceTracker = trackerOf(objects);
     objects.persistWithCommits(writeSequenceTracker::encode);
     return new PendingWrite(
         index,

@@ -2,6 +2,7 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
+import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.WriteSequenceNumberGenerator;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -25,11 +26,12 @@ import java.util.TreeMap;
  * | spans (u8)    | each: first rank (i64) | last committed rank (i64) |
  * | ranges (i16)  | each: begin (i64) | end (i64) | lowest, highest rank (i64, i64) | kind (u8) |
  * | truncates (u8) | each: position (i64) | rank (i64) |
+ *   | {@link UnwrittenBytes} |
  * </pre>
  *
- * <p>The last row is omitted if there are no truncates. Release 0.2 ignores that row and drops it
- * at its next commit, which can only cause a replay to be refused. The row has no format number of
- * its own, because 0.2 refuses all replays after it reads an unknown number.
+ * <p>Release 0.3 ignores the last row, and 0.2 the last two. They drop them at their next commit,
+ * which can only cause a replay to be refused, or a loss to go undetected. The rows have no format
+ * number of their own, because 0.2 refuses all replays after it reads an unknown number.
  *
  * <p>The positions of the newest writes are kept for {@link #RETENTION_SECONDS} after the file is
  * opened, since clients replay as soon as they learn of a loss. Not thread-safe; does no I/O.
@@ -54,7 +56,7 @@ final class WriteSequenceTracker {
   private static final int MAX_SPANS = 8;
 
   private static final byte FORMAT = 1;
-  private static final int HEAD_BYTES = 20;
+  private static final int HEAD_BYTES = 21;
   private static final int SPAN_BYTES = 16;
   private static final int RANGE_BYTES = 33;
   private static final int TRUNCATE_BYTES = 16;
@@ -167,6 +169,8 @@ final class WriteSequenceTracker {
 
   private long last;
 
+  private UnwrittenBytes unwritten;
+
   /**
    * Restores the state of a replica that was just opened.
    *
@@ -198,6 +202,8 @@ final class WriteSequenceTracker {
     long unknown = 0;
     long begun = rankAtOpen;
     boolean isReadable = note.isEmpty() || note.get()[0] == FORMAT;
+    this.unwritten =
+        note.isEmpty() && isLast ? UnwrittenBytes.ofNewFile() : UnwrittenBytes.unknown();
     if (note.isPresent() && isReadable) {
       ByteBuffer in = ByteBuffer.wrap(note.get()).position(1);
       boolean isSameIncarnation = in.getLong() == incarnation;
@@ -216,6 +222,9 @@ final class WriteSequenceTracker {
       }
       for (int left = in.hasRemaining() ? in.get() : 0; left > 0; left--) {
         recordTruncate(in.getLong(), in.getLong());
+      }
+      if (in.hasRemaining() && isLast) {
+        unwritten = UnwrittenBytes.decode(in);
       }
       if (isSameIncarnation) { // nothing was lost in between
         begun = spans.removeLast().first();
@@ -245,10 +254,14 @@ final class WriteSequenceTracker {
     }
     int kept = spans.size() - dropped + 1;
     // Truncates expire with the ranges, so that they do not enlarge every later commit.
-    int truncateBytes = !isKnown || truncates.isEmpty() ? 0 : 1 + truncates.size() * TRUNCATE_BYTES;
+    Map<Long, Long> persistedTruncates = isKnown ? truncates : Map.of();
     ByteBuffer out =
         ByteBuffer.allocate(
-                HEAD_BYTES + kept * SPAN_BYTES + persisted.size() * RANGE_BYTES + truncateBytes)
+                HEAD_BYTES
+                    + kept * SPAN_BYTES
+                    + persisted.size() * RANGE_BYTES
+                    + persistedTruncates.size() * TRUNCATE_BYTES
+                    + unwritten.encodedBytes())
             .put(FORMAT)
             .putLong(incarnation)
             .putLong(unknown)
@@ -264,10 +277,9 @@ final class WriteSequenceTracker {
                 .putLong(r.low())
                 .putLong(r.high())
                 .put((byte) r.kind().ordinal()));
-    if (truncateBytes > 0) {
-      out.put((byte) truncates.size());
-      truncates.forEach((position, rank) -> out.putLong(position).putLong(rank));
-    }
+    out.put((byte) persistedTruncates.size());
+    persistedTruncates.forEach((position, rank) -> out.putLong(position).putLong(rank));
+    unwritten.encode(out);
     return out.array();
   }
 
@@ -298,6 +310,7 @@ final class WriteSequenceTracker {
   long written(long object, int offset, int lengthBytes, boolean appended) {
     last = writeSequencer.next();
     long begin = PackedFileOffsetCodec.of(object, offset);
+    unwritten.written(begin, begin + lengthBytes);
     put(
         begin,
         new WrittenRange(
@@ -307,11 +320,12 @@ final class WriteSequenceTracker {
 
   /** Records a truncate, which supersedes all earlier writes beyond the new size. */
   void truncated(long sizeBytes, int objectSizeBytes) {
+    long begin = PackedFileOffsetCodec.ofOffset(sizeBytes, objectSizeBytes);
+    unwritten.truncated(begin);
     if (!rules.contains(ReplaySafetyRule.KEEP_CUTS)) {
       return;
     }
     last = writeSequencer.next();
-    long begin = PackedFileOffsetCodec.ofOffset(sizeBytes, objectSizeBytes);
     put(begin, new WrittenRange(Long.MAX_VALUE, last, ChangeKind.CUT));
     recordTruncate(begin, last);
   }
@@ -342,11 +356,18 @@ final class WriteSequenceTracker {
    * from an earlier time when the file was here.
    */
   void resetForMigration() {
+    unwritten = UnwrittenBytes.unknown();
     spans.clear();
     ranges.clear();
     updateReservation();
     last = writeSequencer.next();
     unknownUpTo = last;
+  }
+
+  /** Returns a read of live data with the first of its bytes that is known to be unwritten. */
+  ObjectReadPlan markUnwritten(ObjectReadPlan read) {
+    long begin = PackedFileOffsetCodec.of(read.object(), read.offset());
+    return read.withWrittenBytes(Math.clamp(unwritten.first(begin) - begin, 0, read.length()));
   }
 
   /** Decides how to handle the replay of a write that may be lost. */
@@ -417,6 +438,7 @@ final class WriteSequenceTracker {
     hasReplayed = true;
     for (MissingPart p : parts) {
       long begin = PackedFileOffsetCodec.of(object, p.offset());
+      unwritten.written(begin, begin + p.lengthBytes());
       long rank =
           rules.contains(ReplaySafetyRule.FIRST_TIME_COUNTS) ? w.order() : writeSequencer.next();
       put(

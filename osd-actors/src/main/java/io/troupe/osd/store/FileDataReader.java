@@ -45,7 +45,7 @@ public final class FileDataReader {
    * @throws ObjectStoreException EIO if the index cannot be read, or has lost the object
    */
   public ObjectReadPlan locate(long object, int offset, int length) throws ObjectStoreException {
-    return new ObjectReadPlan(objects, object, offset, length, maps.get(object));
+    return new ObjectReadPlan(objects, object, offset, length, maps.get(object), length);
   }
 
   /**

@@ -80,7 +80,7 @@ public final class FileVersions {
     if (lastRead == null || !lastRead.id().equals(id)) {
       lastRead = new ComposedMap(id, compose(id));
     }
-    return new ObjectReadPlan(objects, object, offset, length, lastRead.map());
+    return new ObjectReadPlan(objects, object, offset, length, lastRead.map(), length);
   }
 
   /** No object of the snapshot has this number or a higher one. Fails like {@link #locate}. */

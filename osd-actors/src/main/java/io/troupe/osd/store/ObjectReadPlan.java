@@ -8,10 +8,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** A range of an object with its block map. Another thread may perform the read. */
+/**
+ * A range of an object with its block map. Another thread may perform the read.
+ *
+ * @param writtenBytes the byte after so many was never written, even if its block exists
+ */
 public record ObjectReadPlan(
-    FileDataHandle owner, long object, int offset, int length, BlockMap map) {
+    FileDataHandle owner, long object, int offset, int length, BlockMap map, int writtenBytes) {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
+
+  public ObjectReadPlan withWrittenBytes(int bytes) {
+    return new ObjectReadPlan(owner, object, offset, length, map, bytes);
+  }
 
   /** Bytes of scratch space that {@link #read} needs. */
   public int scratchBytes() {
@@ -69,7 +77,22 @@ public record ObjectReadPlan(
   /** Returns the metadata of the read's reply. */
   public ObjectIoResult replyMetadata() {
     // Truncates wait for reads.
-    return new ObjectIoResult(
-        length, owner.incarnation(), owner.truncateEpoch(), owner.sequencer().isUnique() ? 1 : 0);
+    ObjectIoResult reply = new ObjectIoResult(length, owner.incarnation(), owner.truncateEpoch());
+    if (!owner.sequencer().isUnique()) {
+      return reply; // any other sequence number than 0 would make clients replay
+    }
+    int unwritten = firstUnwritten();
+    return unwritten < length
+        ? reply.withUnwrittenAt(unwritten)
+        : new ObjectIoResult(length, reply.incarnation(), reply.end(), 1);
+  }
+
+  private int firstUnwritten() {
+    for (int block = offset / BLOCK; block * BLOCK < offset + writtenBytes; block++) {
+      if (map.isHole(block)) {
+        return Math.max(0, block * BLOCK - offset);
+      }
+    }
+    return writtenBytes;
   }
 }

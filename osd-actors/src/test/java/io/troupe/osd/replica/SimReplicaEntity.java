@@ -1,5 +1,6 @@
 package io.troupe.osd.replica;
 
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
@@ -73,8 +74,8 @@ final class SimReplicaEntity implements PerFileRequestScheduler.ReplicaEffects {
     try {
       if (answer.begin()) {
         MemorySegment scratch = MemorySegment.ofArray(new byte[range.scratchBytes()]);
-        answer.read(
-            range.read(scratch), range.owner().incarnation(), range.owner().truncateEpoch(), 1);
+        ObjectIoResult with = range.replyMetadata();
+        answer.read(range.read(scratch), with.incarnation(), (int) with.end(), with.sequence());
       }
     } catch (ObjectStoreException e) {
       answer.failed(e.errno(), e.detail());

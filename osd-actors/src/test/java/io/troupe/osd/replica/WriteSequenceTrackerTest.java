@@ -236,7 +236,10 @@ final class WriteSequenceTrackerTest {
     var unused = loseWriteThenTruncateAndAppend();
 
     assertThat(HexFormat.of().formatHex(committed.orElseThrow()))
-        .isEqualTo(RELEASE_0_2_RECORD + "01000000000000006400000000000003ec");
+        .isEqualTo(
+            RELEASE_0_2_RECORD
+                + "01000000000000006400000000000003ec"
+                + "00000000000000960100000000000000000064");
   }
 
   @Test

@@ -30,6 +30,8 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The system calls of the programs on one mount. Each call records in the {@link ConsistencyModel}
@@ -54,6 +56,8 @@ final class CheckedSystemCalls {
    * @param writes those made through this handle
    */
   record Handle(long number, long inode, long opened, List<FileHistoryChecker.Change> writes) {}
+
+  private static final Pattern LOST_DATA = Pattern.compile("was written at offset (\\d+), but");
 
   private final ClusterSim cluster;
   private final SimEventLoop events;
@@ -81,7 +85,9 @@ final class CheckedSystemCalls {
     return result -> {
       events.trace(mount, what, "->", result);
       try {
-        if (result instanceof Result.Failed<T> f && !EXPECTED_ERRORS.contains(f.errno())) {
+        if (result instanceof Result.Failed<T> f
+            && !EXPECTED_ERRORS.contains(f.errno())
+            && lostOffset(result).isEmpty()) {
           checkFailure(result);
         }
         reply.accept(result);
@@ -189,13 +195,25 @@ final class CheckedSystemCalls {
               handle.number(), (long) from * UNIT, MemorySegment.ofArray(buffers.element()));
         },
         (Result<Integer> result) -> {
-          checkFailure(handle.inode(), true, result);
+          lostOffset(result)
+              .ifPresentOrElse(
+                  offset ->
+                      consistencyModel
+                          .content(handle.inode())
+                          .checkLost((int) (offset / UNIT), since, mount.number),
+                  () -> checkFailure(handle.inode(), true, result));
           if (result instanceof Result.Ok<Integer>(Integer length) && !isDeleted(handle.inode())) {
             checkRead(
                 consistencyModel.content(handle.inode()), from, buffers.element(), length, since);
           }
           pause.accept(then);
         });
+  }
+
+  /** Returns the offset that the error of a read names as lost, which outlasts the fault. */
+  private static Optional<Long> lostOffset(Result<?> result) {
+    Matcher lost = LOST_DATA.matcher(result instanceof Result.Failed<?> f ? f.detail() : "");
+    return lost.find() ? Optional.of(Long.parseLong(lost.group(1))) : Optional.empty();
   }
 
   private void checkRead(

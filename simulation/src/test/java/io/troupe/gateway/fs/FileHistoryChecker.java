@@ -256,6 +256,16 @@ final class FileHistoryChecker {
   }
 
   /**
+   * Checks that a unit which a read has reported as lost is no hole, and was allowed to be lost.
+   */
+  void checkLost(int unit, long since, int reader) {
+    check(unit, (byte) 0, since, reader);
+    assertThat(changes)
+        .as("a write of unit %d that a fault has endangered", unit)
+        .anyMatch(c -> c.value != 0 && c.covers(unit) && c.atRisk);
+  }
+
+  /**
    * Checks a size that a client has seen at some moment since that time.
    *
    * @param atLeast the lower bound of the observed size, in bytes

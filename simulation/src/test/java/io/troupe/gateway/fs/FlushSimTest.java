@@ -85,7 +85,13 @@ final class FlushSimTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"LOG_UNSYNCED_WRITES", "REPORT_AGAIN"})
+      names = {
+        "LOG_UNSYNCED_WRITES",
+        "REPORT_AGAIN",
+        "DETECT_LOST_DATA",
+        "ANNOUNCE_HOLES",
+        "CHECK_FOR_TRUNCATES"
+      })
   void detectsADisabledClientRule(FlushSafetyRules.Rule rule) {
     assertDetected(rule.name(), knownToFail(rule), seed -> without(rule, seed, 0).run());
   }
@@ -179,6 +185,8 @@ final class FlushSimTest {
       case REMEMBER_WHAT_IS_LEFT -> 3748;
       case SYNC_REWRITES -> 478;
       case KEEP_UNTIL_DURABLE -> 1;
+      case DETECT_LOST_DATA, ANNOUNCE_HOLES, CHECK_FOR_TRUNCATES ->
+          throw new AssertionError("needs the real MRC of ClusterSim");
       case LOG_UNSYNCED_WRITES -> throw new AssertionError("only ClusterSim has takeovers");
     };
   }

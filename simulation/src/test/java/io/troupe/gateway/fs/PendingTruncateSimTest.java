@@ -8,6 +8,7 @@ import io.troupe.osd.replica.SimOsd;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -58,6 +59,31 @@ final class PendingTruncateSimTest {
     file.store(2);
 
     assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4})
+  void anotherClientsWriteAfterATruncateThatFailedSurvives(long seed) throws IOException {
+    assertThat(writeAfterFailedTruncate(seed, ClusterSimSafetyRules.ALL)).isEqualTo(2);
+  }
+
+  @Test
+  void detectsAWriterThatDoesNotCheckForTruncates() throws IOException {
+    assertThat(writeAfterFailedTruncate(1, new ClusterSimSafetyRules("CHECK_FOR_TRUNCATES")))
+        .isZero();
+  }
+
+  private static int writeAfterFailedTruncate(long seed, ClusterSimSafetyRules rules)
+      throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(seed, true, rules, ClusterSimSettings.DEFAULT);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    writer.store(1);
+    assertThat(truncateDuringOutage(run, 3_600)).isInstanceOf(Result.Failed.class);
+    restartOsdsAfter(run, 0);
+
+    writer.store(2);
+
+    return run.await(run.open(run.first).read()).orThrow();
   }
 
   @ParameterizedTest

@@ -181,8 +181,10 @@ final class SimCachingMount extends StubClusterRpcClient
             ? mrc.about(file)
                 .once(
                     PARTITION,
-                    r -> new VolumeCommand.ReportSize(file, 0, size, now, false, r, true))
-            : changes.reportSize(file, 0, size, now, false);
+                    r ->
+                        new VolumeCommand.ReportSize(
+                            file, 0, size, now, false, r, true, Optional.empty()))
+            : changes.reportSize(file, 0, size, now, false, Optional.empty());
     return reply.thenApply(
         r ->
             r.map(
