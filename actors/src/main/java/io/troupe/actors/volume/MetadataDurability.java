@@ -10,7 +10,8 @@ public enum MetadataDurability {
   ALWAYS,
   /**
    * Within {@code troupe.mrc.sync-interval}, or before the reply to an explicit sync. Acknowledged
-   * changes have been written to the operating system, so they survive a process crash.
+   * changes have been written to the operating system, so they survive a process crash. A client's
+   * change of names or attributes is synced before it is acknowledged, as with {@link #ALWAYS}.
    */
   INTERVAL;
 

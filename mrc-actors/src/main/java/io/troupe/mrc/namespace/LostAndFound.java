@@ -8,6 +8,8 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.LostAndFoundNames;
 import java.util.Optional;
@@ -89,7 +91,7 @@ record LostAndFound(
   }
 
   private void forgetRemovedDirectories() {
-    PartitionMetadataReader reader = new PartitionMetadataReader(tables.partition, overlay);
+    PartitionMetadataReader reader = withoutFootprint();
     index().directories().stream()
         .filter(directory -> reader.inode(directory).isEmpty())
         .forEach(directory -> overlay.delete(MetadataTableId.QUOTA, index().key(directory)));
@@ -177,10 +179,56 @@ record LostAndFound(
         .orElseThrow();
   }
 
+  /**
+   * Redirects an unlink or rename of a name that was set aside to the entry in lost+found. A
+   * temporary file thus does not stay there.
+   */
+  BufferedMetadataChange.Mutation follow(BufferedMetadataChange.Mutation change) {
+    return switch (change) {
+      case BufferedMetadataChange.Unlink c ->
+          entryOf(c.inode(), c.name())
+              .map(
+                  e ->
+                      new BufferedMetadataChange.Unlink(
+                          c.at(), e.directory(), e.name(), c.inode(), c.uid()))
+              .orElse(c);
+      case BufferedMetadataChange.Rename c ->
+          entryOf(c.inode(), c.name())
+              .map(
+                  e ->
+                      new BufferedMetadataChange.Rename(
+                          c.at(),
+                          e.directory(),
+                          e.name(),
+                          c.inode(),
+                          c.newParent(),
+                          c.newName(),
+                          c.replaced(),
+                          c.uid()))
+              .orElse(c);
+      default -> change;
+    };
+  }
+
+  private Optional<DentryPrecondition> entryOf(long inode, Name intended) {
+    Name name = LostAndFoundNames.ofEntry(inode, intended);
+    return withoutFootprint()
+        .inode(inode)
+        .map(InodeRecord::onlyDirectory)
+        .filter(directory -> index().added(directory).isPresent())
+        .filter(
+            directory -> tables.dentry(directory, name).filter(d -> d.inode() == inode).isPresent())
+        .map(directory -> new DentryPrecondition(directory, name, inode));
+  }
+
+  /** Reading through this recalls no delegations. */
+  private PartitionMetadataReader withoutFootprint() {
+    return new PartitionMetadataReader(tables.partition, overlay);
+  }
+
   /** Returns the user's directory that contains the inode at any depth, if there is one. */
   Optional<Attributes> directoryAbove(long inode) {
-    // This reader leaves no footprint, so the search recalls no delegations.
-    PartitionMetadataReader reader = new PartitionMetadataReader(tables.partition, overlay);
+    PartitionMetadataReader reader = withoutFootprint();
     long at = inode;
     while (at != 0 && at != FileId.ROOT_INODE) {
       Optional<InodeRecord> found = reader.inode(at);

@@ -161,7 +161,8 @@ public final class NamespaceWriter {
     WriteBackChangePipeline pipeline =
         new WriteBackChangePipeline(
             tables, overlay, unlinkOperations, lostAndFound, now, changes, auditedClient);
-    return new WriteBackBatchReplay(tables, pipeline, unlinkOperations, feed, now, owner, changes)
+    return new WriteBackBatchReplay(
+            tables, pipeline, lostAndFound, unlinkOperations, feed, now, owner, changes)
         .replay();
   }
 

@@ -45,6 +45,7 @@ final class WriteBackBatchReplay {
   private final PartitionMetadataWriter tables;
   private final WriteBackChangePipeline pipeline;
   private final WriteBackConflictCheck check;
+  private final LostAndFound lostAndFound;
   private final UnlinkOperations unlinkOperations;
   private final ChangeFeedLog feed;
   private final FileTime now;
@@ -61,6 +62,7 @@ final class WriteBackBatchReplay {
   WriteBackBatchReplay(
       PartitionMetadataWriter tables,
       WriteBackChangePipeline pipeline,
+      LostAndFound lostAndFound,
       UnlinkOperations unlinkOperations,
       ChangeFeedLog feed,
       FileTime now,
@@ -69,6 +71,7 @@ final class WriteBackBatchReplay {
     this.tables = tables;
     this.pipeline = pipeline;
     this.check = new WriteBackConflictCheck(tables, now, owner, pipeline::mayReach);
+    this.lostAndFound = lostAndFound;
     this.unlinkOperations = unlinkOperations;
     this.feed = feed;
     this.now = now;
@@ -83,10 +86,9 @@ final class WriteBackBatchReplay {
     if (tables.head().isEmpty()) {
       return Result.failed(Errno.ESTALE, "the volume was removed");
     }
-    Optional<ReplyCacheEntry> repeated =
-        stored(LAST_CONFLICT).filter(last -> last.number() >= batch.first());
-    if (repeated.isPresent()) {
-      return Result.ok(repeatConflict(repeated.get()));
+    Optional<ReplyCacheEntry> lastConflict = stored(LAST_CONFLICT);
+    if (lastConflict.isPresent() && lastConflict.get().number() >= batch.first()) {
+      return Result.ok(repeatConflict(lastConflict.get()));
     }
     long before = stored(PROGRESS).map(ReplyCacheEntry::number).orElse(0L);
     long first = Math.max(batch.first(), before + 1);
@@ -102,7 +104,7 @@ final class WriteBackBatchReplay {
     while (next < end
         && conflict.isEmpty()
         && tables.changedBytes() < maxBytes
-        && replay(changes.get(next))) {
+        && replay(changes.get(next), lastConflict.isPresent())) {
       next++;
     }
     pipeline.flush();
@@ -151,10 +153,11 @@ final class WriteBackBatchReplay {
   }
 
   /** False if the batch has to stop before this change. */
-  private boolean replay(BufferedMetadataChange change) {
+  private boolean replay(BufferedMetadataChange change, boolean hadConflicts) {
     boolean isProcessed =
         switch (change) {
-          case BufferedMetadataChange.Mutation c -> mutate(c);
+          case BufferedMetadataChange.Mutation c ->
+              mutate(hadConflicts ? lostAndFound.follow(c) : c);
           case BufferedMetadataChange.Vouch _ when policyRefusal.isPresent() -> true;
           case BufferedMetadataChange.Vouch c -> {
             // A refused voucher is no conflict: the size that is reported later counts anyway.

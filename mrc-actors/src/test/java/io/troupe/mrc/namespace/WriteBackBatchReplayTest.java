@@ -71,17 +71,16 @@ final class WriteBackBatchReplayTest {
 
   private <T> T at(long second, Function<NamespaceWriter, Result<T>> change) {
     UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
-    T result =
-        change
-            .apply(
-                new NamespaceWriter(
-                    PARTITION,
-                    overlay,
-                    new FileTime(second, 0),
-                    (inode, replicas) -> Result.ok(XLOCS),
-                    DirectoryPlacement.WITH_PARENT,
-                    inode -> false))
-            .orThrow();
+    NamespaceWriter writer =
+        new NamespaceWriter(
+            PARTITION,
+            overlay,
+            new FileTime(second, 0),
+            (inode, replicas) -> Result.ok(XLOCS),
+            DirectoryPlacement.WITH_PARENT,
+            inode -> false);
+    writer.recordParents(inode -> {});
+    T result = change.apply(writer).orThrow();
     records.commit(overlay);
     return result;
   }
@@ -261,6 +260,21 @@ final class WriteBackBatchReplayTest {
         .containsExactly(1L);
 
     assertThat(names()).containsEntry(setAside(reserved, A) + "/b", reserved + 1);
+  }
+
+  @Test
+  void aTemporaryFileDoesNotStayInLostAndFound() {
+    long others = create(120, A);
+
+    assertThat(
+            replay(
+                make(ROOT, A),
+                unlink(A, reserved),
+                make(ROOT, A, reserved + 1, FileType.REGULAR, Caller.ROOT),
+                rename(A, reserved + 1, B, 0)))
+        .containsExactly(1L, 3L);
+
+    assertThat(names()).isEqualTo(Map.of("a", others, "b", reserved + 1));
   }
 
   @Test

@@ -41,7 +41,7 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
       paramLabel = "WHEN",
       converter = MakeVolumeCommand.DurabilityConverter.class,
       description =
-          "when metadata changes and the data of closed files reach the disk: always (before they"
+          "when the data and sizes of closed files reach the disk: always (before they"
               + " are acknowledged) or interval (within troupe.mrc.sync-interval, or at an fsync)")
   private @Nullable MetadataDurability durability;
 

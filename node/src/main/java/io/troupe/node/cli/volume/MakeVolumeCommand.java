@@ -102,7 +102,7 @@ public final class MakeVolumeCommand implements Callable<Integer> {
       paramLabel = "WHEN",
       converter = DurabilityConverter.class,
       description =
-          "when metadata changes and the data of closed files reach the disk: always (before they"
+          "when the data and sizes of closed files reach the disk: always (before they"
               + " are acknowledged) or interval (within troupe.mrc.sync-interval, or at an fsync)"
               + " (default: troupe.mrc.durability on the master node of the cluster registry)")
   private @Nullable MetadataDurability durability;
