@@ -15,6 +15,8 @@
   <properties>
     <!-- The version that nodes report and packages carry. The Maven version differs because programs depend on it. -->
     <troupe.release>0.4.0-SNAPSHOT</troupe.release>
+    <!-- bin/troupe builds the shaded jar under another name and then renames it, because nodes may be running the old one. -->
+    <troupe.jar.classifier>all</troupe.jar.classifier>
   </properties>
 
   <dependencies>
@@ -129,7 +131,7 @@
             </goals>
             <configuration>
               <shadedArtifactAttached>true</shadedArtifactAttached>
-              <shadedClassifierName>all</shadedClassifierName>
+              <shadedClassifierName>${troupe.jar.classifier}</shadedClassifierName>
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <filters>
                 <filter>
@@ -211,9 +213,9 @@
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-XX:+UseSerialGC</argument>
                 <argument>-cp</argument>
-                <argument>${project.build.directory}/${project.build.finalName}-all.jar</argument>
+                <argument>${project.build.directory}/${project.build.finalName}-${troupe.jar.classifier}.jar</argument>
                 <argument>io.troupe.node.desugar.BytecodeDesugarer</argument>
-                <argument>${project.build.directory}/${project.build.finalName}-all.jar</argument>
+                <argument>${project.build.directory}/${project.build.finalName}-${troupe.jar.classifier}.jar</argument>
               </arguments>
             </configuration>
           </execution>
@@ -240,7 +242,7 @@
                 <configuration>
                   <executable>${project.basedir}/src/dist/package</executable>
                   <arguments>
-                    <argument>${project.build.directory}/${project.build.finalName}-all.jar</argument>
+                    <argument>${project.build.directory}/${project.build.finalName}-${troupe.jar.classifier}.jar</argument>
                     <argument>${project.build.directory}</argument>
                     <argument>${troupe.release}</argument>
                   </arguments>

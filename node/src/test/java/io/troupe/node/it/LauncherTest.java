@@ -1,6 +1,7 @@
 package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,10 +11,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the arguments that {@code bin/troupe} passes to the JVM, using a stub that prints them. */
 final class LauncherTest {
   private static final String CACHE = "lib/troupe-node-1-all-jdk-25.0.9+1.aot";
+  private static final String BUILT_JAR = "node/target/troupe-node-1-all.jar";
 
   @TempDir Path dir;
 
@@ -28,7 +31,11 @@ final class LauncherTest {
         mkdir -p jdk/bin lib tools
         printf 'JAVA_VERSION="25.0.9"\\nJAVA_RUNTIME_VERSION="25.0.9+1"\\n' >jdk/release
         printf '#!/bin/sh\\nprintf "%%s\\\\n" "$@"\\n' >jdk/bin/java
-        printf '#!/bin/sh\\nmkdir -p node/target && : >node/target/troupe-node-1-all.jar\\n' >tools/mvn
+        cat >tools/mvn <<'END'
+        #!/bin/sh
+        classifier=$(echo "$*" | sed -n 's/.*-Dtroupe.jar.classifier=\\([a-z]*\\).*/\\1/p')
+        mkdir -p node/target && echo new >"node/target/troupe-node-1-${classifier:-all}.jar"
+        END
         chmod +x bin/troupe jdk/bin/java tools/mvn
         touch pom.xml
         touch -d '2026-01-02' lib/troupe-node-1-all.jar
@@ -38,7 +45,7 @@ final class LauncherTest {
   private String start(String environment) {
     return ShellRunner.run(
         dir,
-        "PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" "
+        "PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" TROUPE_CACHE= "
             + environment
             + " bin/troupe status");
   }
@@ -191,6 +198,160 @@ final class LauncherTest {
         """);
 
     assertThat(dir.resolve("builds")).content().hasLineCount(1).contains("-Pquick");
+  }
+
+  /** A checkout whose jar is newer than all its sources. */
+  private void installBuiltCheckout() {
+    ShellRunner.run(
+        dir,
+        """
+        rm lib/*.jar
+        mkdir -p node/target node/src/main/java node/src/test a/b/src/main bench/src/main
+        touch application.conf node/pom.xml node/src/main/java/A.java a/b/src/main/B.java
+        find . -exec touch -d '2020-01-01' {} +
+        echo old >%1$s && touch -d '2020-01-02' %1$s
+        """
+            .formatted(BUILT_JAR));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, old",
+    "touch node/src/test/ATest.java bench/src/main/C.java README.md, old",
+    "touch node/src/main/java/A.java, new",
+    "rm node/src/main/java/A.java, new",
+    "touch a/b/src/main/B.java, new",
+    "touch node/pom.xml, new",
+    "touch application.conf, new"
+  })
+  void rebuildsOnceAfterASourceHasChanged(String change, String jar) {
+    installBuiltCheckout();
+    ShellRunner.run(dir, change);
+
+    assertThat(start("")).contains("\nstatus\n");
+
+    assertThat(dir.resolve(BUILT_JAR)).hasContent(jar);
+    assertThat(start("")).doesNotContain("building");
+  }
+
+  @Test
+  void rebuildsAgainIfASourceChangedDuringTheBuild() {
+    installBuiltCheckout();
+    // The loop waits for the next tick of the file system's clock.
+    ShellRunner.run(
+        dir,
+        """
+        touch application.conf
+        echo 'until [ node/pom.xml -nt node/target/build-started ]; do touch node/pom.xml; done' >>tools/mvn
+        echo 'touch node/target/*.jar' >>tools/mvn
+        """);
+
+    assertThat(start("")).contains("application.conf has changed");
+    assertThat(start("")).contains("node/pom.xml has changed");
+  }
+
+  @Test
+  void aRebuildLeavesTheJarOfARunningNodeIntactAndDropsItsCache() {
+    installBuiltCheckout();
+    ShellRunner.run(
+        dir,
+        "touch application.conf; ln %s in-use; touch -d tomorrow %s"
+            .formatted(BUILT_JAR, CACHE.replace("lib/", "node/target/")));
+
+    assertThat(start("")).doesNotContain("AOTCache");
+
+    assertThat(dir.resolve(BUILT_JAR)).hasContent("new");
+    assertThat(dir.resolve("in-use")).hasContent("old");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TROUPE_INHERITED=3,4", "TROUPE_STANDBY=x", "TROUPE_BUILD=no"})
+  void aTakeoverNeitherBuildsNorWaitsForABuild(String variable) {
+    installBuiltCheckout();
+    ShellRunner.run(dir, "touch application.conf");
+
+    assertThat(start(variable + " flock -o pom.xml")).contains("\nstatus\n");
+
+    assertThat(dir.resolve(BUILT_JAR)).hasContent("old");
+  }
+
+  @Test
+  void aFailedRebuildKeepsThePreviousJarButDoesNotRunIt() {
+    installBuiltCheckout();
+    ShellRunner.run(dir, "touch application.conf; echo 'exit 1' >>tools/mvn");
+
+    assertThatThrownBy(() -> start(""))
+        .hasMessageContainingAll("the build failed", "TROUPE_BUILD=no")
+        .hasMessageNotContaining("\nstatus\n");
+    assertThat(dir.resolve(BUILT_JAR)).hasContent("old");
+  }
+
+  @Test
+  void benchmarksAreRebuiltAfterTheirSourcesHaveChanged() throws IOException {
+    installUnbuiltBenchmarks();
+    installBuiltCheckout();
+    ShellRunner.run(dir, "touch -d 2020-01-02 bench/target/troupe-bench-1.jar");
+    String bench = "PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" sh bin/bench";
+
+    assertThat(ShellRunner.run(dir, bench)).doesNotContain("building");
+    ShellRunner.run(dir, "touch bench/src/main/C.java");
+    assertThat(ShellRunner.run(dir, bench)).contains("building", "BenchMain");
+    assertThat(ShellRunner.run(dir, bench)).doesNotContain("building");
+  }
+
+  /** Installs the real trainer, and a JVM whose {@code up} runs the given commands. */
+  private void installRealTrainer(String up) throws IOException {
+    Files.copy(Path.of("..", "bin", "train").toAbsolutePath(), dir.resolve("bin/train"));
+    Files.writeString(
+        dir.resolve("jdk/bin/java"), "#!/bin/sh\ncase $* in *' up '*) %s ;; esac\n".formatted(up));
+    ShellRunner.run(dir, "rm lib/*.jar; chmod +x bin/train; mkdir tmp; mkfifo started");
+  }
+
+  @Test
+  void aKilledTrainingIsCleanedUpAndRepeated() throws IOException {
+    installRealTrainer("echo $PPID $$ >started; exec sleep 100");
+
+    String output =
+        ShellRunner.run(
+            dir,
+            """
+            set -e
+            export PATH="$PWD/tools:$PATH" TROUPE_JAVA_HOME="$PWD/jdk" TMPDIR="$PWD/tmp" TROUPE_CACHE=
+            bin/troupe status 2>/dev/null
+            read -r trainer node <started
+            first=$(echo tmp/*)
+            kill -9 $trainer
+            flock bin/train true
+            TROUPE_CACHE=no bin/troupe status
+            echo resuming
+            bin/troupe status
+            read -r trainer ignored <started
+            grep -qs sleep /proc/$node/cmdline || echo "the first node has ended"
+            [ -e $first ] || echo "the first directory is gone"
+            kill $trainer
+            flock bin/train true
+            rmdir tmp
+            """);
+
+    assertThat(output)
+        .startsWith("resuming")
+        .contains("training the JVM", "the first node has ended", "the first directory is gone");
+  }
+
+  @Test
+  void aTrainingThatFailsIsGivenUpAfterThreeAttempts() throws IOException {
+    installRealTrainer("exit 1");
+
+    String output =
+        ShellRunner.run(
+            dir,
+            """
+            export PATH="$PWD/tools:$PATH" TROUPE_JAVA_HOME="$PWD/jdk" TMPDIR="$PWD/tmp" TROUPE_CACHE=
+            for i in 1 2 3 4 5; do bin/troupe status; flock bin/train true; done
+            """);
+
+    assertThat(output.lines().filter(line -> line.contains("training the JVM"))).hasSize(3);
+    assertThat(dir.resolve("tmp")).isEmptyDirectory();
   }
 
   @Test
