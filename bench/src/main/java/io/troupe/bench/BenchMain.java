@@ -27,6 +27,12 @@ import picocli.CommandLine.Command;
     name = "bench",
     description = "Benchmarks of Troupe, each compared with a baseline in the same run.",
     mixinStandardHelpOptions = true,
+    // bin/bench runs these from bench/scripts.
+    footer = {
+      "  compare    Compares Troupe with other file systems, or two builds of Troupe.",
+      "  striping   Measures how much faster one program gets with more OSDs.",
+      "  floors     Runs compare and striping, and checks bench/floors.tsv."
+    },
     subcommands = {
       LsmCommitBench.class,
       LsmLookupBench.class,

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.RequiresTestPrerequisite;
+import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -121,6 +123,12 @@ final class BenchSmokeTest {
   }
 
   @Test
+  @RequiresTestPrerequisite({
+    TestPrerequisite.FIO,
+    TestPrerequisite.GCC,
+    TestPrerequisite.GIT,
+    TestPrerequisite.PYTHON
+  })
   void runsMountBenchmark() throws IOException {
     Path ours = Files.createDirectory(dir.resolve("ours"));
     Path peer = Files.createDirectory(dir.resolve("peer"));
@@ -134,12 +142,17 @@ final class BenchSmokeTest {
             "--files=40",
             "--tree=60",
             "--warm",
+            "--json=" + dir.resolve("figures.json"),
             "--rounds=1",
             "--seconds=0.02");
 
     assertThat(code).isZero();
     assertThat(ours).isEmptyDirectory();
     assertThat(peer).isEmptyDirectory();
+    var rows = ConfigFactory.parseFile(dir.resolve("figures.json").toFile()).getConfigList("rows");
+    assertThat(rows).hasSize(11);
+    assertThat(rows.toString()).contains("\"stat, not cold, 4 threads\"");
+    assertCompared(rows, "peer", "ours");
   }
 
   @Test

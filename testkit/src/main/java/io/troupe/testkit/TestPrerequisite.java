@@ -29,6 +29,7 @@ public enum TestPrerequisite {
   DPKG("dpkg", () -> isInstalled("dpkg-deb")),
   FAKETIME("faketime", () -> isInstalled("faketime")),
   FIO("fio", () -> isInstalled("fio")),
+  GCC("gcc libc6-dev", () -> isInstalled("gcc")),
   GIT("git", () -> isInstalled("git")),
   IPROUTE("iproute2", () -> isInstalled("ip")),
   NFTABLES("nftables", () -> isInstalled("nft")),

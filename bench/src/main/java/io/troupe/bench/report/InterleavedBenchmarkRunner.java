@@ -61,7 +61,7 @@ public final class InterleavedBenchmarkRunner {
       int system,
       List<BenchMeasurement> measurements) {
     for (BenchMeasurement f : measurements) {
-      String name = f.name().isEmpty() ? work : work + ", " + f.name();
+      String name = work + (work.isEmpty() || f.name().isEmpty() ? "" : ", ") + f.name();
       rows.computeIfAbsent(name, n -> BenchmarkReport.Row.of(n, f.unit(), systems.size()))
           .values()
           .get(system)
