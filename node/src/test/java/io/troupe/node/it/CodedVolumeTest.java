@@ -96,11 +96,7 @@ final class CodedVolumeTest {
       assertThat(troupe("lsvol")).doesNotContain("two");
       startOsds(cluster, OWN_PROCESS, 2);
       assertThat(troupe("mkvol one --code 2+1")).contains("code 2+1 of content");
-      // The new OSDs may not count yet, and an attempt that times out may still create the volume.
-      TestConditionPoller.holds(
-          "volume two exists",
-          LIMIT,
-          () -> attempt("mkvol two --code 3+2").status() == 0 || troupe("lsvol").contains("two"));
+      assertThat(makeVolume("two", "--code 3+2")).contains("code 3+2 of content");
       assertThat(troupe("lsvol --json")).contains("\"code\":\"3+2\"", "\"replicas\":5");
       try (TroupeClient client = cluster.connect();
           TroupeVolume one = get(client.openVolume("one"));
@@ -335,12 +331,22 @@ final class CodedVolumeTest {
 
   /** For a command that refuses while a busy OSD seems offline or a set has no master. */
   private String retried(String commandLine) {
+    return retried(commandLine, () -> {});
+  }
+
+  private String retried(String commandLine, Runnable undo) {
     Deadline deadline = Deadline.after(LIMIT);
-    Outcome outcome;
-    do {
+    Outcome outcome = attempt(commandLine);
+    while (outcome.status() != 0 && !deadline.hasExpired()) {
+      undo.run();
       outcome = attempt(commandLine);
-    } while (outcome.status() != 0 && !deadline.hasExpired());
+    }
     return outcome.expect(0);
+  }
+
+  /** New OSDs may not count yet, and an attempt that times out may still create the volume. */
+  private String makeVolume(String name, String options) {
+    return retried("mkvol " + name + " " + options, () -> attempt("rmvol --force " + name));
   }
 
   private record Outcome(int status, String output) {

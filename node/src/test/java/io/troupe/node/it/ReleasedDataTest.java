@@ -55,6 +55,7 @@ final class ReleasedDataTest {
   private static final int LIMIT_SECONDS = 90;
 
   @TempDir Path dir;
+  @TempDir Path backups;
 
   /**
    * Unpacks an archive, decompressing it in Java because not every machine has zstd.
@@ -124,18 +125,46 @@ final class ReleasedDataTest {
         "protocol-6/killed",
         "5c46062e/one",
         "5c46062e/killed",
-        "protocol-18/killed"
+        "protocol-18/killed",
+        "fc4fa70c/one",
+        "fc4fa70c/killed"
       })
   void singleNodeServesAllData(String archive) throws Exception {
     unpack(archive, dir);
 
     try (NodeRuntime node = start(dir, 0, List.of(), Map.of())) {
       assertIntact(node);
+      if (archive.equals("fc4fa70c/one")) {
+        assertSnapshotIntact(node, "filled", "1ef71b5/tree.txt");
+        assertBackupIsRestored(node);
+      }
       takeSnapshot(node, "upgraded");
       assertFilesCanBeChanged(node);
       assertSnapshotIntact(node, "upgraded", "1ef71b5/tree.txt");
     }
     assertThat(dir.resolve("format")).hasContent("6");
+  }
+
+  /** The password file has a trailing space and a second line. */
+  private void assertBackupIsRestored(NodeRuntime node) throws Exception {
+    unpack("fc4fa70c/backup", backups);
+    String repository =
+        backups + " --password-file src/test/resources/released/fc4fa70c/backup-password.txt";
+
+    troupe("backup verify " + repository);
+    troupe(
+        "backup restore %s restored --node %s %s"
+            .formatted(repository, node.address(), TroupeProcess.localNodes(dir)));
+
+    assertIntact(node, "restored", "1ef71b5/tree.txt");
+  }
+
+  private static void troupe(String arguments) throws IOException {
+    try (TroupeProcess command = TroupeProcess.startInJvm("", List.of(arguments.split(" ", -1)))) {
+      TestConditionPoller.holds(
+          arguments + " has ended", Duration.ofSeconds(LIMIT_SECONDS), () -> !command.isAlive());
+      assertThat(command.terminate()).as(command.output()).isZero();
+    }
   }
 
   @Test
@@ -157,7 +186,12 @@ final class ReleasedDataTest {
 
   private static void assertSnapshotIntact(NodeRuntime node, String name, String listing)
       throws Exception {
-    try (VolumeFileSystem files = await(node.client().openFileSystem("home"))) {
+    assertSnapshotIntact(node, "home", name, listing);
+  }
+
+  private static void assertSnapshotIntact(
+      NodeRuntime node, String volume, String name, String listing) throws Exception {
+    try (VolumeFileSystem files = await(node.client().openFileSystem(volume))) {
       long snapshots =
           await(files.lookup(FileId.ROOT_INODE, Name.of(".snapshots"))).orThrow().inode();
       long root = await(files.lookup(snapshots, Name.of(name))).orThrow().inode();
@@ -254,7 +288,8 @@ final class ReleasedDataTest {
         "5c46062e/three",
         "protocol-18/three",
         "protocol-20/three",
-        "protocol-21/three"
+        "protocol-21/three",
+        "fc4fa70c/three"
       })
   @LongTest
   void threeNodesServeAllData(String archive) throws Exception {
@@ -285,6 +320,10 @@ final class ReleasedDataTest {
       }
       if (hasSites) {
         assertSitesAndPinsIntact(running.getFirst());
+      }
+      if (archive.startsWith("fc4fa70c")) {
+        assertSnapshotIntact(running.getFirst(), "filled", "1ef71b5/tree.txt");
+        assertSnapshotIntact(running.getFirst(), "coded", "filled", "1ef71b5/tree.txt");
       }
       takeSnapshot(running.getFirst(), "upgraded");
       assertFilesCanBeChanged(running.getFirst());

@@ -80,8 +80,14 @@ class ApiCompatibilityTest {
   /** A new component breaks record patterns, which japicmp does not report. */
   @Test
   void recordsKeepTheirComponents() throws IOException, ClassNotFoundException {
+    assertThat(recordsWithOtherComponents("5c46062e")).isEqualTo(KNOWN_PATTERN_BREAKS);
+    assertThat(recordsWithOtherComponents("fc4fa70c")).isEmpty();
+  }
+
+  private Set<String> recordsWithOtherComponents(String release)
+      throws IOException, ClassNotFoundException {
     Set<String> changed = new TreeSet<>();
-    try (FileSystem jar = FileSystems.newFileSystem(RECORDED.resolve("5c46062e/api.jar"))) {
+    try (FileSystem jar = FileSystems.newFileSystem(RECORDED.resolve(release + "/api.jar"))) {
       Set<String> names = new TreeSet<>();
       collect(jar.getPath("/"), names);
       for (String name : names) {
@@ -94,8 +100,7 @@ class ApiCompatibilityTest {
         }
       }
     }
-
-    assertThat(changed).isEqualTo(KNOWN_PATTERN_BREAKS);
+    return changed;
   }
 
   @Test
