@@ -31,6 +31,7 @@ import io.troupe.sharding.directory.DirServiceRole;
 import io.troupe.sharding.directory.LocalClusterCatalogReader;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.joining.ClusterJoinSettings;
+import io.troupe.sharding.joining.ClusterJoiner;
 import io.troupe.sharding.joining.ClusterMemberLifecycle;
 import io.troupe.sharding.link.LegacyRequestServer;
 import io.troupe.sharding.security.CapabilitySigner;
@@ -292,8 +293,12 @@ final class NodeStarter {
 
     // After a full outage, the node also waits for the operator to start a majority.
     boolean wasMember = !clusterPeerStore.read().isEmpty();
+    // A DIR that is in the cluster may just be busy with other nodes that join.
+    boolean hasDir =
+        Cluster.get(system.classicSystem()).state().getAllRoles().contains(Role.DIR.label());
+    Duration firstStart = hasDir ? ClusterJoiner.ADMISSION_LIMIT : NodeRuntime.READY_TIMEOUT;
     StartupWaiter.awaitRegistered(
-        system, data.node(), hostsReplicatedDir || wasMember ? FOREVER : NodeRuntime.READY_TIMEOUT);
+        system, data.node(), hostsReplicatedDir || wasMember ? FOREVER : firstStart);
     Optional<TroupeClient> client =
         options.roles().contains(Role.GATEWAY)
             ? Optional.of(TroupeClient.inProcess(system, all))

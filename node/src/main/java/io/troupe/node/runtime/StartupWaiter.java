@@ -81,11 +81,11 @@ final class StartupWaiter {
       throws InterruptedException {
     ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     StartupWaitReason startupWaitReason = StartupWaitReason.get(system);
-    startupWaitReason.set(
-        "a quorum of the DIR's members; if most are permanently lost, see troupe recover --help");
     Deadline deadline = Deadline.after(limit);
     while (!deadline.hasExpired()) {
       requireMember(system, node);
+      startupWaitReason.report(
+          "a quorum of the DIR's members; if most are permanently lost, see troupe recover --help");
       boolean known =
           dirViewCache
               .view()

@@ -31,6 +31,13 @@ public final class ClusterJoiner {
   private static final Duration PROBE_INTERVAL = Duration.ofMillis(500);
   private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
+  /**
+   * The additional time for a node that has found its cluster. Its admission may need an eviction,
+   * which takes up to 50 s, and nodes that start together slow each other down. A node that gave up
+   * now would become unreachable, and delay the others.
+   */
+  public static final Duration ADMISSION_LIMIT = Duration.ofMinutes(5);
+
   private final ClusterJoinSettings settings;
   private final Cluster cluster;
   private final PeerIdentityClient peerDiscoveryClient;
@@ -79,11 +86,13 @@ public final class ClusterJoiner {
   /**
    * Returns when the node is a member.
    *
-   * @throws IllegalStateException if it cannot join, or has not joined within the limit
+   * @param limit the time to find the cluster; see also {@link #ADMISSION_LIMIT}
+   * @throws IllegalStateException if it cannot join, or has not joined in time
    */
   public static void join(ActorSystem<?> system, ClusterJoinSettings s, Duration limit)
       throws InterruptedException {
-    Deadline deadline = Deadline.after(limit);
+    Deadline search = Deadline.after(limit);
+    Deadline admission = Deadline.after(limit.plus(ADMISSION_LIMIT));
     AtomicReference<ClusterJoinPhase> stage = new AtomicReference<>(ClusterJoinPhase.LOOKS);
     ClusterJoiner clusterJoiner = new ClusterJoiner(system, s, stage);
     system.systemActorOf(
@@ -99,11 +108,17 @@ public final class ClusterJoiner {
       }
       if (clusterJoiner.isAdmitted()) {
         clusterJoiner.contactMembers();
+        clusterJoiner.startupWaitReason.report(clusterJoiner.describeAdmission());
       } else {
         clusterJoiner.discover();
       }
-      if (deadline.hasExpired()) {
-        throw clusterJoiner.timeoutError(limit);
+      if (search.hasExpired() && !clusterJoiner.hasFoundCluster()) {
+        throw timeoutError(limit, clusterJoiner.clusterJoinPolicy.describePeers());
+      }
+      if (admission.hasExpired()) {
+        throw timeoutError(
+            limit.plus(ADMISSION_LIMIT),
+            "this node still waits for " + clusterJoiner.startupWaitReason.reason());
       }
     } while (!awaitUp(up));
     clusterJoiner.startupWaitReason.set("");
@@ -135,6 +150,22 @@ public final class ClusterJoiner {
     }
   }
 
+  private boolean hasFoundCluster() {
+    return isAdmitted() || !joinsThrough.isEmpty();
+  }
+
+  /** Says why a node that the cluster knows is not yet a full member. */
+  private String describeAdmission() {
+    List<String> unreachable =
+        cluster.state().getUnreachable().stream()
+            .map(member -> NodeAddresses.hostPort(member.address()))
+            .sorted()
+            .toList();
+    return unreachable.isEmpty()
+        ? "all members to acknowledge this node"
+        : "the return or eviction of " + String.join(", ", unreachable);
+  }
+
   private boolean isAdmitted() {
     return bootstrapping || !cluster.selfMember().status().equals(MemberStatus.removed());
   }
@@ -157,6 +188,7 @@ public final class ClusterJoiner {
       }
       case ClusterJoinPolicy.Action.Join(List<String> contactPoints) -> {
         stage.set(ClusterJoinPhase.JOINS);
+        startupWaitReason.report("admission by " + String.join(" or ", contactPoints));
         // Restarting the join at each step would keep it from completing.
         if (Collections.disjoint(contactPoints, joinsThrough)) {
           joinsThrough = contactPoints;
@@ -167,7 +199,7 @@ public final class ClusterJoiner {
           throw new IllegalStateException(reason);
       case ClusterJoinPolicy.Action.KeepProbing(String waitReason) -> {
         stage.set(clusterJoinPolicy.stage());
-        startupWaitReason.set(waitReason);
+        startupWaitReason.report(waitReason);
         logWaiting(waitReason);
       }
     }
@@ -213,9 +245,8 @@ public final class ClusterJoiner {
     }
   }
 
-  private IllegalStateException timeoutError(Duration limit) {
+  private static IllegalStateException timeoutError(Duration limit, String cause) {
     return new IllegalStateException(
-        "cannot join the cluster within %d s: %s"
-            .formatted(limit.toSeconds(), clusterJoinPolicy.describePeers()));
+        "cannot join the cluster within %d s: %s".formatted(limit.toSeconds(), cause));
   }
 }
