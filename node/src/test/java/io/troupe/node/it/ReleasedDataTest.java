@@ -126,7 +126,6 @@ final class ReleasedDataTest {
         "5c46062e/one",
         "5c46062e/killed",
         "protocol-18/killed",
-        "fc4fa70c/one",
         "fc4fa70c/killed"
       })
   void singleNodeServesAllData(String archive) throws Exception {
@@ -134,15 +133,22 @@ final class ReleasedDataTest {
 
     try (NodeRuntime node = start(dir, 0, List.of(), Map.of())) {
       assertIntact(node);
-      if (archive.equals("fc4fa70c/one")) {
-        assertSnapshotIntact(node, "filled", "1ef71b5/tree.txt");
-        assertBackupIsRestored(node);
-      }
       takeSnapshot(node, "upgraded");
       assertFilesCanBeChanged(node);
       assertSnapshotIntact(node, "upgraded", "1ef71b5/tree.txt");
     }
     assertThat(dir.resolve("format")).hasContent("6");
+  }
+
+  @Test
+  void opensTheSnapshotAndTheBackupOfRelease03() throws Exception {
+    unpack("fc4fa70c/one", dir);
+
+    try (NodeRuntime node = start(dir, 0, List.of(), Map.of())) {
+      assertIntact(node);
+      assertSnapshotIntact(node, "filled", "1ef71b5/tree.txt");
+      assertBackupIsRestored(node);
+    }
   }
 
   /** The password file has a trailing space and a second line. */
