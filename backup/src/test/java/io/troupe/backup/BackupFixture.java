@@ -10,6 +10,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.snapshot.RetentionPolicy;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.SnapshotInode;
+import io.troupe.backup.catalog.AffectedPath;
 import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.catalog.ManifestStore;
 import io.troupe.backup.catalog.Share;
@@ -20,6 +21,9 @@ import io.troupe.backup.maintenance.BackupPruner;
 import io.troupe.backup.maintenance.BackupVerifier;
 import io.troupe.backup.mount.BackupFileSystem;
 import io.troupe.backup.repository.Repository;
+import io.troupe.backup.restore.RestoreCheckpoint;
+import io.troupe.backup.restore.RestoreOptions;
+import io.troupe.backup.restore.TreeRestorer;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.io.Timer;
 import java.lang.foreign.MemorySegment;
@@ -29,8 +33,10 @@ import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
@@ -40,7 +46,7 @@ import java.util.function.Consumer;
 record BackupFixture(MemoryVolume volume, Repository repository) {
   static final int MIB = 1 << 20;
   static final InstantSource CLOCK = InstantSource.system();
-  private static final Timer NO_TIMER =
+  static final Timer NO_TIMER =
       new Timer() {
         @Override
         public long nanos() {
@@ -84,11 +90,32 @@ record BackupFixture(MemoryVolume volume, Repository repository) {
   }
 
   BackupVerifier.Report verify() {
-    return new BackupVerifier(repository, new Progress()).run(CLOCK);
+    return new BackupVerifier(repository, new Progress()).run(CLOCK, (_, _) -> {});
+  }
+
+  /** Restores a backup or continues its restore, and returns the reported paths. */
+  Set<AffectedPath> restore(String backup, MemoryRestoreTarget target, RestoreOptions options)
+      throws InterruptedException {
+    Manifest manifest = find(backup);
+    RestoreCheckpoint.Job job = new RestoreCheckpoint.Job(repository.id(), manifest.sequence(), "");
+    RestoreCheckpoint checkpoint =
+        RestoreCheckpoint.read(target.fileSystem())
+            .or(() -> RestoreCheckpoint.begin(target.fileSystem(), job))
+            .orElseThrow();
+    Set<AffectedPath> affected = ConcurrentHashMap.newKeySet();
+    new TreeRestorer(repository, manifest, target, new Progress())
+        .run(checkpoint, options, affected::add);
+    checkpoint.remove();
+    return affected;
   }
 
   BackupPruner.Outcome prune(String keep) {
-    return new BackupPruner(repository, new Progress()).run(RetentionPolicy.parse(keep), CLOCK);
+    return prune(keep, false);
+  }
+
+  BackupPruner.Outcome prune(String keep, boolean isForced) {
+    return new BackupPruner(repository, new Progress())
+        .run(RetentionPolicy.parse(keep), isForced, CLOCK);
   }
 
   Manifest find(String name) {

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.backup.catalog.Leaf;
 import io.troupe.backup.catalog.Manifest;
@@ -18,6 +19,7 @@ import io.troupe.backup.destination.S3RetryPolicy;
 import io.troupe.backup.maintenance.BackupPruner;
 import io.troupe.backup.maintenance.BackupVerifier;
 import io.troupe.backup.mount.BackupFileSystem;
+import io.troupe.backup.repository.BlobRef;
 import io.troupe.backup.repository.RepositoryLock;
 import java.time.Instant;
 import java.util.List;
@@ -166,6 +168,91 @@ final class MaintenanceTest {
     assertThatThrownBy(() -> backups.prune("1")).hasMessageStartingWith("the prune has stopped");
 
     assertThat(destination.files.keySet()).isEqualTo(before);
+  }
+
+  @Test
+  void pruneKeepsTheLastWholeBackupUnlessItIsForced() {
+    backups.backUp();
+    Map<String, String> first = volume.tree();
+    volume.addFile(ROOT, "new", randomBytes(1, MIB));
+    backups.backUp();
+    destination.delete(destination.largestPack());
+
+    assertThatThrownBy(() -> backups.prune("1")).hasMessageContaining("which is missing");
+
+    assertThat(backups.tree("1")).isEqualTo(first);
+    assertThat(backups.prune("1", true).removed()).hasSize(1);
+  }
+
+  @Test
+  void aDestinationWithoutManifestsIsNeitherIntactNorSwept() {
+    backups.backUp();
+    destination.files.keySet().removeIf(name -> name.startsWith("manifests/"));
+    Set<String> before = Set.copyOf(destination.files.keySet());
+
+    assertThatThrownBy(backups::verify).hasMessageContaining("holds no complete backup");
+    assertThatThrownBy(() -> backups.prune("1")).hasMessageContaining("no complete backup");
+
+    assertThat(destination.files.keySet()).isEqualTo(before);
+  }
+
+  @Test
+  void pruneRepacksANearlyFullDestinationInSmallerRounds() {
+    IntStream.range(0, 300).forEach(i -> volume.addFile(ROOT, "f" + i, randomBytes(i, 30_000)));
+    backups.backUp();
+    IntStream.range(0, 300).filter(i -> i % 4 != 0).forEach(i -> volume.unlink(ROOT, "f" + i));
+    backups.backUp();
+    FaultyDestination disk = new FaultyDestination(destination);
+    BackupFixture full = new BackupFixture(volume, disk);
+
+    disk.leaveFree(0);
+    assertThatThrownBy(() -> full.prune("1")).hasMessageContaining("no room to repack");
+    assertThat(full.tree("2")).isEqualTo(volume.tree());
+
+    disk.leaveFree(700_000);
+    full.prune("1");
+    assertThat(destination.bytesIn("packs")).isLessThan(2_400_000);
+    assertThat(full.tree("2")).isEqualTo(volume.tree());
+  }
+
+  @Test
+  void aDamagedManifestHidesOnlyItsOwnTimes() {
+    IntStream.range(0, 3).forEach(_ -> backups.backUp());
+
+    destination.flipBit("manifests/0000000003-000000");
+
+    assertThat(backups.find("2030-01-01").sequence()).isEqualTo(1);
+    assertThatThrownBy(() -> backups.find("2030-01-02")).hasMessageContaining("is damaged");
+  }
+
+  @Test
+  void aMountListsADirectoryWhoseFilesArePartlyLost() {
+    long many = volume.addDirectory(ROOT, "many");
+    IntStream.range(0, 90).forEach(i -> volume.addFile(many, "f" + i, randomBytes(i, 10)));
+    List<Leaf> leaves = backups.backUp().manifest().orElseThrow().leaves();
+    FaultyDestination disk = new FaultyDestination(destination);
+    BlobRef last =
+        leaves.stream()
+            .filter(
+                leaf ->
+                    leaf.inodes() > 5
+                        && (leaf.firstKey().inode() ^ many) >> 40 != 0
+                        && leaf.firstKey().inode() != ROOT)
+            .toList()
+            .getLast()
+            .blob();
+    disk.badSectors.put(last.pack().file(), last.offset());
+    BackupFileSystem fs = new BackupFixture(volume, disk).mount();
+    long top = Futures.await(fs.lookup(ROOT, Name.of(backups.find("1").name()))).inode();
+    long directory = Futures.await(fs.lookup(top, Name.of("many"))).inode();
+
+    List<DirectoryEntry> entries = Futures.await(fs.readDirectory(directory, 0, 100)).entries();
+
+    assertThat(entries)
+        .hasSize(90)
+        .map(entry -> Futures.join(fs.open(entry.attributes().inode(), false)))
+        .hasAtLeastOneElementOfType(Result.Ok.class)
+        .hasAtLeastOneElementOfType(Result.Failed.class);
   }
 
   @Test

@@ -52,7 +52,8 @@ final class RandomHistoryTest {
                 random.nextBoolean() ? Duration.ZERO : Duration.ofHours(1));
         crashing(destination, random.nextInt(20), () -> backups.backUp(options));
         if (random.nextInt(3) == 0) {
-          crashing(destination, random.nextInt(20), () -> backups.prune("2"));
+          boolean hasNoBackup = manifests.list().isEmpty();
+          crashing(destination, random.nextInt(20), () -> backups.prune("2", hasNoBackup));
         }
         if (newestSequence(manifests) < sequence) {
           if (random.nextInt(6) == 0 && volume.snapshotNames().size() > 1) {

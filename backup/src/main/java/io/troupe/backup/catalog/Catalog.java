@@ -16,11 +16,15 @@ import java.util.function.Function;
 /** Reads the catalog of one backup, over all its shares. Thread-safe, except for the iterators. */
 public final class Catalog {
   private final List<List<Leaf>> shares;
-  private final LeafCache cache;
+  private final Function<Leaf, List<CatalogItem>> reader;
 
   public Catalog(List<List<Leaf>> shares, LeafCache cache) {
+    this(shares, cache::items);
+  }
+
+  Catalog(List<List<Leaf>> shares, Function<Leaf, List<CatalogItem>> reader) {
     this.shares = shares;
-    this.cache = cache;
+    this.reader = reader;
   }
 
   public static Catalog empty(LeafCache cache) {
@@ -131,7 +135,7 @@ public final class Catalog {
         if (nextLeaf == leaves.size() || !leaves.get(nextLeaf).firstKey().isBefore(to)) {
           return false;
         }
-        items = cache.items(leaves.get(nextLeaf++));
+        items = reader.apply(leaves.get(nextLeaf++));
         nextItem = countBefore(items, CatalogItem::key, from);
       }
       return peek().key().isBefore(to);

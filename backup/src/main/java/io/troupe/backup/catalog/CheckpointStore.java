@@ -147,6 +147,16 @@ public record CheckpointStore(Repository repository) {
     return older.stream().map(Id::file).toList();
   }
 
+  /**
+   * Deletes the checkpoints that cannot be read. A prune does not know their packs, so no backup
+   * may continue from them if they become readable again.
+   */
+  public void deleteDamaged() {
+    list().stream()
+        .filter(id -> read(id).isEmpty())
+        .forEach(id -> repository.destination().delete(id.file()));
+  }
+
   /** Deletes a share's checkpoints, so that a prune can free their packs. */
   public void delete(long sequence, Share share) {
     ofShare(list(), sequence, share).forEach(id -> repository.destination().delete(id.file()));

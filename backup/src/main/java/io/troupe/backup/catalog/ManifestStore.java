@@ -102,10 +102,7 @@ public record ManifestStore(Repository repository) {
     Optional<Instant> time = parseTime(wanted, zone);
     Optional<Manifest> found =
         time.isPresent()
-            ? ids.reversed().stream()
-                .map(this::read)
-                .filter(m -> !m.time().truncatedTo(ChronoUnit.SECONDS).isAfter(time.get()))
-                .findFirst()
+            ? newestUpTo(time.get(), ids)
             : ids.stream()
                 .filter(
                     id ->
@@ -119,6 +116,22 @@ public record ManifestStore(Repository repository) {
             new BackupException(
                 "%s has no backup %s %s; give a name from troupe backup list, or a time such as 2030-01-31T18:00"
                     .formatted(repository, time.isPresent() ? "from before" : "named", wanted)));
+  }
+
+  /** Fails at a damaged manifest only if that may be the wanted one. */
+  private Optional<Manifest> newestUpTo(Instant time, List<Id> ids) {
+    Optional<Id> damaged = Optional.empty();
+    for (Id id : ids.reversed()) {
+      Optional<Manifest> manifest = readIfIntact(id);
+      if (manifest.isEmpty()) {
+        damaged = Optional.of(id);
+      } else if (manifest.get().time().truncatedTo(ChronoUnit.SECONDS).isAfter(time)) {
+        damaged = Optional.empty();
+      } else {
+        return damaged.map(this::read).or(() -> manifest);
+      }
+    }
+    return damaged.map(this::read);
   }
 
   private static Optional<Instant> parseTime(String text, ZoneId zone) {

@@ -12,4 +12,8 @@ public final class DestinationFullException extends BackupException {
             + " is full; earlier backups are intact: free some space, for example with troupe backup prune, and run the command again",
         cause);
   }
+
+  public DestinationFullException(String message, Throwable cause) {
+    super(message, cause);
+  }
 }

@@ -178,8 +178,11 @@ public final class DirectoryDestination implements Destination {
       return Optional.of(bytes);
     } catch (NoSuchFileException e) {
       return Optional.empty();
-    } catch (IOException e) {
+    } catch (AccessDeniedException e) {
       throw failure("read " + name + " in", e);
+    } catch (IOException e) {
+      throw new UnreadableFileException(
+          String.valueOf(failure("read " + name + " in", e).getMessage()), e);
     }
   }
 

@@ -11,22 +11,27 @@ import io.troupe.backup.catalog.LeafCache;
 import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.catalog.ManifestStore;
 import io.troupe.backup.destination.Destination;
+import io.troupe.backup.destination.DestinationFullException;
 import io.troupe.backup.repository.DamagedFileException;
 import io.troupe.backup.repository.PackId;
 import io.troupe.backup.repository.Repository;
 import io.troupe.backup.repository.RepositoryLock;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
 /**
  * Removes the backups that a retention policy does not keep, deletes unused packs, and repacks
- * those that are less than half used.
+ * those that are less than half used. It deletes nothing before it has checked the backups that
+ * stay.
  */
 public final class BackupPruner {
   /** Bounds the table of moved blobs, at about 150 MB. */
@@ -40,14 +45,21 @@ public final class BackupPruner {
    *
    * @param removed the names of the removed backups
    * @param freedBytes by how much the packs have shrunk
+   * @param damagedPacks the files that could not be repacked, because a used blob is damaged
    */
-  public record Outcome(List<String> removed, int kept, int repackedPacks, long freedBytes) {}
+  public record Outcome(
+      List<String> removed,
+      int kept,
+      int repackedPacks,
+      long freedBytes,
+      List<String> damagedPacks) {}
 
   private record Dated(ManifestStore.Id id, String name, Instant time) {}
 
   private static final class Usage {
     long bytes;
     long blobs;
+    long end;
   }
 
   private final Repository repository;
@@ -55,6 +67,7 @@ public final class BackupPruner {
   private final ManifestStore manifests;
   private final LeafCache cache;
   private final Progress progress;
+  private final Set<PackId> damagedPacks = new HashSet<>();
 
   public BackupPruner(Repository repository, Progress progress) {
     this.repository = repository;
@@ -79,10 +92,16 @@ public final class BackupPruner {
         .toList();
   }
 
-  public Outcome run(RetentionPolicy policy, InstantSource clock) {
+  /**
+   * Prunes the repository.
+   *
+   * @param isForced whether to go on although file data of the remaining backups is damaged or
+   *     missing, or no backup remains
+   */
+  public Outcome run(RetentionPolicy policy, boolean isForced, InstantSource clock) {
     try (RepositoryLock lock =
         RepositoryLock.acquire(destination, RepositoryLock.Operation.PRUNE, clock)) {
-      return prune(policy, lock);
+      return prune(policy, isForced, lock);
     } catch (DamagedFileException e) {
       throw new BackupException(
           "the prune has stopped, because %s in %s is %s; run troupe backup verify, and remove the affected backups by deleting their files in manifests/"
@@ -91,7 +110,7 @@ public final class BackupPruner {
     }
   }
 
-  private Outcome prune(RetentionPolicy policy, RepositoryLock lock) {
+  private Outcome prune(RetentionPolicy policy, boolean isForced, RepositoryLock lock) {
     List<Dated> all = backups();
     List<Dated> expired = policy.expired(all, Dated::time);
     Set<Dated> removed = Set.copyOf(expired);
@@ -110,25 +129,114 @@ public final class BackupPruner {
               .formatted(e.file(), repository, e.isMissing() ? "missing" : "damaged"),
           e);
     }
+    if (!isForced) {
+      if (all.isEmpty() && !unfinished.containsAll(listPacks().keySet())) {
+        throw new BackupException(
+            "the prune has deleted nothing, because %s has packs but no complete backup; if it is a copy, copy manifests/ too, and otherwise finish a backup first, or delete the packs with --force"
+                .formatted(repository));
+      }
+      checkPacksExist(usage);
+      checkSuccessors(all, removed);
+    }
     long bytesBefore = totalBytes();
     deleteManifestsExcept(kept, lock);
     checkpoints.deleteUpTo(newest);
+    checkpoints.deleteDamaged();
     destination.deleteIncompleteFiles();
     int repacked = 0;
+    long maxPacks = Integer.MAX_VALUE;
     // A round replaces leaves, which can leave their packs sparse for the next round.
-    for (Set<PackId> sparse = sweep(usage, unfinished, lock);
-        !sparse.isEmpty();
-        sparse = sweep(usage, unfinished, lock)) {
-      kept = new Repacker(repository, cache, lock, progress).repack(kept, sparse);
-      repacked += sparse.size();
+    for (Set<PackId> round = nextRound(sweep(usage, unfinished, lock), usage, maxPacks);
+        !round.isEmpty();
+        round = nextRound(sweep(usage, unfinished, lock), usage, maxPacks)) {
+      try {
+        kept =
+            new Repacker(repository, cache, lock, progress, damagedPacks::add).repack(kept, round);
+        usage = usageOf(kept);
+        if (!isForced) {
+          checkPacksExist(usage);
+        }
+        repacked += (int) round.stream().filter(pack -> !damagedPacks.contains(pack)).count();
+        maxPacks = Math.min(Integer.MAX_VALUE, 2 * maxPacks);
+      } catch (DestinationFullException e) {
+        maxPacks = round.size() / 2;
+        if (maxPacks == 0) {
+          deleteManifestsExcept(kept, lock);
+          var unused = sweep(usage, unfinished, lock);
+          throw new DestinationFullException(
+              "%s has no room to repack even one pack; the expired backups are removed, and the others are intact: free some space or keep fewer backups, and run the command again"
+                  .formatted(destination),
+              e);
+        }
+      }
+      // After a failed round, this deletes its revisions, so that the sweep frees its packs.
       deleteManifestsExcept(kept, lock);
-      usage = usageOf(kept);
     }
     return new Outcome(
         expired.stream().map(Dated::name).toList(),
         kept.size(),
         repacked,
-        bytesBefore - totalBytes());
+        bytesBefore - totalBytes(),
+        damagedPacks.stream().map(PackId::file).sorted().toList());
+  }
+
+  private static Usage usedPart(Map<PackId, Usage> usage, PackId pack) {
+    return Objects.requireNonNull(usage.get(pack));
+  }
+
+  /** Returns the size of each pack. */
+  private Map<PackId, Long> listPacks() {
+    Map<PackId, Long> sizes = new HashMap<>();
+    for (Destination.StoredFile file : destination.list(PackId.FOLDER)) {
+      PackId.ofFile(file.name()).ifPresent(pack -> sizes.put(pack, file.sizeBytes()));
+    }
+    return sizes;
+  }
+
+  private void checkPacksExist(Map<PackId, Usage> usage) {
+    Map<PackId, Long> sizes = listPacks();
+    usage.forEach(
+        (pack, used) -> {
+          if (sizes.getOrDefault(pack, 0L) < used.end) {
+            throw neededPackIs(sizes.containsKey(pack) ? "truncated" : "missing", pack);
+          }
+        });
+  }
+
+  /**
+   * Reads the data by which a remaining backup differs from the expired ones just before it, so
+   * that a damaged backup never replaces a whole one. Damage in the shared data affects both alike.
+   */
+  private void checkSuccessors(List<Dated> all, Set<Dated> removed) {
+    try (BlobChecker checker = new BlobChecker(repository, progress)) {
+      BlobWalker walker = new BlobWalker(cache, _ -> {});
+      boolean followsRemoved = false;
+      for (Dated backup : all) {
+        boolean isRemoved = removed.contains(backup);
+        if (isRemoved && !followsRemoved) {
+          walker.skip(manifests.read(backup.id()));
+        } else if (!isRemoved && followsRemoved) {
+          walker.visitNew(
+              manifests.read(backup.id()),
+              blob -> {
+                if (!blob.isUnreadable()) {
+                  checker.add(blob);
+                }
+              });
+        }
+        followsRemoved = isRemoved;
+      }
+      Optional<PackId> faulty = checker.awaitFaultyPack();
+      if (faulty.isPresent()) {
+        throw neededPackIs("damaged", faulty.get());
+      }
+    }
+  }
+
+  private BackupException neededPackIs(String state, PackId pack) {
+    return new BackupException(
+        "the prune has stopped, because a remaining backup needs %s in %s, which is %s; troupe backup verify lists the affected paths: copy the file back, or make a backup with --full and then prune with --force"
+            .formatted(pack.file(), repository, state));
   }
 
   private long totalBytes() {
@@ -162,8 +270,10 @@ public final class BackupPruner {
             Usage pack = usage.computeIfAbsent(blob.pack(), _ -> new Usage());
             pack.bytes += blob.storedBytes();
             pack.blobs++;
+            pack.end = Math.max(pack.end, blob.end());
           });
     }
+    usage.remove(PackId.NONE);
     return usage;
   }
 
@@ -181,29 +291,45 @@ public final class BackupPruner {
     return packs;
   }
 
-  /** Deletes the unused packs, and returns those that the next round repacks. */
-  private Set<PackId> sweep(Map<PackId, Usage> usage, Set<PackId> unfinished, RepositoryLock lock) {
-    Set<PackId> sparse = new HashSet<>();
+  /** Deletes the unused packs, and returns those that are less than half used. */
+  private List<PackId> sweep(
+      Map<PackId, Usage> usage, Set<PackId> unfinished, RepositoryLock lock) {
+    List<PackId> sparse = new ArrayList<>();
+    listPacks()
+        .forEach(
+            (pack, sizeBytes) -> {
+              if (unfinished.contains(pack)) {
+                return;
+              }
+              Usage used = usage.get(pack);
+              if (used == null) {
+                lock.checkHeld();
+                destination.delete(pack.file());
+                progress.addFile();
+              } else if (2 * used.bytes < sizeBytes && !damagedPacks.contains(pack)) {
+                sparse.add(pack);
+              }
+            });
+    return sparse;
+  }
+
+  /** Selects the packs that need the least room first, because a full destination has little. */
+  private static Set<PackId> nextRound(
+      List<PackId> sparse, Map<PackId, Usage> usage, long maxPacks) {
+    sparse.sort(Comparator.comparingLong(pack -> usedPart(usage, pack).bytes));
+    Set<PackId> round = new HashSet<>();
     long movedBlobs = 0;
     long movedBytes = 0;
-    for (Destination.StoredFile file : destination.list(PackId.FOLDER)) {
-      Optional<PackId> pack = PackId.ofFile(file.name()).filter(id -> !unfinished.contains(id));
-      if (pack.isEmpty()) {
-        continue;
+    for (PackId pack : sparse) {
+      if (round.size() >= maxPacks
+          || movedBlobs >= MAX_MOVED_BLOBS
+          || movedBytes >= MAX_MOVED_BYTES) {
+        break;
       }
-      Usage used = usage.get(pack.get());
-      if (used == null) {
-        lock.checkHeld();
-        destination.delete(file.name());
-        progress.addFile();
-      } else if (2 * used.bytes < file.sizeBytes()
-          && movedBlobs < MAX_MOVED_BLOBS
-          && movedBytes < MAX_MOVED_BYTES) {
-        sparse.add(pack.get());
-        movedBlobs += used.blobs;
-        movedBytes += used.bytes;
-      }
+      round.add(pack);
+      movedBlobs += usedPart(usage, pack).blobs;
+      movedBytes += usedPart(usage, pack).bytes;
     }
-    return sparse;
+    return round;
   }
 }

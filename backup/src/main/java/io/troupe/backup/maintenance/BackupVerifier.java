@@ -1,40 +1,43 @@
 package io.troupe.backup.maintenance;
 
+import io.troupe.backup.BackupException;
 import io.troupe.backup.Progress;
-import io.troupe.backup.TaskGroup;
+import io.troupe.backup.catalog.AffectedPath;
+import io.troupe.backup.catalog.Catalog;
 import io.troupe.backup.catalog.CatalogItem;
 import io.troupe.backup.catalog.Leaf;
 import io.troupe.backup.catalog.LeafCache;
 import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.catalog.ManifestStore;
+import io.troupe.backup.catalog.TreeWalker;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.repository.BlobRef;
-import io.troupe.backup.repository.DamagedFileException;
 import io.troupe.backup.repository.PackId;
-import io.troupe.backup.repository.PackRange;
 import io.troupe.backup.repository.Repository;
 import io.troupe.backup.repository.RepositoryLock;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Reads, decodes and checks every blob that a backup uses. */
+/** Reads, decodes and checks every blob that a backup uses, and names the affected paths. */
 public final class BackupVerifier {
-  private static final int MAX_BATCH_BLOBS = 16_384;
-
-  /** Beyond this many, a further damaged blob marks its whole pack. */
-  private static final int MAX_DAMAGED_BLOBS = 100_000;
-
   /** A damaged or missing file, and the names of the backups that it affects. */
-  public record Problem(String file, boolean isMissing, List<String> backups) {}
+  public record Problem(String file, boolean isMissing, List<String> backups) {
+    /** Whether this stands for the data that the volume could not read, and for no real file. */
+    public boolean isUnreadableData() {
+      return file.equals(PackId.NONE.file());
+    }
+  }
 
   /**
    * The result of a verification.
@@ -47,9 +50,6 @@ public final class BackupVerifier {
   private final ManifestStore manifests;
   private final LeafCache cache;
   private final Progress progress;
-  private final Set<BlobRef> damagedBlobs = ConcurrentHashMap.newKeySet();
-  private final Set<PackId> damagedPacks = ConcurrentHashMap.newKeySet();
-  private final Set<PackId> missingPacks = ConcurrentHashMap.newKeySet();
 
   public BackupVerifier(Repository repository, Progress progress) {
     this.repository = repository;
@@ -58,74 +58,80 @@ public final class BackupVerifier {
     this.progress = progress;
   }
 
-  public Report run(InstantSource clock) {
+  /**
+   * Checks all backups.
+   *
+   * @param onAffected receives a backup's name with each path that a restore of it would report
+   * @throws BackupException if the repository has no backup
+   */
+  public Report run(InstantSource clock, BiConsumer<String, AffectedPath> onAffected) {
     try (var _ =
             RepositoryLock.acquire(
                 repository.destination(), RepositoryLock.Operation.VERIFY, clock);
-        TaskGroup checks =
-            new TaskGroup(Math.clamp(Runtime.getRuntime().availableProcessors(), 4, 16))) {
+        BlobChecker checker = new BlobChecker(repository, progress)) {
       progress.expectBytes(
           repository.destination().list(PackId.FOLDER).stream()
               .mapToLong(Destination.StoredFile::sizeBytes)
               .sum());
       List<ManifestStore.Id> ids = manifests.list();
+      if (ids.isEmpty()) {
+        throw new BackupException(
+            repository
+                + " holds no complete backup; if it is a copy, copy manifests/ too, and otherwise run troupe backup create");
+      }
       List<Problem> problems = new ArrayList<>();
-      List<BlobRef> batch = new ArrayList<>();
       BlobWalker walker = new BlobWalker(cache, _ -> {});
       for (ManifestStore.Id id : ids) {
         manifests
             .readIfIntact(id)
             .ifPresentOrElse(
-                manifest ->
-                    walker.visitNew(
-                        manifest,
-                        blob -> {
-                          batch.add(blob);
-                          if (batch.size() == MAX_BATCH_BLOBS) {
-                            check(batch, checks);
-                          }
-                        }),
+                manifest -> walker.visitNew(manifest, checker::add),
                 () ->
                     problems.add(
                         new Problem(id.file(), false, List.of(Long.toString(id.sequence())))));
       }
-      check(batch, checks);
-      checks.awaitAll();
-      if (!damagedBlobs.isEmpty() || !missingPacks.isEmpty()) {
-        problems.addAll(findAffectedBackups(ids));
+      if (checker.awaitFaultyPack().isPresent()) {
+        problems.addAll(findAffectedBackups(ids, checker));
+      }
+      Set<String> affected =
+          problems.stream().flatMap(p -> p.backups().stream()).collect(Collectors.toSet());
+      for (ManifestStore.Id id : affected.isEmpty() ? List.<ManifestStore.Id>of() : ids) {
+        Optional<Manifest> manifest = manifests.readIfIntact(id);
+        if (manifest.isEmpty()) {
+          onAffected.accept(
+              Long.toString(id.sequence()), new AffectedPath("/", AffectedPath.Loss.FILE));
+        } else if (affected.contains(manifest.get().name())) {
+          findAffectedPaths(
+              manifest.get(), checker, path -> onAffected.accept(manifest.get().name(), path));
+        }
       }
       return new Report(ids.size(), progress.bytes(), problems);
     }
   }
 
-  private void check(List<BlobRef> batch, TaskGroup checks) {
-    PackRange.group(batch, blob -> blob).forEach(group -> checks.start(1, () -> check(group)));
-    batch.clear();
+  private void findAffectedPaths(
+      Manifest manifest, BlobChecker checker, Consumer<AffectedPath> onAffected) {
+    Catalog catalog = new Catalog(manifest.shares(), cache);
+    new TreeWalker(manifest, cache, onAffected)
+        .forEach(
+            entry -> {
+              if (entry.saved().attributes().isRegular()
+                  && hasFaults(catalog.chunks(entry.inode(), 0), checker)) {
+                onAffected.accept(new AffectedPath(entry.path(), AffectedPath.Loss.FILE));
+              }
+            });
   }
 
-  private void check(PackRange.Group<BlobRef> group) {
-    PackRange range;
-    try {
-      range = group.read(repository);
-    } catch (DamagedFileException e) {
-      missingPacks.add(group.pack());
-      return;
-    }
-    for (BlobRef blob : group.items()) {
-      try {
-        var unused = range.content(blob);
-      } catch (DamagedFileException e) {
-        if (damagedBlobs.size() < MAX_DAMAGED_BLOBS) {
-          damagedBlobs.add(blob);
-        } else {
-          damagedPacks.add(blob.pack());
-        }
+  private static boolean hasFaults(Iterator<CatalogItem> chunks, BlobChecker checker) {
+    while (chunks.hasNext()) {
+      if (checker.isFaulty(chunks.next().asChunk())) {
+        return true;
       }
-      progress.addBytes(blob.storedBytes());
     }
+    return false;
   }
 
-  private List<Problem> findAffectedBackups(List<ManifestStore.Id> ids) {
+  private List<Problem> findAffectedBackups(List<ManifestStore.Id> ids, BlobChecker checker) {
     Map<PackId, List<String>> affected = new TreeMap<>(Comparator.comparing(PackId::file));
     Map<BlobRef, Set<PackId>> previous = Map.of();
     for (ManifestStore.Id id : ids) {
@@ -136,7 +142,7 @@ public final class BackupVerifier {
       Map<BlobRef, Set<PackId>> byLeaf = new HashMap<>();
       for (Leaf leaf : manifest.get().leaves()) {
         Set<PackId> known = previous.get(leaf.blob());
-        byLeaf.put(leaf.blob(), known != null ? known : faultyPacksOf(leaf));
+        byLeaf.put(leaf.blob(), known != null ? known : faultyPacksOf(leaf, checker));
       }
       byLeaf.values().stream()
           .flatMap(Set::stream)
@@ -152,24 +158,18 @@ public final class BackupVerifier {
         .map(
             pack ->
                 new Problem(
-                    pack.getKey().file(), missingPacks.contains(pack.getKey()), pack.getValue()))
+                    pack.getKey().file(), checker.isMissing(pack.getKey()), pack.getValue()))
         .toList();
   }
 
-  private Set<PackId> faultyPacksOf(Leaf leaf) {
-    return isFaulty(leaf.blob())
+  private Set<PackId> faultyPacksOf(Leaf leaf, BlobChecker checker) {
+    return checker.isFaulty(leaf.blob())
         ? Set.of(leaf.blob().pack())
         : cache.items(leaf).stream()
             .filter(CatalogItem::isChunk)
             .map(CatalogItem::asChunk)
-            .filter(this::isFaulty)
+            .filter(checker::isFaulty)
             .map(BlobRef::pack)
             .collect(Collectors.toSet());
-  }
-
-  private boolean isFaulty(BlobRef blob) {
-    return missingPacks.contains(blob.pack())
-        || damagedPacks.contains(blob.pack())
-        || damagedBlobs.contains(blob);
   }
 }

@@ -48,6 +48,11 @@ final class BlobWalker {
         }
       }
     }
+    skip(manifest);
+  }
+
+  /** Makes a backup the preceding one, without visiting its blobs. */
+  void skip(Manifest manifest) {
     previousLeaves = manifest.leaves().stream().map(Leaf::blob).collect(Collectors.toSet());
     previous = new Catalog(manifest.shares(), cache);
   }

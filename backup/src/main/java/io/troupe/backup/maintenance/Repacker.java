@@ -7,6 +7,7 @@ import io.troupe.backup.catalog.LeafCache;
 import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.catalog.ManifestStore;
 import io.troupe.backup.repository.BlobRef;
+import io.troupe.backup.repository.DamagedFileException;
 import io.troupe.backup.repository.PackId;
 import io.troupe.backup.repository.PackRange;
 import io.troupe.backup.repository.PackWriter;
@@ -18,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Copies the used blobs out of some packs, and writes new revisions of the manifests that refer to
@@ -29,17 +31,29 @@ final class Repacker {
   private final LeafCache cache;
   private final RepositoryLock lock;
   private final Progress progress;
+  private final Consumer<PackId> onDamaged;
   private final Map<BlobRef, BlobRef> copies = new HashMap<>();
 
-  Repacker(Repository repository, LeafCache cache, RepositoryLock lock, Progress progress) {
+  /**
+   * Creates a repacker for one round.
+   *
+   * @param onDamaged receives the packs with a damaged blob, which stays where it is
+   */
+  Repacker(
+      Repository repository,
+      LeafCache cache,
+      RepositoryLock lock,
+      Progress progress,
+      Consumer<PackId> onDamaged) {
     this.repository = repository;
     this.manifests = new ManifestStore(repository);
     this.cache = cache;
     this.lock = lock;
     this.progress = progress;
+    this.onDamaged = onDamaged;
   }
 
-  /** Returns the current revisions of the backups, none of which uses the packs any more. */
+  /** Returns the current revisions of the backups, which use no intact blob of the packs. */
   List<ManifestStore.Id> repack(List<ManifestStore.Id> backups, Set<PackId> packs) {
     copyBlobs(backups, packs);
     List<ManifestStore.Id> current = new ArrayList<>();
@@ -96,7 +110,12 @@ final class Repacker {
       for (PackRange.Group<BlobRef> group : PackRange.group(used, blob -> blob)) {
         PackRange range = group.read(repository);
         for (BlobRef blob : group.items()) {
-          copies.put(blob, writer.addStored(range.stored(blob), blob.contentBytes(), blob.hash()));
+          try {
+            copies.put(
+                blob, writer.addStored(range.stored(blob), blob.contentBytes(), blob.hash()));
+          } catch (DamagedFileException e) {
+            onDamaged.accept(group.pack());
+          }
           progress.addBytes(blob.storedBytes());
         }
       }

@@ -228,21 +228,35 @@ public final class BackupFileSystem implements ReadOnlyFileSystem {
     Catalog catalog = backups.catalog(at.sequence());
     List<DirectoryEntry> entries = new ArrayList<>();
     Iterator<CatalogItem> items = catalog.entries(at.inode(), afterCookie + 1);
+    boolean isRefreshed = false;
     while (entries.size() < maxEntries && items.hasNext()) {
       CatalogItem item = items.next();
       SnapshotEntryChange.Link link = item.asEntry();
-      catalog
-          .inode(link.inode())
-          .ifPresent(
-              child ->
-                  entries.add(
-                      new DirectoryEntry(
-                          link.name(),
-                          item.key().position(),
-                          renumbered(
-                              child.attributes(), backups.numberOf(at.sequence(), link.inode())))));
+      long number = backups.numberOf(at.sequence(), link.inode());
+      Optional<Attributes> attributes;
+      try {
+        attributes =
+            catalog.inode(link.inode()).map(child -> renumbered(child.attributes(), number));
+      } catch (DamagedFileException e) {
+        if (!isRefreshed) {
+          backups.refresh();
+          isRefreshed = true;
+        }
+        if (!backups.catalog(at.sequence()).equals(catalog)) {
+          throw e; // A prune has moved the leaf, and the caller tries again.
+        }
+        attributes = Optional.of(unreadableFile(number));
+      }
+      attributes.ifPresent(
+          a -> entries.add(new DirectoryEntry(link.name(), item.key().position(), a)));
     }
     return new DirectoryPage(entries, parentOf(directory), !items.hasNext());
+  }
+
+  /** Stands for a damaged inode in a listing, so that only an access to that name fails. */
+  private static Attributes unreadableFile(long inode) {
+    FileTime time = FileTime.EPOCH;
+    return new Attributes(inode, FileType.REGULAR.bits(), 1, 0, 0, 0, 0, 0, time, time, time);
   }
 
   @Override

@@ -20,12 +20,15 @@ public final class PackRange {
   private final PackId pack;
   private final int offset;
   private final byte[] bytes;
+  private final boolean hasBadSector;
 
-  PackRange(Repository repository, PackId pack, int offset, byte[] bytes) {
+  /** Creates a range; {@code bytes} is empty if the range could not be read as a whole. */
+  PackRange(Repository repository, PackId pack, int offset, Optional<byte[]> bytes) {
     this.repository = repository;
     this.pack = pack;
     this.offset = offset;
-    this.bytes = bytes;
+    this.bytes = bytes.orElse(new byte[0]);
+    this.hasBadSector = bytes.isEmpty();
   }
 
   /** Items whose blobs lie close together in one pack, ordered by offset. */
@@ -75,6 +78,9 @@ public final class PackRange {
    * @throws DamagedFileException if the blob is damaged, or the pack ends before it
    */
   public byte[] content(BlobRef blob) {
+    if (hasBadSector) {
+      return repository.readAlone(blob).content(blob);
+    }
     Optional<byte[]> decoded =
         contains(blob)
             ? repository
@@ -88,6 +94,9 @@ public final class PackRange {
 
   /** Checks a blob, and returns its stored form. */
   public byte[] stored(BlobRef blob) {
+    if (hasBadSector) {
+      return repository.readAlone(blob).stored(blob);
+    }
     var unused = content(blob);
     return Arrays.copyOfRange(bytes, blob.offset() - offset, blob.end() - offset);
   }

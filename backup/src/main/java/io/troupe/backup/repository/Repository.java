@@ -2,6 +2,7 @@ package io.troupe.backup.repository;
 
 import io.troupe.backup.BackupException;
 import io.troupe.backup.destination.Destination;
+import io.troupe.backup.destination.UnreadableFileException;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.Arrays;
@@ -131,15 +132,47 @@ public final class Repository {
     return codec;
   }
 
-  /** Reads a range of a pack, which is cut short at the end of the pack. */
+  /**
+   * Reads a range of a pack, which is cut short at the end of the pack. If the range has a bad
+   * sector, the result reads each blob on its own, so that only the blobs in that sector are lost.
+   */
   public PackRange readRange(PackId pack, int offset, int length) {
-    return new PackRange(
-        this,
-        pack,
-        offset,
-        destination
-            .read(pack.file(), offset, length)
-            .orElseThrow(() -> new DamagedFileException(destination, pack.file(), true)));
+    try {
+      return new PackRange(this, pack, offset, Optional.of(readPack(pack, offset, length)));
+    } catch (UnreadableFileException e) {
+      checkAvailable();
+      return new PackRange(this, pack, offset, Optional.empty());
+    }
+  }
+
+  /** Reads the range of exactly one blob, for which a bad sector means damage. */
+  PackRange readAlone(BlobRef blob) {
+    try {
+      return new PackRange(
+          this,
+          blob.pack(),
+          blob.offset(),
+          Optional.of(readPack(blob.pack(), blob.offset(), blob.storedBytes())));
+    } catch (UnreadableFileException e) {
+      throw damaged(blob.pack().file());
+    }
+  }
+
+  private byte[] readPack(PackId pack, int offset, int length) {
+    Optional<byte[]> bytes = destination.read(pack.file(), offset, length);
+    if (bytes.isEmpty()) {
+      checkAvailable();
+      throw new DamagedFileException(destination, pack.file(), true);
+    }
+    return bytes.get();
+  }
+
+  /** A disk that was unplugged must fail the operation, and not count as damage of every file. */
+  private void checkAvailable() {
+    if (destination.read(RepositoryConfig.FILE).isEmpty()) {
+      throw new BackupException(
+          destination + " has disappeared; connect it, and run the command again");
+    }
   }
 
   /** Reads and checks one blob. */
@@ -162,9 +195,14 @@ public final class Repository {
 
   /** Reads and checks a document; empty if it does not exist. */
   public Optional<byte[]> readDocument(String name) {
-    return destination
-        .read(name)
-        .map(file -> decodeDocument(file).orElseThrow(() -> damaged(name)));
+    try {
+      return destination
+          .read(name)
+          .map(file -> decodeDocument(file).orElseThrow(() -> damaged(name)));
+    } catch (UnreadableFileException e) {
+      checkAvailable();
+      throw damaged(name);
+    }
   }
 
   private Optional<byte[]> decodeDocument(byte[] file) {

@@ -211,7 +211,7 @@ public final class RepositoryLock implements AutoCloseable {
    * Identifies the processes whose ids this process can check: those of the same boot, namespace
    * and user.
    */
-  private static String machineId() {
+  public static String machineId() {
     String identity;
     try {
       identity =

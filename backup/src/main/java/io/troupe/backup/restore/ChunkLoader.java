@@ -3,13 +3,16 @@ package io.troupe.backup.restore;
 import io.troupe.backup.TaskGroup;
 import io.troupe.backup.catalog.CatalogItem;
 import io.troupe.backup.repository.BlobRef;
+import io.troupe.backup.repository.DamagedFileException;
 import io.troupe.backup.repository.PackRange;
 import io.troupe.backup.repository.Repository;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 
 /**
  * Collects the chunks of many files, reads them from the packs in large ranges, and writes them
@@ -49,18 +52,19 @@ final class ChunkLoader implements AutoCloseable {
     this.repository = repository;
   }
 
-  /** Restores a file in the background. */
-  void add(RestoredFile file, Iterator<CatalogItem> chunks) {
-    while (chunks.hasNext()) {
-      CatalogItem item = chunks.next();
-      BlobRef blob = item.asChunk();
-      file.expectChunk();
-      batch.add(new Chunk(file, item.key().position(), blob));
-      batchBytes += blob.storedBytes();
-      if (batch.size() >= MAX_BATCH_CHUNKS || batchBytes >= MAX_BATCH_BYTES) {
-        startBatch();
-      }
+  /** Writes a chunk of a file in the background. */
+  void add(RestoredFile file, CatalogItem chunk) {
+    BlobRef blob = chunk.asChunk();
+    file.expectChunk();
+    batch.add(new Chunk(file, chunk.key().position(), blob));
+    batchBytes += blob.storedBytes();
+    if (batch.size() >= MAX_BATCH_CHUNKS || batchBytes >= MAX_BATCH_BYTES) {
+      startBatch();
     }
+  }
+
+  /** Completes a file in the background, after the chunks that were added. */
+  void finish(RestoredFile file) {
     if (file.endOfChunks()) {
       (file.isBufferable() ? smallFiles : writes).start(1, file::complete);
     }
@@ -80,22 +84,45 @@ final class ChunkLoader implements AutoCloseable {
   }
 
   private void load(PackRange.Group<Chunk> group) {
-    PackRange range = group.read(repository);
+    Optional<PackRange> range = unlessDamaged(() -> group.read(repository));
     List<Runnable> small = new ArrayList<>();
     for (Chunk chunk : group.items()) {
       if (chunk.file().isBufferable()) {
-        byte[] content = range.content(chunk.blob());
-        small.add(() -> chunk.file().write(chunk.number(), content));
+        Optional<byte[]> content = contentOf(chunk, range);
+        small.add(() -> chunk.file().accept(chunk.number(), content));
         if (small.size() == SMALL_FILES_PER_BATCH) {
           queue(small);
         }
       } else {
         writes.start(
             1 + chunk.blob().contentBytes() / BYTES_PER_WEIGHT,
-            () -> chunk.file().write(chunk.number(), range.content(chunk.blob())));
+            () -> chunk.file().accept(chunk.number(), contentOf(chunk, range)));
       }
     }
     queue(small);
+  }
+
+  private static Optional<byte[]> contentOf(Chunk chunk, Optional<PackRange> range) {
+    return range.flatMap(read -> unlessDamaged(() -> read.content(chunk.blob())));
+  }
+
+  private static <T> Optional<T> unlessDamaged(Supplier<T> read) {
+    try {
+      return Optional.of(read.get());
+    } catch (DamagedFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Reads chunks without writing them, and returns whether all are intact. */
+  boolean areIntact(Iterator<CatalogItem> chunks) {
+    while (chunks.hasNext()) {
+      BlobRef blob = chunks.next().asChunk();
+      if (unlessDamaged(() -> repository.read(blob)).isEmpty()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private void queue(List<Runnable> small) {

@@ -21,8 +21,9 @@ final class InodeMetadata {
 
   static void apply(InodeFileSystem fs, long inode, CatalogInode saved) {
     Attributes attributes = saved.attributes();
-    saved
-        .xattrs()
+    // A backup of an incomplete volume has the checkpoint of another restore.
+    saved.xattrs().stream()
+        .filter(xattr -> !xattr.name().equals(RestoreCheckpoint.XATTR))
         .forEach(
             xattr -> Futures.await(fs.setXattr(inode, xattr.name(), xattr.value(), XattrMode.SET)));
     // The mode follows the ACL, because setting an ACL changes the mode.

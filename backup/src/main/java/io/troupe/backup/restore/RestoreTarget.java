@@ -4,7 +4,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.gateway.fs.InodeFileSystem;
 
-/** The empty volume that a restore fills. Calls block. */
+/** The new volume that a restore fills. Calls block. */
 public interface RestoreTarget {
   InodeFileSystem fileSystem();
 

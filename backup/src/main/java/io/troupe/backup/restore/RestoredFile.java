@@ -14,6 +14,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -21,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A file other than a directory, while it is restored. Its chunks arrive in any order, on any
- * thread. The first chunk creates the file, and the last one completes it.
+ * thread. The first chunk creates the file, and the last one completes it. If a chunk is damaged,
+ * the file is removed instead, so that no file has wrong content.
  */
 final class RestoredFile {
   private static final int BLOCK_BYTES = 4096;
@@ -32,7 +35,8 @@ final class RestoredFile {
   private final Name name;
   private final CatalogInode saved;
   private final Progress progress;
-  private final CompletableFuture<Long> inode = new CompletableFuture<>();
+  private final boolean exists;
+  private final CompletableFuture<OptionalLong> inode = new CompletableFuture<>();
 
   /** The chunks that are not written yet, plus one until all chunks are known. */
   private final AtomicLong pending = new AtomicLong(1);
@@ -40,8 +44,21 @@ final class RestoredFile {
   private final AtomicLong writtenEnd = new AtomicLong();
   private final AtomicLong chunkBytes = new AtomicLong();
   private @Nullable OpenedFile opened;
+  private volatile boolean isLost;
 
-  RestoredFile(InodeFileSystem fs, long parent, Name name, CatalogInode saved, Progress progress) {
+  /**
+   * Prepares the file, without creating it yet.
+   *
+   * @param exists whether an interrupted restore has created the file and written some chunks
+   */
+  RestoredFile(
+      InodeFileSystem fs,
+      long parent,
+      Name name,
+      CatalogInode saved,
+      boolean exists,
+      Progress progress) {
+    this.exists = exists;
     this.fs = fs;
     this.parent = parent;
     this.name = name;
@@ -49,9 +66,13 @@ final class RestoredFile {
     this.progress = progress;
   }
 
-  /** Completes with the new inode number when the file is complete. */
-  CompletableFuture<Long> inode() {
+  /** Completes with the new inode number when the file is complete; empty if it is lost. */
+  CompletableFuture<OptionalLong> inode() {
     return inode;
+  }
+
+  boolean isLost() {
+    return isLost;
   }
 
   /** Whether write-back can buffer all changes of this file, so that none waits for a server. */
@@ -71,8 +92,20 @@ final class RestoredFile {
     return pending.decrementAndGet() == 0;
   }
 
+  /** Receives an expected chunk, whose content is empty if it is damaged. */
+  void accept(long chunk, Optional<byte[]> content) {
+    if (content.isEmpty()) {
+      isLost = true;
+    } else if (!isLost) {
+      write(chunk, content.get());
+    }
+    if (pending.decrementAndGet() == 0) {
+      complete();
+    }
+  }
+
   /** Writes a chunk, and leaves its blocks of zeros as holes. */
-  void write(long chunk, byte[] content) {
+  private void write(long chunk, byte[] content) {
     long handle = open().handle();
     long offset = chunk * CatalogKey.CHUNK_BYTES;
     List<CompletionStage<Result<Integer>>> writes = new ArrayList<>();
@@ -90,9 +123,6 @@ final class RestoredFile {
     writes.forEach(Futures::await);
     chunkBytes.addAndGet(content.length);
     progress.addBytes(content.length);
-    if (pending.decrementAndGet() == 0) {
-      complete();
-    }
   }
 
   /** Returns the end of the run of zero blocks, or of other blocks, that starts at an offset. */
@@ -111,12 +141,27 @@ final class RestoredFile {
   private synchronized OpenedFile open() {
     if (opened == null) {
       opened =
-          Futures.await(fs.create(parent, name, 0600, InodeMetadata.owner(saved), true, false));
+          Futures.await(fs.create(parent, name, 0600, InodeMetadata.owner(saved), !exists, false));
     }
     return opened;
   }
 
+  private synchronized void discard() {
+    if (opened != null) {
+      Futures.await(fs.release(opened.handle()));
+    }
+    if (opened != null || exists) {
+      Futures.await(fs.unlink(parent, name));
+    }
+    progress.addBytes(saved.attributes().sizeBytes() - chunkBytes.get());
+    inode.complete(OptionalLong.empty());
+  }
+
   void complete() {
+    if (isLost) {
+      discard();
+      return;
+    }
     Attributes attributes = saved.attributes();
     long created;
     if (attributes.isRegular()) {
@@ -143,6 +188,6 @@ final class RestoredFile {
       InodeMetadata.apply(fs, created, saved);
     }
     progress.addFile();
-    inode.complete(created);
+    inode.complete(OptionalLong.of(created));
   }
 }

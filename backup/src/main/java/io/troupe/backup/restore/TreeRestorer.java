@@ -1,37 +1,34 @@
 package io.troupe.backup.restore;
 
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.id.FileId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Quota;
-import io.troupe.actors.volume.SnapshotEntryChange;
-import io.troupe.backup.BackupException;
 import io.troupe.backup.Futures;
 import io.troupe.backup.Progress;
+import io.troupe.backup.catalog.AffectedPath;
 import io.troupe.backup.catalog.Catalog;
 import io.troupe.backup.catalog.CatalogInode;
-import io.troupe.backup.catalog.CatalogItem;
 import io.troupe.backup.catalog.LeafCache;
 import io.troupe.backup.catalog.Manifest;
+import io.troupe.backup.catalog.TreeWalker;
 import io.troupe.backup.repository.Repository;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
- * Restores one backup. The calling thread walks the directories and creates them; other threads
- * write the files. Memory grows only with the directories that wait for their turn, and with the
- * hard-linked files whose other names are still to come.
+ * Restores one backup, or continues its restore. The calling thread walks the directories and
+ * creates them; other threads write the files.
  */
 public final class TreeRestorer {
   /**
@@ -40,13 +37,7 @@ public final class TreeRestorer {
    */
   public static final String SUBSTITUTE_NAME = ".snapshots.restored";
 
-  /**
-   * The entries that are sorted by inode number together, which is the order of the catalog and of
-   * the packs.
-   */
-  private static final int MAX_SORTED_ENTRIES = 131_072;
-
-  /** The links and directories that may wait for files in flight. */
+  /** The directories that may wait for files in flight. */
   private static final int MAX_DEFERRED = 16_384;
 
   /**
@@ -57,161 +48,189 @@ public final class TreeRestorer {
    */
   public record Outcome(long inodes, long skippedEntries, long renamedEntries) {}
 
-  private record Directory(CatalogInode saved, long inode, int inheritedReplicas) {}
-
-  private record LinkedFile(CompletableFuture<Long> inode, int missingNames) {}
+  /**
+   * A directory of the new volume.
+   *
+   * @param isNew false if an earlier run may have written to it
+   */
+  private record Directory(CatalogInode saved, long inode, int inheritedReplicas, boolean isNew) {}
 
   private final Repository repository;
   private final Manifest manifest;
-  private final Catalog catalog;
+  private final LeafCache cache;
   private final RestoreTarget target;
   private final InodeFileSystem fs;
   private final Progress progress;
-  private final Deque<Directory> unlisted = new ArrayDeque<>();
-  private final Map<Long, LinkedFile> linkedFiles = new HashMap<>();
-  private final List<Runnable> deferredLinks = new ArrayList<>();
-  private final List<Directory> listed = new ArrayList<>();
 
   /** The new inode numbers of the directories that have a quota; 0 until they are created. */
   private final Map<Long, Long> quotaDirectories = new HashMap<>();
 
-  private long skippedEntries;
   private long renamedEntries;
 
   public TreeRestorer(
       Repository repository, Manifest manifest, RestoreTarget target, Progress progress) {
     this.repository = repository;
     this.manifest = manifest;
-    this.catalog = new Catalog(manifest.shares(), new LeafCache(repository));
+    this.cache = new LeafCache(repository);
     this.target = target;
     this.fs = target.fileSystem();
     this.progress = progress;
   }
 
-  /** Restores the tree and the quotas, and makes them durable. */
-  public Outcome run() throws InterruptedException {
+  /**
+   * Restores the tree and the quotas from the checkpoint on, and makes them durable. The caller
+   * removes the checkpoint.
+   *
+   * @param onAffected receives each path that damage affects, on any thread, even if an earlier run
+   *     has reported it
+   */
+  public Outcome run(
+      RestoreCheckpoint checkpoint, RestoreOptions options, Consumer<AffectedPath> onAffected)
+      throws InterruptedException {
     progress.expectBytes(manifest.fileBytes());
     manifest.volume().quotas().stream()
         .map(Quota::account)
         .filter(account -> account.kind() == Account.Kind.DIRECTORY)
         .forEach(account -> quotaDirectories.put(account.id(), 0L));
-    unlisted.push(
-        new Directory(
-            catalog
-                .inode(FileId.ROOT_INODE)
-                .orElseThrow(
-                    () ->
-                        new BackupException(
-                            "backup "
-                                + manifest.name()
-                                + " has no root directory; restore another one with --at")),
-            fs.root(),
-            0));
-    try (ChunkLoader loader = new ChunkLoader(repository)) {
-      while (!unlisted.isEmpty()) {
-        fill(unlisted.pop(), loader);
-      }
-      finishDeferred(loader);
+    TreeWalker walker = new TreeWalker(manifest, cache, onAffected);
+    CatalogInode root = walker.root();
+    WorkDirectory work = new WorkDirectory(fs, repository.id());
+    checkpoint.reload();
+    if (!isInWalk(checkpoint.position())) {
+      checkpoint.save(RestorePosition.START);
     }
-    Futures.await(fs.sync());
+    try (ChunkLoader loader = new ChunkLoader(repository)) {
+      work.removeLinks(loader);
+      Catalog catalog = new Catalog(manifest.shares(), cache);
+      DirectoryWriter writer =
+          new DirectoryWriter(
+              walker,
+              loader,
+              new FileRestoreQueue(
+                  fs, catalog, loader, work, checkpoint, options, progress, onAffected));
+      walker.walk(new Directory(root, fs.root(), 0, false), writer);
+      writer.finishListed();
+      work.removeLinks(loader);
+      checkpoint.save(writer.position.end());
+    }
     restoreQuotas();
+    work.remove();
+    InodeMetadata.apply(fs, fs.root(), root);
+    progress.addFile();
     Futures.await(fs.sync());
-    return new Outcome(progress.files(), skippedEntries, renamedEntries);
+    return new Outcome(progress.files(), walker.danglingEntries(), renamedEntries);
   }
 
-  private void fill(Directory directory, ChunkLoader loader) {
-    long savedInode = directory.saved().attributes().inode();
-    int replicas = directory.saved().newFileReplicas();
-    quotaDirectories.replace(savedInode, directory.inode());
-    // A create is buffered only if the client knows that the name is free.
-    Futures.await(fs.readDirectory(directory.inode(), 0, 1));
-    if (replicas != directory.inheritedReplicas()) {
-      target.setNewFileReplicas(
-          directory.inode(), replicas == 0 ? manifest.volume().policy().replicas() : replicas);
+  /** Whether the walk is still the one of the run that has saved the position. */
+  private boolean isInWalk(RestorePosition saved) {
+    if (saved.equals(RestorePosition.START)) {
+      return true;
     }
-    for (Iterator<CatalogItem> entries = catalog.entries(savedInode, 0); entries.hasNext(); ) {
-      List<SnapshotEntryChange.Link> links = new ArrayList<>();
-      while (entries.hasNext() && links.size() < MAX_SORTED_ENTRIES) {
-        links.add(entries.next().asEntry());
-      }
-      links.sort(Comparator.comparingLong(SnapshotEntryChange.Link::inode));
-      List<Directory> children = new ArrayList<>();
-      for (SnapshotEntryChange.Link link : links) {
-        Optional<CatalogInode> saved = catalog.inode(link.inode());
-        if (saved.isEmpty()) {
-          skippedEntries++;
-        } else if (saved.get().attributes().isDirectory()) {
-          children.add(
-              new Directory(
-                  saved.get(),
+    RestorePosition[] reached = {RestorePosition.START};
+    new TreeWalker(manifest, cache, _ -> {})
+        .forEach(
+            entry -> {
+              if (reached[0].entry() < saved.entry()) {
+                reached[0] = reached[0].next(entry);
+              }
+            });
+    return saved.equals(saved.isEnd() ? reached[0].end() : reached[0].atChunk(saved.chunk()));
+  }
+
+  private final class DirectoryWriter implements TreeWalker.Visitor<Directory> {
+    private final TreeWalker walker;
+    private final ChunkLoader loader;
+    private final FileRestoreQueue files;
+    private final List<Directory> listed = new ArrayList<>();
+    private RestorePosition position = RestorePosition.START;
+
+    DirectoryWriter(TreeWalker walker, ChunkLoader loader, FileRestoreQueue files) {
+      this.walker = walker;
+      this.loader = loader;
+      this.files = files;
+    }
+
+    @Override
+    public Directory directory(Directory parent, TreeWalker.Entry entry) {
+      position = position.next(entry);
+      Name name = restoredName(entry);
+      Optional<Attributes> existing = find(parent, name);
+      Attributes directory =
+          existing.orElseGet(
+              () ->
                   Futures.await(
-                          fs.makeDirectory(
-                              directory.inode(),
-                              restoredName(savedInode, link.name()),
-                              0700,
-                              InodeMetadata.owner(saved.get())))
-                      .inode(),
-                  replicas));
-        } else {
-          restoreFile(
-              directory.inode(), restoredName(savedInode, link.name()), saved.get(), loader);
+                      fs.makeDirectory(
+                          parent.inode(), name, 0700, InodeMetadata.owner(entry.saved()))));
+      return new Directory(
+          entry.saved(), directory.inode(), parent.saved().newFileReplicas(), existing.isEmpty());
+    }
+
+    @Override
+    public void file(Directory parent, TreeWalker.Entry entry) {
+      position = position.next(entry);
+      Name name = restoredName(entry);
+      files.add(parent.inode(), name, entry, position, find(parent, name));
+    }
+
+    private Optional<Attributes> find(Directory parent, Name name) {
+      return parent.isNew() ? Optional.empty() : WorkDirectory.find(fs, parent.inode(), name);
+    }
+
+    private Name restoredName(TreeWalker.Entry entry) {
+      if (!entry.name().equals(SnapshotInodeNumbers.DIRECTORY_NAME)) {
+        return entry.name();
+      }
+      renamedEntries++;
+      return walker.freeName(entry.parent(), SUBSTITUTE_NAME);
+    }
+
+    @Override
+    public void enter(Directory directory) {
+      int replicas = directory.saved().newFileReplicas();
+      quotaDirectories.replace(directory.saved().attributes().inode(), directory.inode());
+      if (!directory.isNew()) {
+        removeDefaultAcl(directory);
+      }
+      // A create is buffered only if the client knows that the name is free.
+      Futures.await(fs.readDirectory(directory.inode(), 0, 1));
+      if (replicas != directory.inheritedReplicas()) {
+        target.setNewFileReplicas(
+            directory.inode(), replicas == 0 ? manifest.volume().policy().replicas() : replicas);
+      }
+    }
+
+    /** An earlier run may have set the ACL, which the files of this run must not inherit. */
+    private void removeDefaultAcl(Directory directory) {
+      if (directory.saved().xattrs().stream().anyMatch(xattr -> xattr.name().equals(Acl.DEFAULT))) {
+        Result<Done> removed = Futures.join(fs.removeXattr(directory.inode(), Acl.DEFAULT));
+        if (!(removed instanceof Result.Failed<Done> failed && failed.errno() == Errno.ENODATA)) {
+          var unused = removed.orThrow();
         }
       }
-      children.reversed().forEach(unlisted::push);
     }
-    listed.add(directory);
-    if (listed.size() >= MAX_DEFERRED) {
-      finishDeferred(loader);
-    }
-  }
 
-  private Name restoredName(long savedDirectory, Name saved) {
-    if (!saved.equals(SnapshotInodeNumbers.DIRECTORY_NAME)) {
-      return saved;
-    }
-    renamedEntries++;
-    Name name = Name.of(SUBSTITUTE_NAME);
-    for (int number = 2; catalog.lookup(savedDirectory, name).isPresent(); number++) {
-      name = Name.of(SUBSTITUTE_NAME + "-" + number);
-    }
-    return name;
-  }
-
-  private void restoreFile(long parent, Name name, CatalogInode saved, ChunkLoader loader) {
-    Attributes attributes = saved.attributes();
-    LinkedFile first = linkedFiles.remove(attributes.inode());
-    if (first != null) {
-      if (first.missingNames() > 1) {
-        linkedFiles.put(
-            attributes.inode(), new LinkedFile(first.inode(), first.missingNames() - 1));
+    @Override
+    public void leave(Directory directory) {
+      if (directory.inode() != fs.root()) {
+        listed.add(directory);
       }
-      deferredLinks.add(() -> Futures.await(fs.link(Futures.join(first.inode()), parent, name)));
-      if (deferredLinks.size() >= MAX_DEFERRED) {
-        finishDeferred(loader);
+      if (listed.size() >= MAX_DEFERRED) {
+        finishListed();
       }
-      return;
     }
-    RestoredFile file = new RestoredFile(fs, parent, name, saved, progress);
-    if (attributes.nlink() > 1) {
-      linkedFiles.put(attributes.inode(), new LinkedFile(file.inode(), attributes.nlink() - 1));
-    }
-    loader.add(file, catalog.chunks(attributes.inode(), 0));
-  }
 
-  private void finishDeferred(ChunkLoader loader) {
-    loader.awaitAll();
-    deferredLinks.forEach(loader::start);
-    deferredLinks.clear();
-    loader.awaitAll();
-    listed.forEach(
-        directory ->
-            loader.start(
-                () -> {
-                  InodeMetadata.apply(fs, directory.inode(), directory.saved());
-                  progress.addFile();
-                }));
-    listed.clear();
-    loader.awaitAll();
+    void finishListed() {
+      files.awaitAll();
+      listed.forEach(
+          directory ->
+              loader.start(
+                  () -> {
+                    InodeMetadata.apply(fs, directory.inode(), directory.saved());
+                    progress.addFile();
+                  }));
+      listed.clear();
+      loader.awaitAll();
+    }
   }
 
   /** Quotas come last, because a volume may hold more than its limits allow. */

@@ -63,16 +63,28 @@ find . -type f ! -name sparse -print0 | sort -z | xargs -0 md5sum | cat -v
 find . -print0 | sort -z | xargs -0 getfattr -h -d -m - -e hex | cat -v
 stat -c '%t:%T' device && dd if=sparse bs=1 skip=699999998 count=12 status=none | od -c
 """;
+
+  /** Opening the FIFO for writing returns when the command opens it as a pack. */
+  private static final String KILL_AT_LARGEST_PACK =
+"""
+pack=$(ls -S dest/packs/*/* | head -1) && mv $pack saved-pack && mkfifo $pack
+COMMAND >killed.log 2>&1 &
+exec 3>$pack; kill -9 $!; wait; mv saved-pack $pack
+""";
+
   @TempDir Path dir;
 
   private final List<String> environment = new ArrayList<>();
 
-  private ShellRunner.Outcome attempt(String arguments) {
+  private String commandLine(String arguments) {
     List<String> words = new ArrayList<>(List.of("env"));
     words.addAll(environment);
     words.addAll(TroupeProcess.command(List.of(arguments.split(" ", -1))));
-    return ShellRunner.attempt(
-        dir, words.stream().map(word -> "'" + word + "'").collect(Collectors.joining(" ")));
+    return words.stream().map(word -> "'" + word + "'").collect(Collectors.joining(" "));
+  }
+
+  private ShellRunner.Outcome attempt(String arguments) {
+    return ShellRunner.attempt(dir, commandLine(arguments));
   }
 
   private String troupe(String arguments) {
@@ -127,8 +139,10 @@ stat -c '%t:%T' device && dd if=sparse bs=1 skip=699999998 count=12 status=none 
     try (MultiMountFixture target =
         new MultiMountFixture(Files.createDirectory(dir.resolve("target")))) {
       String node = " --node " + target.address();
-      assertThat(troupe("backup restore " + destination + " copy" + node))
-          .contains("Z-2 to volume copy");
+      String restore = "backup restore " + destination + " copy" + node;
+      ShellRunner.run(dir, KILL_AT_LARGEST_PACK.replace("COMMAND", commandLine(restore)));
+      assertThat(attempt(restore + " --replicas 1").output()).contains("with other settings");
+      assertThat(troupe(restore)).contains("continuing the restore", "Z-2 to volume copy");
       Path mount = target.mount("copy");
       assertThat(ShellRunner.run(mount, DESCRIBE)).isEqualTo(second);
       assertThat(ShellRunner.run(mount, "test project/text -ef project/deep/hard && du -k sparse"))
@@ -136,10 +150,13 @@ stat -c '%t:%T' device && dd if=sparse bs=1 skip=699999998 count=12 status=none 
       assertThat(troupe("quota copy" + node)).contains("1.0 GiB", "copy:/project");
       assertThat(attempt("backup create copy " + destination + node).output())
           .contains("holds the backups of another volume");
-      ShellRunner.run(dir, "rm $(ls -S dest/packs/*/* | head -1)");
-      assertThat(attempt("backup restore " + destination + " broken" + node).output())
+      assertThat(attempt("backup restore " + destination + " copy" + node).output())
           .hasLineCount(1)
-          .contains("is missing", "troupe rmvol broken");
+          .contains("already exists");
+      ShellRunner.run(dir, "rm $(ls -S dest/packs/*/* | head -1)");
+      ShellRunner.Outcome partial = attempt("backup restore " + destination + " broken" + node);
+      assertThat(partial.status()).isEqualTo(3);
+      assertThat(partial.output()).contains("/large cannot be restored");
     }
   }
 

@@ -26,7 +26,7 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "prune",
     description =
-        "Remove old backups and free their space. The newest backup is always kept. Interrupting the command is safe.",
+        "Remove old backups and free their space. The newest backup is always kept. Nothing is deleted if a remaining backup fails its check. Interrupting the command is safe.",
     mixinStandardHelpOptions = true)
 final class BackupPruneCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "DEST", description = DestinationOptions.DESCRIPTION)
@@ -49,6 +49,12 @@ final class BackupPruneCommand implements Callable<Integer> {
   @Option(names = "--dry-run", description = "only list the backups that would be removed")
   private boolean dryRun;
 
+  @Option(
+      names = "--force",
+      description =
+          "prune even if file data of the remaining backups is damaged or missing, or if there is no backup")
+  private boolean force;
+
   @Override
   public Integer call() throws IOException {
     RetentionPolicy policy = Objects.requireNonNull(keep);
@@ -66,7 +72,7 @@ final class BackupPruneCommand implements Callable<Integer> {
         }
         return 0;
       }
-      outcome = pruner.run(policy, InstantSource.system());
+      outcome = pruner.run(policy, force, InstantSource.system());
     }
     if (json) {
       System.out.println(
@@ -78,6 +84,8 @@ final class BackupPruneCommand implements Callable<Integer> {
                   outcome.kept(),
                   "repackedPacks",
                   outcome.repackedPacks(),
+                  "damagedPacks",
+                  outcome.damagedPacks(),
                   "freedBytes",
                   outcome.freedBytes())));
     } else {
@@ -87,6 +95,12 @@ final class BackupPruneCommand implements Callable<Integer> {
           Pluralizer.count(outcome.kept(), "backup"),
           Pluralizer.count(outcome.repackedPacks(), "pack"),
           ByteSize.format(Math.max(0, outcome.freedBytes())));
+    }
+    if (!outcome.damagedPacks().isEmpty()) {
+      System.err.printf(
+          "troupe: left %s with damaged data in place; troupe backup verify lists the affected paths%n",
+          Pluralizer.count(outcome.damagedPacks().size(), "pack"));
+      return force ? 0 : 1;
     }
     return 0;
   }

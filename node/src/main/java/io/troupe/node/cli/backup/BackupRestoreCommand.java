@@ -2,24 +2,27 @@ package io.troupe.node.cli.backup;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.VolumePolicyNames;
+import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.backup.BackupException;
-import io.troupe.backup.catalog.Catalog;
-import io.troupe.backup.catalog.CatalogInode;
 import io.troupe.backup.catalog.LeafCache;
 import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.catalog.ManifestStore;
+import io.troupe.backup.catalog.TreeWalker;
 import io.troupe.backup.catalog.VolumeDescription;
 import io.troupe.backup.destination.Destination;
+import io.troupe.backup.repository.DamagedFileException;
 import io.troupe.backup.repository.Repository;
 import io.troupe.backup.repository.RepositoryLock;
+import io.troupe.backup.restore.RestoreCheckpoint;
+import io.troupe.backup.restore.RestoreOptions;
 import io.troupe.backup.restore.TreeRestorer;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.cli.connection.CliConnection;
@@ -27,7 +30,6 @@ import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
-import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.node.cli.output.ProgressBar;
 import io.troupe.node.cli.volume.ErasureCodeConverter;
@@ -35,6 +37,7 @@ import io.troupe.node.cli.volume.VolumePolicyOptions;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.time.ZoneId;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -51,9 +54,17 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "restore",
     description =
-        "Create a volume from a backup. To get single files back, use troupe mount --backup instead.",
+        "Create a volume from a backup. If the command is interrupted, running it again continues the restore. To get single files back, use troupe mount --backup instead.",
+    exitCodeListHeading = "Exit status:%n",
+    exitCodeList = {
+      "0:everything is restored",
+      "1:the restore has failed",
+      "3:everything is restored except the listed paths"
+    },
     mixinStandardHelpOptions = true)
 final class BackupRestoreCommand implements Callable<Integer> {
+  private static final int SOME_PATHS_AFFECTED = 3;
+
   @ParentCommand private @Nullable BackupCommand parent;
   @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
 
@@ -125,14 +136,38 @@ final class BackupRestoreCommand implements Callable<Integer> {
       try (var _ =
           RepositoryLock.acquire(
               destination, RepositoryLock.Operation.RESTORE, InstantSource.system())) {
-        Manifest manifest = new ManifestStore(repository).find(at, ZoneId.systemDefault());
+        Manifest wanted = find(repository);
         try (CliConnection troupe = CliConnection.connect(cluster, config)) {
-          createVolume(troupe, manifest.volume(), rootCode(repository, manifest));
-          print(manifest, fillOrExplain(troupe, config, repository, manifest));
+          Optional<VolumeRecord> existing =
+              troupe.await(troupe.admin().volumes()).stream()
+                  .filter(v -> v.name().equals(volume) && v.state() == VolumeRecord.State.ACTIVE)
+                  .findAny();
+          if (existing.isEmpty()) {
+            createVolume(troupe, wanted.volume(), rootCode(repository, wanted));
+          } else if (existing.get().policy().rootMode() != RestoreCheckpoint.INCOMPLETE_ROOT_MODE) {
+            throw volumeExists();
+          }
+          return restore(troupe, config, repository, wanted);
         }
       }
     }
-    return 0;
+  }
+
+  private Manifest find(Repository repository) {
+    try {
+      return new ManifestStore(repository).find(at, ZoneId.systemDefault());
+    } catch (DamagedFileException e) {
+      throw new CommandFailedException(
+          "%s in %s is damaged; copy it back, or choose another backup of troupe backup list with --at"
+              .formatted(e.file(), repository),
+          e);
+    }
+  }
+
+  private CommandFailedException volumeExists() {
+    return new CommandFailedException(
+        "volume %s already exists, and has no restore to continue; choose another name, or remove it with troupe rmvol %s"
+            .formatted(volume, volume));
   }
 
   private boolean keepsRedundancy() {
@@ -141,9 +176,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
   private Optional<ErasureCode> rootCode(Repository repository, Manifest manifest) {
     return keepsRedundancy()
-        ? new Catalog(manifest.shares(), new LeafCache(repository))
-            .inode(FileId.ROOT_INODE)
-            .flatMap(CatalogInode::newFileCode)
+        ? new TreeWalker(manifest, new LeafCache(repository), _ -> {}).root().newFileCode()
         : Optional.ofNullable(code);
   }
 
@@ -157,7 +190,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         new VolumePolicy(
             new StripingPolicy(
                 old.striping().objectSizeBytes(), width != null ? width : old.striping().width()),
-            old.rootMode(),
+            RestoreCheckpoint.INCOMPLETE_ROOT_MODE,
             old.rootUid(),
             old.rootGid(),
             Optional.of(MetadataDurability.INTERVAL),
@@ -178,10 +211,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                   : troupe.admin().createVolume(volume, policy, metadata, parts, names));
     } catch (FsException e) {
       if (e.errno() == Errno.EEXIST) {
-        throw new CommandFailedException(
-            "volume %s already exists; choose another name, or, if an interrupted restore has left it, remove it with troupe rmvol %s"
-                .formatted(volume, volume),
-            e);
+        throw volumeExists();
       }
       boolean mayBeTooSmall =
           rootCode.isPresent()
@@ -222,51 +252,101 @@ final class BackupRestoreCommand implements Callable<Integer> {
             .formatted(refusesAll ? "policies" : "that policy", options);
   }
 
-  private TreeRestorer.Outcome fillOrExplain(
-      CliConnection troupe, Config config, Repository repository, Manifest manifest)
+  private int restore(CliConnection troupe, Config config, Repository repository, Manifest wanted)
       throws InterruptedException {
-    String remedy =
-        "volume %s is incomplete: remove it with troupe rmvol %s, and run the restore again"
-            .formatted(volume, volume);
-    Thread onSignal =
-        Thread.ofPlatform().unstarted(() -> System.err.println("troupe: interrupted; " + remedy));
-    Runtime.getRuntime().addShutdownHook(onSignal);
-    try {
-      return fill(troupe, config, repository, manifest);
-    } catch (BackupException | FsException | CommandFailedException e) {
-      throw new CommandFailedException(ErrorMessageFormatter.of(e).orElse("") + "; " + remedy, e);
-    } finally {
-      Runtime.getRuntime().removeShutdownHook(onSignal);
-    }
-  }
-
-  private TreeRestorer.Outcome fill(
-      CliConnection troupe, Config config, Repository repository, Manifest manifest)
-      throws InterruptedException {
-    try (VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume));
-        ProgressBar bar = ProgressBar.start("restoring", "file", json)) {
+    try (VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume))) {
       VolumeRestoreTarget target = new VolumeRestoreTarget(fs, keepsRedundancy());
       target.enableWriteBack(troupe.client(), config);
-      TreeRestorer.Outcome outcome =
-          new TreeRestorer(repository, manifest, target, bar.progress()).run();
-      var unused = troupe.await(fs.delegations().end());
-      Optional<MetadataDurability> durability =
-          manifest
-              .volume()
-              .policy()
-              .durability()
-              .filter(saved -> saved != MetadataDurability.INTERVAL);
-      if (durability.isPresent()) {
-        var unusedChange = troupe.await(troupe.admin().changeDurability(volume, durability.get()));
+      RestoreCheckpoint.Job job =
+          new RestoreCheckpoint.Job(repository.id(), wanted.sequence(), volumeOptions());
+      Optional<RestoreCheckpoint> earlier = RestoreCheckpoint.read(fs);
+      Manifest manifest =
+          earlier.map(found -> continuedBackup(repository, found.job(), job)).orElse(wanted);
+      RestoreCheckpoint checkpoint =
+          earlier.or(() -> RestoreCheckpoint.begin(fs, job)).orElseThrow(this::volumeExists);
+      String remedy =
+          "volume %s is incomplete: run the command again to continue, or remove the volume with troupe rmvol %s"
+              .formatted(volume, volume);
+      Thread onSignal =
+          Thread.ofPlatform().unstarted(() -> System.err.println("troupe: interrupted; " + remedy));
+      Runtime.getRuntime().addShutdownHook(onSignal);
+      AffectedPathReport paths = new AffectedPathReport(System.err, json);
+      TreeRestorer.Outcome outcome;
+      try (ProgressBar bar = ProgressBar.start("restoring", "file", json)) {
+        if (code != null) {
+          // The creation of the volume may have been interrupted before it set the code.
+          new VolumeRestoreTarget(fs, true)
+              .setNewFileReplicas(fs.root(), Redundancy.of(code).number());
+        }
+        outcome =
+            new TreeRestorer(repository, manifest, target, bar.progress())
+                .run(checkpoint, RestoreOptions.DEFAULT, path -> paths.add(manifest.name(), path));
+        var unused = troupe.await(fs.delegations().end());
+        applyLateSettings(troupe, manifest.volume().policy());
+        checkpoint.remove();
+      } catch (BackupException | FsException | CommandFailedException e) {
+        throw new CommandFailedException(ErrorMessageFormatter.of(e).orElse("") + "; " + remedy, e);
+      } finally {
+        Runtime.getRuntime().removeShutdownHook(onSignal);
       }
-      if (manifest.volume().policy().features().contains(VolumeFeature.AUDIT)) {
-        var unusedAudit = troupe.await(troupe.admin().changeAudit(volume, true));
-      }
-      return outcome;
+      print(manifest, outcome, paths);
+      return paths.count() == 0 ? 0 : SOME_PATHS_AFFECTED;
     }
   }
 
-  private void print(Manifest manifest, TreeRestorer.Outcome outcome) {
+  /** Describes the options that take effect when the volume is created. */
+  private String volumeOptions() {
+    return Arrays.asList(
+            replicas,
+            code,
+            metadataReplicas,
+            width,
+            partitions,
+            policies.appliedTo(VolumePolicyNames.DEFAULT))
+        .toString();
+  }
+
+  /**
+   * Without {@code --at}, a restore continues with its backup even if a newer one exists by now.
+   */
+  private Manifest continuedBackup(
+      Repository repository, RestoreCheckpoint.Job started, RestoreCheckpoint.Job wanted) {
+    ManifestStore manifests = new ManifestStore(repository);
+    Optional<ManifestStore.Id> id =
+        manifests.list().stream().filter(m -> m.sequence() == started.sequence()).findAny();
+    String obstacle;
+    if (!started.repositoryId().equals(wanted.repositoryId())) {
+      obstacle = "from another destination; give that destination";
+    } else if (id.isEmpty()) {
+      obstacle = "of backup " + started.sequence() + ", which is gone; choose another name";
+    } else if (started.sequence() != wanted.sequence() && !at.equals(ManifestStore.LATEST)) {
+      obstacle = "of backup " + started.sequence() + "; omit --at to continue it";
+    } else if (!started.options().equals(wanted.options())) {
+      obstacle = "with other settings; repeat the options of the first run";
+    } else {
+      Manifest manifest = manifests.read(id.get());
+      System.err.printf(
+          "troupe: continuing the restore of backup %s to volume %s%n", manifest.name(), volume);
+      return manifest;
+    }
+    throw new CommandFailedException(
+        "volume %s has an unfinished restore %s, or remove the volume with troupe rmvol %s"
+            .formatted(volume, obstacle, volume));
+  }
+
+  private void applyLateSettings(CliConnection troupe, VolumePolicy saved)
+      throws InterruptedException {
+    Optional<MetadataDurability> durability =
+        saved.durability().filter(level -> level != MetadataDurability.INTERVAL);
+    if (durability.isPresent()) {
+      var unused = troupe.await(troupe.admin().changeDurability(volume, durability.get()));
+    }
+    if (saved.features().contains(VolumeFeature.AUDIT)) {
+      var unused = troupe.await(troupe.admin().changeAudit(volume, true));
+    }
+  }
+
+  private void print(Manifest manifest, TreeRestorer.Outcome outcome, AffectedPathReport paths) {
     if (outcome.renamedEntries() > 0) {
       System.err.printf(
           "troupe: the name .snapshots is reserved, so %s of that name came back under another; search for '%s*' with find -name%n",
@@ -279,7 +359,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
     System.out.println(
         json
-            ? JsonOutput.of(
+            ? paths.toJson(
                 Map.of(
                     "volume",
                     volume,
@@ -299,5 +379,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     volume,
                     Pluralizer.count(outcome.inodes(), "file"),
                     ByteSize.format(manifest.fileBytes())));
+    if (paths.count() > 0) {
+      System.err.printf(
+          "troupe: the restore is complete except for %s; troupe backup verify shows whether another backup has them, which troupe mount --backup can read%n",
+          Pluralizer.count(paths.count(), "listed path"));
+    }
   }
 }

@@ -5,7 +5,6 @@ import io.troupe.backup.maintenance.BackupVerifier;
 import io.troupe.backup.repository.Repository;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.CommandFailedException;
-import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.node.cli.output.ProgressBar;
 import java.io.IOException;
@@ -21,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "verify",
     description =
-        "Read and check all data of all backups. The exit status is 1 if anything is damaged or missing.",
+        "Read and check all data of all backups, and list the paths that damage affects. The exit status is 1 if anything is damaged or missing, or if there is no backup.",
     mixinStandardHelpOptions = true)
 final class BackupVerifyCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "DEST", description = DestinationOptions.DESCRIPTION)
@@ -35,15 +34,16 @@ final class BackupVerifyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     BackupVerifier.Report report;
+    AffectedPathReport paths = new AffectedPathReport(System.out, json);
     try (Destination destination = options.destination(location);
         ProgressBar bar = ProgressBar.start("verifying", "file", json)) {
       report =
           new BackupVerifier(Repository.open(destination, options.password()), bar.progress())
-              .run(InstantSource.system());
+              .run(InstantSource.system(), paths::add);
     }
     if (json) {
       System.out.println(
-          JsonOutput.of(
+          paths.toJson(
               Map.of(
                   "backups",
                   report.backups(),
@@ -64,20 +64,28 @@ final class BackupVerifyCommand implements Callable<Integer> {
               p ->
                   System.out.printf(
                       "%s is %s; it affects %s%n",
-                      p.file(), state(p), String.join(", ", p.backups())));
+                      p.isUnreadableData() ? "some data of the volume" : p.file(),
+                      state(p),
+                      String.join(", ", p.backups())));
     }
     if (!report.problems().isEmpty()) {
       throw new CommandFailedException(
-          "%d of %s in %s cannot be restored completely; copy the listed files back from a copy of the destination, or make a new backup with troupe backup create --full"
+          "%d of %s in %s cannot be restored completely; %s"
               .formatted(
                   report.problems().stream().flatMap(p -> p.backups().stream()).distinct().count(),
                   Pluralizer.count(report.backups(), "backup"),
-                  location));
+                  location,
+                  report.problems().stream().allMatch(BackupVerifier.Problem::isUnreadableData)
+                      ? "repair or delete the listed paths in the volume, and make a new backup"
+                      : "copy the listed files back from a copy of the destination, or make a new backup with troupe backup create --full"));
     }
     return 0;
   }
 
   private static String state(BackupVerifier.Problem problem) {
+    if (problem.isUnreadableData()) {
+      return "unreadable";
+    }
     return problem.isMissing() ? "missing" : "damaged";
   }
 }
