@@ -59,12 +59,16 @@ final class ClosedFileSim {
   private final ClosedFileHistory history;
   private final ClosedFileWorkload workload;
 
+  /** The busy mount goes silent with buffered changes, and the others write to the same names. */
+  private final boolean seeksConflicts;
+
   ClosedFileSim(long seed, ClusterSimSafetyRules rules) throws IOException {
     cluster = new ClusterSim(seed, rules, ClosedFileSim::draw);
     events = cluster.events;
     history =
         new ClosedFileHistory(events::moment, cluster.scenario.faults().contains(MRC_LOSES_POWER));
-    workload = new ClosedFileWorkload(cluster, history);
+    seeksConflicts = events.oneIn(3);
+    workload = new ClosedFileWorkload(cluster, history, seeksConflicts);
     cluster.clusterFaultInjector.setWorkload(workload);
     cluster.clusterFaultInjector.preferLongOutages();
     if (events.oneIn(5)) {
@@ -103,8 +107,8 @@ final class ClosedFileSim {
   Counts run() {
     cluster.startServers();
     cluster.mounts.forEach(workload::start);
-    if (events.oneIn(3)) {
-      events.within(3_000, this::silenceWithBacklog);
+    if (seeksConflicts) {
+      events.within(1_500, this::silenceWithBacklog);
     }
     events.runUntil(workload::isDone, LIMIT);
     events.runFor(Duration.ofMillis(300)); // the faults that follow the last calls

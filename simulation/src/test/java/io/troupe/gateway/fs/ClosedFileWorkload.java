@@ -55,6 +55,8 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
     /** Renames a file to a new name. */
     MOVE,
     UNLINK,
+    /** Writes to a name that another machine has just changed, perhaps only in its buffer. */
+    COLLIDE,
     /** Creates a directory, in which the program then creates its files. */
     MAKE_DIRECTORY,
     /** Removes the directory that all mounts use, if it is empty. */
@@ -72,14 +74,21 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
   /** Writes are multiples of this, which in some runs is no multiple of a block. */
   private final int unitBytes;
 
+  /** The quiet mounts mostly write to the names that the busy one has changed last. */
+  private final boolean seeksConflicts;
+
   private int names;
 
-  ClosedFileWorkload(ClusterSim cluster, ClosedFileHistory history) {
+  ClosedFileWorkload(ClusterSim cluster, ClosedFileHistory history, boolean seeksConflicts) {
+    this.seeksConflicts = seeksConflicts;
     this.cluster = cluster;
     this.events = cluster.events;
     this.history = history;
     this.unitBytes = events.oneIn(2) ? ClusterSim.OBJECT_BYTES : 1_500;
     Arrays.stream(Task.values()).filter(task -> events.chance(35)).forEach(tasks::add);
+    if (seeksConflicts) {
+      tasks.addAll(List.of(Task.UNLINK, Task.SAVE, Task.MOVE));
+    }
     cluster.mounts.forEach(mount -> programs.add(new Program(mount)));
     events.trace(tasks);
   }
@@ -123,6 +132,7 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
     /** The directory for files with new names. */
     private long directory;
 
+    private final List<Path> changed = new ArrayList<>();
     private Optional<Path> lastWritten = Optional.empty();
 
     Program(SimMount mount) {
@@ -138,8 +148,15 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
       }
       tasksLeft--;
       int pauseMillis = isBusy ? (events.oneIn(8) ? 2_500 : 5) : (events.oneIn(3) ? 50 : 4_000);
+      mount.within(pauseMillis, () -> run(nextTask()));
+    }
+
+    private Task nextTask() {
+      if (seeksConflicts && !isBusy && !events.oneIn(3)) {
+        return Task.COLLIDE;
+      }
       Task usual = isBusy ? Task.COPY : Task.READ;
-      mount.within(pauseMillis, () -> run(events.oneIn(4) ? usual : events.oneOf(tasks)));
+      return events.oneIn(4) ? usual : events.oneOf(tasks);
     }
 
     private void run(Task task) {
@@ -156,6 +173,7 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
         }
         case MOVE -> pick(path -> rename(path, newPath()));
         case UNLINK -> pick(this::unlink);
+        case COLLIDE -> store(recentPathOfAnother(), events.oneIn(4), false, this::next);
         case MAKE_DIRECTORY -> makeDirectory();
         case REMOVE_DIRECTORY -> removeDirectory();
         case SYNC -> sync();
@@ -168,6 +186,16 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
 
     private Path contendedPath() {
       return new Path(cluster.directory, events.oneOf(CONTENDED));
+    }
+
+    /** Only its own machine knows a directory whose creation is buffered. */
+    private Path recentPathOfAnother() {
+      List<Path> paths =
+          programs.get(isBusy ? 1 : 0).changed.reversed().stream()
+              .filter(path -> path.directory() == cluster.directory)
+              .limit(3)
+              .toList();
+      return paths.isEmpty() ? contendedPath() : events.oneOf(paths);
     }
 
     // ---- calls
@@ -294,6 +322,7 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
             Output output = new Output(session, file.handle(), afterClose);
             int end = (int) file.attributes().sizeBytes();
             lastWritten = Optional.of(path);
+            changed.add(path);
             mount.within(isSlow ? 2_500 : 1, () -> output.write(end, events.random.nextInt(1, 4)));
           };
       lookup(
@@ -390,6 +419,7 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
     // ---- names
 
     private void unlink(Path path) {
+      changed.add(path);
       lookupExisting(
           path,
           found ->
@@ -400,6 +430,7 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
     }
 
     private void rename(Path from, Path to) {
+      changed.add(to);
       Consumer<Optional<Attributes>> rename =
           replaced ->
               remove(
