@@ -41,7 +41,7 @@ final class ClosedFileLossTracker {
                   switch (entry) {
                     // The close of a file with such writes has failed.
                     case UnsyncedLog.Acknowledged a -> !openInodes.contains(a.inode());
-                    case UnsyncedLog.Syncing _ -> false;
+                    case UnsyncedLog.Syncing _, UnsyncedLog.ReportedSize _ -> false;
                     case UnsyncedLog.Lost _ -> true;
                   };
               if (isLost) {
@@ -59,12 +59,15 @@ final class ClosedFileLossTracker {
   }
 
   /** Gives a reopened file the writes of the dead process, for its next sync to check. */
-  void passInherited(long inode, FileWriteState content, FlushStateMachine flushes) {
+  void passInherited(OpenInode open) {
+    long inode = open.file().inode();
     for (UnsyncedLog.Entry entry : inherited.getOrDefault(inode, Map.of()).values()) {
       if (entry instanceof UnsyncedLog.Acknowledged a) {
-        content.acknowledged(a.osd(), a.incarnation());
+        open.content().acknowledged(a.osd(), a.incarnation());
       } else if (entry instanceof UnsyncedLog.Syncing s && !s.osd().isSet()) {
-        flushes.inheritPendingSync(s.osd(), s.boot());
+        open.flushes().inheritPendingSync(s.osd(), s.boot());
+      } else if (entry instanceof UnsyncedLog.ReportedSize r) {
+        open.inheritReport(r);
       }
     }
     dropInherited(inode);

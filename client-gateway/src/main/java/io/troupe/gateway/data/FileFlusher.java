@@ -377,7 +377,14 @@ public final class FileFlusher {
         sendReport(open.file(), sizeReport, durable, answersRecall),
         attributes -> {
           if (mayBeLost && !mrc.isDeferred(open.file().inode())) {
-            open.reportedWithoutSync(incarnation);
+            open.reportedWithoutSync(
+                incarnation,
+                new UnsyncedLog.ReportedSize(
+                    open.file().inode(),
+                    sizeReport.truncateEpoch(),
+                    sizeReport.sizeBytes(),
+                    sizeReport.gaplessFrom(),
+                    sizeReport.mtime()));
           }
           return attributes;
         });

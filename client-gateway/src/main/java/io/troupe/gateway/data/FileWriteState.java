@@ -599,6 +599,21 @@ public final class FileWriteState {
     osdsWithData().forEach(osd -> unsynced.putIfAbsent(osd, UnsyncedWriteSummary.UNACKNOWLEDGED));
   }
 
+  /**
+   * Takes over a size that a dead process has reported, and reports it again if the MRC lacks it.
+   */
+  synchronized void inheritSize(UnsyncedLog.ReportedSize size) {
+    if (size.truncateEpoch() != truncateEpoch) {
+      return;
+    }
+    writtenRuns.add(size.gaplessFrom(), size.sizeBytes());
+    if (size.sizeBytes() > sizeBytes) {
+      sizeBytes = size.sizeBytes();
+      mtime = size.mtime().compareTo(mtime) > 0 ? size.mtime() : mtime;
+      sizeUnreported = true;
+    }
+  }
+
   /** The size and modification time after all writes so far, whether reported or not. */
   public synchronized Succession.Written written() {
     return new Succession.Written(truncateEpoch, sizeBytes, mtime);

@@ -9,6 +9,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -79,7 +80,7 @@ public final class OpenInode {
     this.voucher = new FileQuotaVoucher(file.inode());
     this.content = new FileWriteState(d, rules, closedFileLosses::log);
     this.flushes = new FlushStateMachine(file, content, closedFileLosses, environment, rules);
-    closedFileLosses.passInherited(file.inode(), content, flushes);
+    closedFileLosses.passInherited(this);
   }
 
   public FileId file() {
@@ -352,8 +353,15 @@ public final class OpenInode {
     return flushes.hasPendingSyncs();
   }
 
-  void reportedWithoutSync(long incarnation) {
+  void reportedWithoutSync(long incarnation, UnsyncedLog.ReportedSize size) {
     unsyncedReport = Optional.of(new UnsyncedReport(incarnation, ++reports));
+    content.logged().sizeReported(size);
+  }
+
+  /** Takes over a report of a dead process. No incarnation is 0, so the next sync verifies it. */
+  void inheritReport(UnsyncedLog.ReportedSize size) {
+    content.inheritSize(size);
+    reportedWithoutSync(0, size);
   }
 
   public Optional<UnsyncedReport> unsyncedReport() {
@@ -363,6 +371,9 @@ public final class OpenInode {
   /** The size in that report is on the MRC's disk. */
   public void reportSynced(UnsyncedReport report) {
     unsyncedReport = unsyncedReport.filter(last -> !last.equals(report));
+    if (unsyncedReport.isEmpty()) {
+      content.logged().sizeSynced();
+    }
   }
 
   /** Whether the file is clean, and this client's writes and their size are on stable storage. */

@@ -39,6 +39,7 @@ final class UnjournaledWriteTracker {
   private final Map<OsdId, Integer> syncing = new HashMap<>(0);
 
   private long lastWrite;
+  private int sizeId = UnsyncedLog.NO_ENTRY;
   private int lossId = UnsyncedLog.NO_ENTRY;
   private int lastLoss;
   private int lastReportedLoss;
@@ -93,6 +94,18 @@ final class UnjournaledWriteTracker {
     syncing.computeIfAbsent(osd, o -> log.get().add(new UnsyncedLog.Syncing(inode, osd, boot)));
   }
 
+  /** Replaces the entry for the file's unsynced size. */
+  void sizeReported(UnsyncedLog.ReportedSize size) {
+    int id = log.get().add(size);
+    sizeSynced();
+    sizeId = id;
+  }
+
+  void sizeSynced() {
+    log.get().remove(sizeId);
+    sizeId = UnsyncedLog.NO_ENTRY;
+  }
+
   /** Records the loss with that number; see {@link FileWriteState#losses}. */
   void lost(int number) {
     lastLoss = Math.max(lastLoss, number);
@@ -128,6 +141,7 @@ final class UnjournaledWriteTracker {
     }
     syncing.values().forEach(log.get()::remove);
     syncing.clear();
+    sizeSynced();
     removeLoss();
   }
 

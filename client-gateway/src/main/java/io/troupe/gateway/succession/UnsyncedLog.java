@@ -1,12 +1,14 @@
 package io.troupe.gateway.succession;
 
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.OsdId;
 import java.util.Map;
 
 /**
  * Outlives a mount's process, and lists the acknowledged writes that the next process cannot replay
- * from the journal. With it, that process's fsync detects their loss. An entry is removed only
- * after any entry that replaces it has been added. Thread-safe; never blocks.
+ * from the journal, and the unsynced sizes. With it, that process's fsync detects the loss of such
+ * a write, and a lost size is reported again. An entry is removed only after any entry that
+ * replaces it has been added. Thread-safe; never blocks.
  */
 public interface UnsyncedLog {
   /** The id of an entry that is not stored. Removing it does nothing. */
@@ -25,6 +27,15 @@ public interface UnsyncedLog {
 
   /** The writes await the OSD's background sync, and are lost if its machine has rebooted. */
   record Syncing(long inode, OsdId osd, long boot) implements Entry {}
+
+  /**
+   * The MRC has accepted this size, but may not have it on its disk.
+   *
+   * @param gaplessFrom the offset from which the process has written every byte below the size
+   */
+  record ReportedSize(
+      long inode, int truncateEpoch, long sizeBytes, long gaplessFrom, FileTime mtime)
+      implements Entry {}
 
   /** The writes are lost, and an fsync has yet to report it. */
   record Lost(long inode) implements Entry {}

@@ -1,5 +1,6 @@
 package io.troupe.fuse.takeover;
 
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.OsdId;
 import io.troupe.gateway.succession.UnsyncedLog;
 import java.util.HashMap;
@@ -13,6 +14,7 @@ import java.util.UUID;
  *   | 16 | inode | OSD (16 bytes) | incarnation |
  *   | 17 | inode | OSD (16 bytes) | boot |
  *   | 18 | inode |
+ *   | 20 | inode | truncate epoch | size | gapless from | mtime: seconds | nanoseconds |
  * </pre>
  */
 record HandoverUnsyncedWriteLog(SharedMemorySlotTable sharedMemorySlotTable)
@@ -20,6 +22,7 @@ record HandoverUnsyncedWriteLog(SharedMemorySlotTable sharedMemorySlotTable)
   private static final long ACKNOWLEDGED = 16;
   private static final long SYNCING = 17;
   private static final long LOST = 18;
+  private static final long REPORTED_SIZE = 20;
 
   @Override
   public int add(Entry entry) {
@@ -27,6 +30,15 @@ record HandoverUnsyncedWriteLog(SharedMemorySlotTable sharedMemorySlotTable)
       case Acknowledged a -> add(ACKNOWLEDGED, a.inode(), a.osd().uuid(), a.incarnation());
       case Syncing s -> add(SYNCING, s.inode(), s.osd().uuid(), s.boot());
       case Lost l -> sharedMemorySlotTable.add(LOST, l.inode());
+      case ReportedSize r ->
+          sharedMemorySlotTable.add(
+              REPORTED_SIZE,
+              r.inode(),
+              r.truncateEpoch(),
+              r.sizeBytes(),
+              r.gaplessFrom(),
+              r.mtime().seconds(),
+              r.mtime().nanos());
     };
   }
 
@@ -60,7 +72,20 @@ record HandoverUnsyncedWriteLog(SharedMemorySlotTable sharedMemorySlotTable)
     for (int slot : sharedMemorySlotTable.ofKind(LOST)) {
       all.put(slot, new Lost(sharedMemorySlotTable.word(slot, 0)));
     }
+    for (int slot : sharedMemorySlotTable.ofKind(REPORTED_SIZE)) {
+      all.put(slot, reportedSize(slot));
+    }
     return all;
+  }
+
+  private ReportedSize reportedSize(int slot) {
+    return new ReportedSize(
+        sharedMemorySlotTable.word(slot, 0),
+        (int) sharedMemorySlotTable.word(slot, 1),
+        sharedMemorySlotTable.word(slot, 2),
+        sharedMemorySlotTable.word(slot, 3),
+        new FileTime(
+            sharedMemorySlotTable.word(slot, 4), (int) sharedMemorySlotTable.word(slot, 5)));
   }
 
   private OsdId osd(int slot) {

@@ -50,6 +50,7 @@ final class MountHandoverStateTest {
         List.of(
             new UnsyncedLog.Acknowledged(5, osd, -7),
             new UnsyncedLog.Syncing(6, osd, 8),
+            new UnsyncedLog.ReportedSize(7, 1, 1L << 40, 3, new FileTime(-4, 5)),
             new UnsyncedLog.Lost(9));
     entries.forEach(first.unsynced()::add);
     first.unsynced().remove(first.unsynced().add(new UnsyncedLog.Lost(10)));

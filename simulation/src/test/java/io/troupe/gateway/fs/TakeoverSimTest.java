@@ -81,6 +81,24 @@ final class TakeoverSimTest {
     assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(3);
   }
 
+  /** In some of the seeds the power failure loses the size, which the close has not synced. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  void aTakeoverRepeatsTheSizeOfAClosedFileAfterAPowerFailureOfTheMrc(long seed)
+      throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(seed, true);
+    ScriptedClusterSim.File file = run.open(run.second);
+    run.await(file.write(2)).orThrow();
+    run.call(run.second, fs -> fs.flush(file.handle)).orThrow();
+    run.await(file.close()).orThrow();
+
+    run.second.killFor(Duration.ofMillis(100));
+    run.restartMrc();
+    run.pass(10);
+
+    assertThat(run.cluster.mrc.describeDurable(run.inode).attributes().sizeBytes()).isOne();
+  }
+
   @Test
   void writesAreRecoveredWhileTheKernelCacheExpires() throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);
