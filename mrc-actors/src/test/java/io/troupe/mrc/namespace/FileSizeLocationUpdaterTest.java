@@ -43,6 +43,31 @@ class FileSizeLocationUpdaterTest {
   }
 
   @Test
+  void theGaplessLengthFollowsTheSizeUntilTheFirstGap() {
+    assertThat(gaplessAfterReport(0, 100, Optional.of(0L))).isEqualTo(100);
+    assertThat(gaplessAfterReport(0, 200, Optional.of(100L))).isEqualTo(200);
+    assertThat(gaplessAfterReport(0, 400, Optional.of(300L))).isEqualTo(200);
+    assertThat(gaplessAfterReport(0, 500, Optional.of(0L))).isEqualTo(200);
+
+    volume.commit(n -> n.beginTruncate(file, 150, 0));
+    assertThat(gaplessAfterReport(1, 160, Optional.of(150L))).isEqualTo(160);
+  }
+
+  @Test
+  void aClientThatMayHavePunchedHolesResetsTheGaplessLengthInAnyEpoch() {
+    assertThat(gaplessAfterReport(0, 100, Optional.of(0L))).isEqualTo(100);
+    volume.commit(n -> n.beginTruncate(file, 50, 0));
+    volume.commit(n -> n.endTruncate(file, 1));
+
+    assertThat(gaplessAfterReport(0, 100, Optional.empty())).isZero();
+  }
+
+  private long gaplessAfterReport(int epoch, long sizeBytes, Optional<Long> gaplessFrom) {
+    volume.commit(n -> n.reportSize(file, epoch, sizeBytes, Optional.empty(), false, gaplessFrom));
+    return volume.namespace().describe(file).orThrow().gaplessBytes();
+  }
+
+  @Test
   void reportAfterLostTruncateFails() {
     volume.assertRefused(
         Errno.EIO, n -> n.reportSize(file, 1, 4_096, Optional.empty(), false, Optional.empty()));

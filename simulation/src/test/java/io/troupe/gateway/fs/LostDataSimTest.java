@@ -4,12 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.osd.replica.SimOsd;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,12 +69,7 @@ final class LostDataSimTest {
       write(run, writer, 0, synced);
       run.await(writer.fsync()).orThrow();
       write(run, writer, synced, lost);
-      run.cluster.events.runUntil(
-          () -> run.cluster.mrc.describe(run.inode).attributes().sizeBytes() == synced + lost,
-          Duration.ofNanos(run.in(60)));
-      for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
-        run.cluster.crashOsd(osd, SimOsd::losePower, run.in(0));
-      }
+      losePowerOnceReported(run, synced + lost);
       if (writerDies) {
         writer.mount.losePower(1_000, () -> {});
       }
@@ -89,6 +89,41 @@ final class LostDataSimTest {
       }
     }
     return seen;
+  }
+
+  @Test
+  void aSnapshotOfLostDataGivesEio() throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    write(run, writer, 0, BLOCK);
+    losePowerOnceReported(run, BLOCK);
+    writer.mount.losePower(1_000, () -> {});
+    run.pass(120);
+
+    run.call(run.second, fs -> fs.snapshots().create("s", SnapshotInfo.Origin.MANUAL)).orThrow();
+
+    long inode = FileId.ROOT_INODE;
+    for (Name name :
+        List.of(SnapshotInodeNumbers.DIRECTORY_NAME, Name.of("s"), Name.of("shared-0"))) {
+      long parent = inode;
+      inode = run.call(run.second, fs -> fs.lookup(parent, name)).orThrow().inode();
+    }
+    long inSnapshot = inode;
+    long handle = run.call(run.second, fs -> fs.open(inSnapshot, false)).orThrow().handle();
+    assertThat(
+            run.call(run.second, fs -> fs.read(handle, 0, MemorySegment.ofArray(new byte[BLOCK]))))
+        .isInstanceOfSatisfying(
+            Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EIO));
+    assertThat(run.call(run.second, fs -> fs.seek(handle, 0, true)).orThrow()).isEqualTo(BLOCK);
+  }
+
+  private static void losePowerOnceReported(ScriptedClusterSim run, long sizeBytes) {
+    run.cluster.events.runUntil(
+        () -> run.cluster.mrc.describe(run.inode).attributes().sizeBytes() == sizeBytes,
+        Duration.ofNanos(run.in(60)));
+    for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
+      run.cluster.crashOsd(osd, SimOsd::losePower, run.in(0));
+    }
   }
 
   @Test

@@ -73,6 +73,21 @@ final class PendingTruncateSimTest {
         .isZero();
   }
 
+  @Test
+  void aWriterThatReachesNoMrcLearnsThatAFailedTruncateHasDiscardedItsWrite() throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    writer.store(1);
+    assertThat(truncateDuringOutage(run, 3_600)).isInstanceOf(Result.Failed.class);
+    run.cluster.mrc.kill();
+    restartOsdsAfter(run, 0);
+
+    run.await(writer.write(2)).orThrow();
+    run.cluster.mrc.start();
+
+    assertThat(run.await(writer.fsync())).isInstanceOf(Result.Failed.class);
+  }
+
   private static int writeAfterFailedTruncate(long seed, ClusterSimSafetyRules rules)
       throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(seed, true, rules, ClusterSimSettings.DEFAULT);
