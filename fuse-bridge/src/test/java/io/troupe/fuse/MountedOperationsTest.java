@@ -43,6 +43,7 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -656,5 +657,34 @@ class MountedOperationsTest {
                 .formatted(restoreTime));
 
     assertThat(archived).isEqualTo("data");
+  }
+
+  /** The expected values are those of ext4. */
+  @ParameterizedTest
+  @RequiresTestPrerequisite({TestPrerequisite.ROOT, TestPrerequisite.ATTR, TestPrerequisite.PYTHON})
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          0    | fallocate -l 9999 f                              | 6777
+          0    | dd if=/dev/zero of=f count=1 conv=notrunc        | 6777
+          0    | python3 -c "import os; os.chown('f', -1, -1)"    | 777
+          1235 | fallocate -l 9999 f                              | 777
+          1234 | python3 -c "import os; os.chown('f', -1, -1)"    | 777
+          1235 | python3 -c "import os; os.chown('f', -1, -1)"    | 6777
+          """)
+  void changesOfAFileWithACapabilityClearSetuidAsOnALocalDisk(int uid, String command, String mode)
+      throws IOException {
+    ShellCommandRunner.run(
+        d,
+        "chmod 755 . && echo x >f && chown 1234:1234 f && chmod 6777 f && setfattr -n security.capability"
+            + " -v 0x0000000200200000000000000000000000000000 f");
+
+    ShellCommandRunner.outcome(
+        d,
+        "PATH=/usr/bin:/bin setpriv --reuid %d --regid %d --clear-groups %s"
+            .formatted(uid, uid, command));
+
+    assertThat(ShellCommandRunner.run(d, "stat -c %a f")).isEqualTo(mode);
   }
 }

@@ -102,7 +102,8 @@ final class FuseOpenCreateSteps {
       session.handles().markDirect(opened.handle());
     }
     if (FuseOpenRequest.isReadOnly(openFlags)) {
-      // There is nothing to wait for at close.
+      // There is nothing to wait for at close. Without FLUSH, such a close releases no fcntl(2)
+      // locks before the descriptor's last copy is closed; with it, grep -r takes a fifth longer.
       flags |= FuseOpenReply.NO_FLUSH;
     }
     boolean isUnchanged =

@@ -87,10 +87,31 @@ final class FuseSetAttrHandler implements FuseOpcodeHandler {
                       .removed()
                       .withFallback(inode, changed, removedInode -> change(removedInode, change)));
     }
-    // chown(2) with both ids -1 still clears setuid and setgid.
+    EmptySetAttrPolicy policy =
+        mayBePrivileged(inode) ? EmptySetAttrPolicy.of(r) : EmptySetAttrPolicy.CLEAR;
     return AsyncResultCombinators.then(
-            session.fs().getAttributes(inode), a -> clearPrivileges(a, caller))
+            session.fs().getAttributes(inode), a -> applyEmpty(a, caller, policy))
         .thenApply(found -> session.removed().withFallback(inode, found, Result::ok));
+  }
+
+  private boolean mayBePrivileged(long inode) {
+    return session
+        .attributes()
+        .last(inode)
+        .map(a -> FuseRequestArguments.isPrivileged(a.mode()))
+        .orElse(true);
+  }
+
+  private CompletionStage<Result<Attributes>> applyEmpty(
+      Attributes a, SetGidClearingPolicy caller, EmptySetAttrPolicy policy) {
+    return switch (policy) {
+      case CLEAR -> clearPrivileges(a, caller);
+      case KEEP -> AsyncResultCombinators.ok(a);
+      case CLEAR_IF_OWNER ->
+          a.uid() != caller.uid() && caller.changesMode(a)
+              ? AsyncResultCombinators.failed(Errno.EPERM, "")
+              : clearPrivileges(a, caller);
+    };
   }
 
   private Result<Attributes> change(Attributes removedInode, AttributeChange change) {

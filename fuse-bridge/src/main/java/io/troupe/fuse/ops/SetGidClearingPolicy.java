@@ -1,6 +1,7 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileType;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.fuse.transport.FuseRequest;
 
@@ -11,6 +12,8 @@ import io.troupe.fuse.transport.FuseRequest;
  * fs/attr.c).
  */
 record SetGidClearingPolicy(CallerCredentials caller) {
+  private static final int SETUID = 04000;
+
   static SetGidClearingPolicy of(FuseRequest r) {
     return new SetGidClearingPolicy(CallerCredentials.of(r));
   }
@@ -23,6 +26,17 @@ record SetGidClearingPolicy(CallerCredentials caller) {
   AttributeChange privilegeChange(Attributes a) {
     AttributeChange privileges = AttributeChange.NONE.withClearPrivileges();
     return clearsSetGid(a) ? privileges.withClearSetGid() : privileges;
+  }
+
+  /** Whether the {@link #privilegeChange} clears any bit. Directories keep theirs. */
+  boolean changesMode(Attributes a) {
+    if ((a.mode() & FileType.MASK) == FileType.DIRECTORY.bits()
+        || !FuseRequestArguments.isPrivileged(a.mode())) {
+      return false;
+    }
+    return (a.mode() & SETUID) != 0
+        || !FuseRequestArguments.isSetGidWithoutGroupExecute(a.mode())
+        || clearsSetGid(a);
   }
 
   /** Whether this caller clears a setgid bit that a group member would keep. */
