@@ -87,6 +87,7 @@ import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.actors.replica.StoreSnapshotRequest;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
+import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
@@ -383,6 +384,12 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         BufferedMetadataChange.ReportSize.class);
     r.addAll(639, VolumeCommand.OpenFiles.class);
     r.addAll(800, VolumeCommand.RenewSession.class, SessionLease.class, NodeProcess.class);
+    r.addAll(
+        810,
+        VolumeCommand.ListClients.class,
+        VolumeCommand.EvictClient.class,
+        ClientStatus.class,
+        ClientStatus.HeldLock.class);
     r.addAll(
         640,
         InodePermissions.class,

@@ -30,6 +30,7 @@ import io.troupe.actors.quota.QuotaGrantReply;
 import io.troupe.actors.quota.QuotaReclaimReply;
 import io.troupe.actors.quota.WriteQuotaVoucher;
 import io.troupe.actors.schema.AddedInLaterRelease;
+import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
@@ -347,6 +348,7 @@ public sealed interface VolumeCommand {
    * @param handsOver whether the holder is flushing its write-back queue for a recall
    * @param releasedClaims the holder no longer uses the {@link Claim}s up to this number, and has
    *     flushed all changes that it made under them; 0 for none
+   * @param label names the client for {@link ListClients}; may be empty
    */
   record RenewTerm(
       long holder,
@@ -357,11 +359,36 @@ public sealed interface VolumeCommand {
       List<Long> done,
       boolean handsOver,
       ActorRef<Result<DelegationLease>> replyTo,
-      @AddedInLaterRelease long releasedClaims)
+      @AddedInLaterRelease long releasedClaims,
+      @AddedInLaterRelease String label)
       implements Asked {
     public RenewTerm {
       heard = List.copyOf(heard);
       done = List.copyOf(done);
+    }
+
+    /** Creates a renewal without a label. */
+    public RenewTerm(
+        long holder,
+        long number,
+        ActorRef<SessionEvent> session,
+        int maxDelegations,
+        List<Long> acknowledged,
+        List<Long> done,
+        boolean isFlushing,
+        ActorRef<Result<DelegationLease>> replyTo,
+        long releasedClaims) {
+      this(
+          holder,
+          number,
+          session,
+          maxDelegations,
+          acknowledged,
+          done,
+          isFlushing,
+          replyTo,
+          releasedClaims,
+          "");
     }
 
     /** Creates a renewal that releases no exclusive delegations. */
@@ -578,6 +605,8 @@ public sealed interface VolumeCommand {
    * @param host set by a client inside a node
    * @param verify files on which the client may have locks; at most {@link #MAX_REOPENED}
    * @param reportedEpoch the epoch in which the client has reported all its opens and locks, or 0
+   * @param holder the client's id in {@link RenewTerm}; 0 if it is not given
+   * @param label as in {@link RenewTerm}
    */
   record RenewSession(
       UUID id,
@@ -585,10 +614,23 @@ public sealed interface VolumeCommand {
       Optional<NodeProcess> host,
       List<Long> verify,
       long reportedEpoch,
-      ActorRef<Result<SessionLease>> replyTo)
+      ActorRef<Result<SessionLease>> replyTo,
+      @AddedInLaterRelease long holder,
+      @AddedInLaterRelease String label)
       implements Asked {
     public RenewSession {
       verify = List.copyOf(verify);
+    }
+
+    /** Creates a renewal without a holder id and a label. */
+    public RenewSession(
+        UUID id,
+        ActorRef<SessionEvent> session,
+        Optional<NodeProcess> host,
+        List<Long> verify,
+        long reportedEpoch,
+        ActorRef<Result<SessionLease>> replyTo) {
+      this(id, session, host, verify, reportedEpoch, replyTo, 0, "");
     }
   }
 
@@ -598,6 +640,26 @@ public sealed interface VolumeCommand {
    * @param session its UUID, or the name of its actor if it is not durable
    */
   record EndSession(String session, ActorRef<Result<Done>> replyTo) implements Asked {}
+
+  /**
+   * Lists a page of the clients that hold something in this partition, in the order of their ids.
+   * The page after the last is empty. Since protocol 22.
+   *
+   * @param afterId empty to start
+   * @param asksForLocks whether clients that grant a file's locks themselves are asked to leave
+   *     that to the MRC, so that a later list shows those locks
+   */
+  record ListClients(
+      String afterId, boolean asksForLocks, ActorRef<Result<List<ClientStatus>>> replyTo)
+      implements Asked {}
+
+  /**
+   * Ends a client's session and takes back its delegations, as if it had timed out. Replies when
+   * that is durable, also if the partition does not know the client. Since protocol 22.
+   *
+   * @param id see {@link ClientStatus}
+   */
+  record EvictClient(String id, ActorRef<Result<Done>> replyTo) implements Asked {}
 
   /**
    * Delegates the management of a file's locks to this session, until its last close of the file.

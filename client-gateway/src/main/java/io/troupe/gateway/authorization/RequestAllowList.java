@@ -61,6 +61,8 @@ final class RequestAllowList {
           VolumeCommand.ListLostAndFound _,
           VolumeCommand.FindName _,
           VolumeCommand.OpenFiles _,
+          VolumeCommand.ListClients _,
+          VolumeCommand.EvictClient _,
           VolumeCommand.SetQuota _,
           VolumeCommand.ListQuotas _,
           VolumeCommand.ReadAudit _ ->

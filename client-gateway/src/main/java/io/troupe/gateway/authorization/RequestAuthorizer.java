@@ -125,7 +125,9 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
                   Optional.empty(),
                   c.verify(),
                   c.reportedEpoch(),
-                  c.replyTo()));
+                  c.replyTo(),
+                  c.holder(),
+                  c.label()));
       case VolumeCommand.EndSession c
           when grant().isLimited() && SessionLeaseRenewer.isUuid(c.session()) ->
           AsyncResultCombinators.ok(

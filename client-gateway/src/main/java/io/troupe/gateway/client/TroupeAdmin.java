@@ -27,6 +27,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.InodeNameLookupResult;
 import io.troupe.actors.volume.LostAndFoundDirectory;
@@ -64,6 +65,7 @@ public final class TroupeAdmin implements AutoCloseable {
   private final SuspendExcludingClock clock;
   private final Runnable disconnect;
   private final CodingRpcClient coding;
+  private final SessionRpcClient sessions;
 
   TroupeAdmin(
       ClusterRpcClient cluster, Config config, SuspendExcludingClock clock, Runnable disconnect) {
@@ -71,6 +73,7 @@ public final class TroupeAdmin implements AutoCloseable {
     this.config = config;
     this.clock = clock;
     this.disconnect = disconnect;
+    this.sessions = new SessionRpcClient(cluster, Timer.ofCommonPool(clock));
     this.coding = new CodingRpcClient(cluster, Timer.ofCommonPool(clock));
   }
 
@@ -401,6 +404,24 @@ public final class TroupeAdmin implements AutoCloseable {
   /** See {@link TroupeClient#volumes()}. */
   public CompletionStage<List<VolumeRecord>> volumes() {
     return freshView().thenApplyAsync(DirectoryView::volumes);
+  }
+
+  /**
+   * Lists the clients that hold delegations, locks or open files in a volume, by id. Needs an
+   * unrestricted key.
+   *
+   * @param asksForLocks see {@link VolumeCommand.ListClients}
+   */
+  public CompletionStage<List<ClientStatus>> clients(VolumeRecord volume, boolean asksForLocks) {
+    return unwrap(sessions.list(volume, asksForLocks));
+  }
+
+  /**
+   * Releases a client's locks, open files and delegations, and does nothing for an unknown id.
+   * Needs an unrestricted key. After a failure, some partitions may have evicted the client.
+   */
+  public CompletionStage<Done> evictClient(VolumeRecord volume, String id) {
+    return unwrap(sessions.evict(volume, id));
   }
 
   /** See {@link TroupeClient#status()}. */

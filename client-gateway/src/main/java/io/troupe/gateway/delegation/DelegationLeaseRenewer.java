@@ -10,6 +10,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.BackgroundExceptionHandler;
+import io.troupe.gateway.io.ProcessIdentity;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -192,7 +193,8 @@ final class DelegationLeaseRenewer {
                         done,
                         isFlushing,
                         r,
-                        releasedClaims));
+                        releasedClaims,
+                        ProcessIdentity.LABEL));
     var unused =
         pendingReply.thenAccept(
             answer -> {

@@ -162,7 +162,8 @@ final class ClientVolumeComponents {
     this.volumeUsageCollector =
         new VolumeUsageCollector(volume, cluster, partitionBroadcaster, mrc, retry.timer());
     this.sessionLeaseRenewer =
-        new SessionLeaseRenewer(volume, cluster, timer, clock, this.clock, this::sessionState);
+        new SessionLeaseRenewer(
+            volume, setup.id(), cluster, timer, clock, this.clock, this::sessionState);
     this.fence =
         new LostLockIoGuard(
             volume, sessionLeaseRenewer, mrc, files, inode -> locks().isLocked(inode));

@@ -24,13 +24,11 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.delegation.DelegationClient;
+import io.troupe.gateway.io.ProcessIdentity;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.GatewayActorRpcClient;
 import io.troupe.gateway.succession.IdempotencyRecord;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -59,7 +57,7 @@ public final class MetadataRpcClient {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataRpcClient.class);
 
   /** Starts with "@", so it cannot be mistaken for the name of a key. */
-  private static final String HOST_NAME = hostName();
+  private static final String HOST_NAME = "@" + ProcessIdentity.HOST_NAME;
 
   private static final Duration COMMIT_MARGIN = Duration.ofSeconds(1);
 
@@ -577,14 +575,6 @@ public final class MetadataRpcClient {
   /** Returns a requester with this host's name, which a gate replaces with the key's name. */
   public static Requester requester(OptionalInt uid) {
     return new Requester(HOST_NAME, uid);
-  }
-
-  private static String hostName() {
-    try {
-      return "@" + Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-    } catch (IOException e) {
-      return "@";
-    }
   }
 
   /**

@@ -16,6 +16,7 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.BackgroundExceptionHandler;
+import io.troupe.gateway.io.ProcessIdentity;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.MrcSyncedClock;
@@ -92,6 +93,7 @@ public final class SessionLeaseRenewer {
   }
 
   private final VolumeId volume;
+  private final long holder;
   private final ClusterRpcClient cluster;
   private final Timer timer;
   private final Clock clock;
@@ -108,12 +110,14 @@ public final class SessionLeaseRenewer {
 
   public SessionLeaseRenewer(
       VolumeId volume,
+      long holder,
       ClusterRpcClient cluster,
       Timer timer,
       Clock clock,
       MrcSyncedClock mrcSyncedClock,
       Supplier<State> state) {
     this.volume = volume;
+    this.holder = holder;
     this.cluster = cluster;
     this.timer = timer;
     this.clock = clock;
@@ -338,7 +342,14 @@ public final class SessionLeaseRenewer {
             p.id,
             r ->
                 new VolumeCommand.RenewSession(
-                    uuid, state.get().actor(), host, verify, reported, r));
+                    uuid,
+                    state.get().actor(),
+                    host,
+                    verify,
+                    reported,
+                    r,
+                    holder,
+                    ProcessIdentity.LABEL));
     return then(
         pendingReply,
         lease -> {

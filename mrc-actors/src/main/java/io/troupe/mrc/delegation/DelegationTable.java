@@ -299,6 +299,35 @@ public final class DelegationTable {
     effects.released(holder.id);
   }
 
+  // ---- administration
+
+  /** Describes the holders that have a lease or claims. */
+  public List<DelegationUsage> usage() {
+    long now = millis.getAsLong();
+    Map<Long, DelegationUsage> all = new LinkedHashMap<>();
+    for (DelegationHolder h : holders.values()) {
+      int waiters = h.recalls.values().stream().mapToInt(PendingRecall::waiters).sum();
+      all.put(
+          h.id, new DelegationUsage(h.id, now - h.renewedMillis, h.cacheKeys.size(), 0, waiters));
+    }
+    exclusiveDelegationTable.usage().forEach(u -> all.merge(u.holder(), u, DelegationUsage::plus));
+    return List.copyOf(all.values());
+  }
+
+  /**
+   * Ends a holder's claims now. Its other delegations are recalled, because it may use its caches
+   * until it answers or its lease expires.
+   */
+  public void evict(DelegationUsage usage) {
+    if (usage.claims() > 0) {
+      exclusiveDelegationTable.evict(usage.holder());
+    }
+    DelegationHolder holder = holders.get(usage.holder());
+    if (holder != null) {
+      recall(holder, DelegationRecall.Cause.ALL, List.of(), List.of());
+    }
+  }
+
   // ---- recalls
 
   private long recall(

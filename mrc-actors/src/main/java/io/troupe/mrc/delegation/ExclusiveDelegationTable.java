@@ -124,6 +124,22 @@ public final class ExclusiveDelegationTable {
         .toList();
   }
 
+  /** Describes the holders that have claims. */
+  List<DelegationUsage> usage() {
+    long now = millis.getAsLong();
+    return claimants.values().stream()
+        .filter(c -> !c.chunks.isEmpty())
+        .map(
+            c ->
+                new DelegationUsage(
+                    c.id,
+                    now - c.silentSince,
+                    0,
+                    c.chunks.values().stream().mapToInt(Long::bitCount).sum(),
+                    c.waiting.size()))
+        .toList();
+  }
+
   /** Whether the holder has to empty its backlog before it may claim again. */
   boolean mustFlush(long holder) {
     Claimant c = claimants.get(holder);

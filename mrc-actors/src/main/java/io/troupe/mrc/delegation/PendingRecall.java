@@ -48,6 +48,10 @@ final class PendingRecall {
     return recall.cause() == DelegationRecall.Cause.ALL || recall.alone().equals(BACKLOG);
   }
 
+  int waiters() {
+    return whenDone.size() + (isAcknowledged ? 0 : whenAcknowledged.size());
+  }
+
   List<Long> affectedKeys() {
     return recall.subjects().isEmpty() ? recall.alone() : recall.subjects();
   }

@@ -38,6 +38,9 @@ final class ClientSession {
   /** The actor under which the opens and locks are counted. */
   Optional<ActorRef<SessionEvent>> actor = Optional.empty();
 
+  /** The client's id as a delegation holder; 0 if it has not named it to this Volume. */
+  long holder;
+
   long epoch;
   long renewedMillis;
   int writesInFlight;

@@ -144,6 +144,7 @@ final class ClientSessionTable implements LockSessionOperations {
     }
     ClientSession s = session(c.id(), c.host());
     s.renewedMillis = clock.millis();
+    s.holder = c.holder();
     if (attached == null) {
       s.isLate |= s.actor.isEmpty() && isGraceOver;
       attach(s, c.session());
@@ -250,7 +251,15 @@ final class ClientSessionTable implements LockSessionOperations {
   }
 
   private boolean isSilentFor(ClientSession s, Duration time) {
-    return clock.millis() - s.renewedMillis > time.toMillis();
+    return silentMillis(s) > time.toMillis();
+  }
+
+  long silentMillis(ClientSession s) {
+    return clock.millis() - s.renewedMillis;
+  }
+
+  List<ClientSession> all() {
+    return List.copyOf(byId.values());
   }
 
   private boolean isPastGrace(ClientSession s) {

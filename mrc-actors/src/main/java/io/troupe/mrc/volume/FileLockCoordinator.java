@@ -8,6 +8,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.locks.FileLockReply;
 import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
+import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
@@ -329,6 +330,26 @@ final class FileLockCoordinator {
         : Result.failed(
             Errno.EAGAIN,
             "another client manages this file's locks and has not reported them to the MRC yet");
+  }
+
+  /**
+   * Describes the locks of a session that has a lock record for the file.
+   *
+   * @param session empty if its client has not returned since this Volume started
+   */
+  List<ClientStatus.HeldLock> heldBy(long inode, Optional<ActorRef<SessionEvent>> session) {
+    if (session.isPresent() && shared.has(inode, session.get())) {
+      return shared.heldBy(inode, session.get());
+    }
+    int waiting = waiters.getOrDefault(inode, Set.of()).size();
+    return List.of(new ClientStatus.HeldLock(inode, Optional.empty(), waiting));
+  }
+
+  /** Asks a claimant to report its locks, after which they are arbitrated here. */
+  void requestReport(long inode, ActorRef<SessionEvent> session) {
+    if (claimsOf(inode).getOrDefault(session, false)) {
+      wake(inode, session);
+    }
   }
 
   /** Ends the grace period. Clients that have not reported hold no locks. */

@@ -66,6 +66,7 @@ final class MetadataPartitionServer {
   private final ParentPointerBackfill parents;
   private final PartitionSnapshotService snapshots;
   private final Set<DelegationSafetyRule> rules;
+  private final PartitionClientAdministration clients;
   private int clusterProtocol;
 
   /**
@@ -161,6 +162,9 @@ final class MetadataPartitionServer {
             settings.claimTimeout(),
             rules);
     this.sizes = delegationHandler.sizes();
+    this.clients =
+        new PartitionClientAdministration(
+            delegationHandler.delegations(), partitionOpenFileTracker);
     this.changes =
         new QueuedMetadataChangeFactory(
             partitionOpenFileTracker, crossPartitionHandler, touched, sizes);
@@ -354,7 +358,10 @@ final class MetadataPartitionServer {
       case VolumeCommand.Held c -> read(c.holder(), c.read(), command);
       case VolumeCommand.At c -> snapshots.read(c);
       case VolumeCommand.Snapshots c -> snapshots.handle(c.request());
-      case VolumeCommand.RenewTerm c -> delegationHandler.renew(c);
+      case VolumeCommand.RenewTerm c -> {
+        clients.identify(c.holder(), c.label());
+        delegationHandler.renew(c);
+      }
       case VolumeCommand.EndTerm c -> delegationHandler.end(c);
       case VolumeCommand.Claim c -> writeBackRequestHandler.claim(c);
       case VolumeCommand.Reserve c -> writeBackRequestHandler.reserve(c);
@@ -390,7 +397,13 @@ final class MetadataPartitionServer {
       case VolumeCommand.OpenFile c -> open(c, Optional.empty(), command);
       case VolumeCommand.OpenFiles c -> openAll(c, Optional.empty());
       case VolumeCommand.CloseFiles c -> c.replyTo().tell(partitionOpenFileTracker.close(c));
-      case VolumeCommand.RenewSession c -> c.replyTo().tell(partitionOpenFileTracker.renew(c));
+      case VolumeCommand.RenewSession c -> {
+        clients.identify(c.holder(), c.label());
+        c.replyTo().tell(partitionOpenFileTracker.renew(c));
+      }
+      case VolumeCommand.ListClients c ->
+          c.replyTo().tell(Result.ok(clients.list(c.afterId(), c.asksForLocks())));
+      case VolumeCommand.EvictClient c -> evict(c);
       case VolumeCommand.EndSession c ->
           c.replyTo().tell(partitionOpenFileTracker.end(c.session()));
       case VolumeCommand.ClaimLocks c ->
@@ -517,6 +530,13 @@ final class MetadataPartitionServer {
         reader, new VolumeCommand.Describe(c.inode(), c.replyTo()), () -> handle(original))) {
       partitionOpenFileTracker.open(c, attempt);
     }
+  }
+
+  private void evict(VolumeCommand.EvictClient c) {
+    clients.evict(partition, c.id());
+    delegationHandler.saveRecords();
+    delegationHandler.scheduleTick();
+    change(QueuedMetadataChange.sync(c.replyTo()::tell));
   }
 
   private void openAll(VolumeCommand.OpenFiles c, Optional<OperationId> id) {

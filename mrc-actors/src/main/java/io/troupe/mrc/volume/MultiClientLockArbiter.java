@@ -7,6 +7,7 @@ import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.FileLockTable;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.PerFileLockQueue;
+import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -328,6 +330,16 @@ final class MultiClientLockArbiter {
       files.remove(inode);
     }
     return file.clients.isEmpty() && file.isSettled;
+  }
+
+  List<ClientStatus.HeldLock> heldBy(long inode, ActorRef<SessionEvent> session) {
+    SharedFile file = files.get(inode);
+    ClientLockState client = file == null ? null : file.clients.get(session);
+    return client == null
+        ? List.of()
+        : client.all().held().stream()
+            .map(l -> new ClientStatus.HeldLock(inode, Optional.of(l), table.waitersFor(inode, l)))
+            .toList();
   }
 
   /** Returns the files for which a client has sent a report. */

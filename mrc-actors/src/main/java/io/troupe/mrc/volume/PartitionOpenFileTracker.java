@@ -143,6 +143,10 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     }
   }
 
+  ClientSessionTable sessions() {
+    return clientSessionTable;
+  }
+
   void recoverSessions() {
     clientSessionTable.recover(namespace.sessionFiles());
   }

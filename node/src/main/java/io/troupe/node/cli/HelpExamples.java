@@ -21,6 +21,8 @@ final class HelpExamples {
       troupe mount --backup /backup/home /mnt/backups
       troupe umount /mnt/home
       troupe remount /mnt/home
+      troupe session list home --lock-details
+      troupe session evict home 5f3a9c0e71b2d846
       troupe share smb /mnt/home --name home
       troupe watch /mnt/home/inbox
       troupe info /mnt/home/disk.img

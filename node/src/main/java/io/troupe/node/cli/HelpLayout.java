@@ -45,7 +45,8 @@ final class HelpLayout {
               List.of("status", "osd", "partition", "directory", "decommission", "plugins")),
           new Group("Access", List.of("invite", "login", "client", "key", "audit")),
           new Group(
-              "Diagnosis and repair", List.of("doctor", "config", "check", "recover", "lsm")));
+              "Diagnosis and repair",
+              List.of("doctor", "session", "config", "check", "recover", "lsm")));
 
   private HelpLayout() {}
 

@@ -23,6 +23,7 @@ import io.troupe.node.cli.process.RunNodeCommand;
 import io.troupe.node.cli.process.SingleNodeUpCommand;
 import io.troupe.node.cli.process.TokenFileArgumentExpander;
 import io.troupe.node.cli.process.UnmountCommand;
+import io.troupe.node.cli.session.SessionCommand;
 import io.troupe.node.cli.share.ShareCommand;
 import io.troupe.node.cli.snapshot.SnapshotCommand;
 import io.troupe.node.cli.volume.ChangeVolumeCommand;
@@ -93,6 +94,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ClientKeyCommand.class,
       KeyManagementCommand.class,
       QuotaListCommand.class,
+      SessionCommand.class,
       PrintAuditLogCommand.class,
       PluginsCommand.class,
       StatusCommand.class,
