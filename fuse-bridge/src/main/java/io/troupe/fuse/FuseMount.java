@@ -12,6 +12,7 @@ import io.troupe.fuse.mount.MountPointValidator;
 import io.troupe.fuse.mount.Mounter;
 import io.troupe.fuse.mount.StagingMountPoint;
 import io.troupe.fuse.mount.SysfsFuseConnection;
+import io.troupe.fuse.mount.UnmountHelperRegistration;
 import io.troupe.fuse.ops.FuseOperationDispatcher;
 import io.troupe.fuse.ops.KernelCachePolicy;
 import io.troupe.fuse.protocol.FuseInitFlags;
@@ -357,6 +358,7 @@ public final class FuseMount implements AutoCloseable {
       if (staging.isPresent()) {
         staging.get().moveTo(directory);
       }
+      UnmountHelperRegistration.add(directory);
       onMounted.run();
       supervisor.complete(start.start());
     } catch (IOException e) {
@@ -477,6 +479,9 @@ public final class FuseMount implements AutoCloseable {
   /** Like {@link #close()}, but the flush counts as failed if it exceeds a time limit. */
   public void close(Duration flushLimit) throws IOException {
     stopSupervisor(); // a kill during shutdown must not trigger a takeover
+    if (connection.isMountedOn(directory)) {
+      UnmountHelperRegistration.remove(directory);
+    }
     fuseOperationDispatcher.beginOwnUnmount();
     try {
       if (!unmountedInTime()) {

@@ -148,4 +148,18 @@ final class MountHelperTest {
         .isEqualTo(
             new ShellRunner.Outcome(1, "mount.troupe: " + source + " is not HOST[:PORT]/VOLUME\n"));
   }
+
+  /** mount(8) passes the options that the mount table shows for a mount of type fuseblk. */
+  @Test
+  void aRemountIgnoresTheKernelsOptions() {
+    ShellRunner.run(dir, "printf '#!/bin/sh\\necho \"$*\"\\n' >bin/mount && chmod +x bin/mount");
+
+    assertThat(
+            ShellRunner.run(
+                dir,
+                "PATH=$PWD/bin:$PATH bin/mount.troupe "
+                    + SOURCE
+                    + " /mnt -o remount,ro,user_id=0,default_permissions,blksize=4096"))
+        .isEqualTo("-i -o remount,ro /mnt\n");
+  }
 }

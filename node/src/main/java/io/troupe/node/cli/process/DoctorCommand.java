@@ -7,6 +7,7 @@ import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.fuse.mount.BlockDeviceMount;
 import io.troupe.fuse.mount.MountPointValidator;
+import io.troupe.fuse.mount.UnmountHelperRegistration;
 import io.troupe.node.cli.cluster.ClusterHealthWarnings;
 import io.troupe.node.cli.cluster.CodedSetsReport;
 import io.troupe.node.cli.connection.CliConnection;
@@ -138,7 +139,7 @@ public final class DoctorCommand implements Callable<Integer> {
             + "; use sync DIR and troupe umount DIR");
     checks.recommend(
         Stream.of(MountPointValidator.TYPE, BlockDeviceMount.TYPE)
-            .allMatch(type -> Files.isExecutable(Path.of("/sbin/umount." + type))),
+            .allMatch(UnmountHelperRegistration::isInstalled),
         "umount reports a failed flush",
         "link bin/umount.troupe to /sbin/umount.fuse.troupe and /sbin/umount.fuseblk.troupe, or use troupe umount");
   }
