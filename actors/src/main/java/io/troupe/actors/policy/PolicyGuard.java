@@ -94,6 +94,18 @@ public final class PolicyGuard<P> {
    */
   public <T> CompletionStage<Optional<T>> callAsync(
       Function<? super P, ? extends T> question, Validator<? super T> validator) {
+    return this.<T>answer(question, validator)
+        .thenApply(
+            result ->
+                result instanceof Result.Ok<T>(T answer) ? Optional.of(answer) : Optional.empty());
+  }
+
+  /**
+   * Like {@link #callAsync}, with the kind of a failure: EAGAIN if the policy is slow or suspended,
+   * so that a later call may get an answer, and EIO if it has thrown or answered wrongly.
+   */
+  public <T> CompletionStage<Result<T>> answer(
+      Function<? super P, ? extends T> question, Validator<? super T> validator) {
     long startedAtNanos = nanoClock.getAsLong();
     if (loaded.isBuiltIn()) {
       return CompletableFuture.completedFuture(
@@ -101,7 +113,7 @@ public final class PolicyGuard<P> {
     }
     // A login may wait for its user, as for a second factor. That must not lock out the others.
     if (!loaded.kind().isForLogins() && !faults.admitsCall()) {
-      return CompletableFuture.completedFuture(Optional.empty());
+      return CompletableFuture.completedFuture(Result.failed(Errno.EAGAIN, "is suspended"));
     }
     CompletableFuture<Result<T>> answer = new CompletableFuture<>();
     FutureTask<Boolean> task =
@@ -164,11 +176,11 @@ public final class PolicyGuard<P> {
         + (seesSecrets || e.getMessage() == null ? "" : ": " + e.getMessage());
   }
 
-  private <T> Optional<T> conclude(Result<T> result, long startedAtNanos) {
+  private <T> Result<T> conclude(Result<T> result, long startedAtNanos) {
     return switch (result) {
-      case Result.Ok<T>(T answer) -> {
+      case Result.Ok<T> _ -> {
         faults.onSuccess();
-        yield Optional.of(answer);
+        yield result;
       }
       case Result.Failed<T>(Errno errno, String detail) -> {
         String cause = printable(detail.substring(0, Math.min(detail.length(), MAX_FAULT_LENGTH)));
@@ -186,7 +198,8 @@ public final class PolicyGuard<P> {
               loaded.source(),
               cause);
         }
-        yield Optional.empty();
+        yield Result.failed(
+            errno == Errno.ETIMEDOUT || errno == Errno.EBUSY ? Errno.EAGAIN : Errno.EIO, cause);
       }
     };
   }

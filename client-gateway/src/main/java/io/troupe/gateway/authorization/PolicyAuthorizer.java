@@ -71,7 +71,8 @@ record PolicyAuthorizer(VolumeAuthorization policy, AuthorizedInodeLookup inodeL
   }
 
   /**
-   * Returns {@code passed} if the policy permits all accesses.
+   * Returns {@code passed} if the policy permits all accesses. A policy that is too slow has not
+   * refused them, so the client gets EAGAIN and asks again.
    *
    * @param snapshot 0 for the live volume
    */
@@ -88,11 +89,16 @@ record PolicyAuthorizer(VolumeAuthorization policy, AuthorizedInodeLookup inodeL
                     .countPermitted(List.of(requests(accesses, inodes, snapshot)))
                     .thenApply(
                         count ->
-                            count.orElse(0) == 1
-                                ? Result.ok(passed)
-                                : Result.failed(
-                                    Errno.EACCES,
-                                    count.isPresent() ? policy.refusal() : policy.fault())));
+                            switch (count) {
+                              case Result.Ok<Integer>(Integer permitted) ->
+                                  permitted == 1
+                                      ? Result.ok(passed)
+                                      : Result.<T>failed(Errno.EACCES, policy.refusal());
+                              case Result.Failed<Integer> f ->
+                                  Result.<T>failed(
+                                      f.errno() == Errno.EAGAIN ? Errno.EAGAIN : Errno.EACCES,
+                                      policy.fault());
+                            }));
   }
 
   /**
@@ -129,11 +135,11 @@ record PolicyAuthorizer(VolumeAuthorization policy, AuthorizedInodeLookup inodeL
               .countPermitted(groups)
               .thenApply(
                   count ->
-                      count.isPresent()
+                      count instanceof Result.Ok<Integer>(Integer permitted)
                           ? Result.ok(
                               cut(
                                   batch,
-                                  count.get(),
+                                  permitted,
                                   groups.isEmpty()
                                       ? "a buffered change refers to a deleted inode"
                                       : policy.refusal()))

@@ -2,6 +2,8 @@ package io.troupe.gateway.authorization;
 
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.AccessRequest;
 import io.troupe.actors.policy.AuthorizationPolicy;
@@ -42,20 +44,20 @@ record VolumeAuthorization(
 
   /**
    * Counts the leading groups in which the policy permits every request, in one call under its
-   * guard; empty if the policy is missing or fails.
+   * guard. EAGAIN if the policy is too slow, and EIO if it is missing or fails.
    */
-  CompletionStage<Optional<Integer>> countPermitted(List<List<AccessRequest>> groups) {
+  CompletionStage<Result<Integer>> countPermitted(List<List<AccessRequest>> groups) {
     return guard
         .map(
             g ->
-                g.<Integer>callAsync(
+                g.<Integer>answer(
                     p ->
                         (int)
                             groups.stream()
                                 .takeWhile(group -> group.stream().allMatch(p::permits))
                                 .count(),
                     count -> Optional.empty()))
-        .orElse(CompletableFuture.completedFuture(Optional.empty()));
+        .orElse(CompletableFuture.completedFuture(Result.failed(Errno.EIO)));
   }
 
   String refusal() {

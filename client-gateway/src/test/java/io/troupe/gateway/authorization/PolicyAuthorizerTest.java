@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
@@ -48,6 +49,11 @@ final class PolicyAuthorizerTest {
   private final List<AccessRequest> asked = new CopyOnWriteArrayList<>();
 
   private Optional<PolicyGuard<AuthorizationPolicy>> loaded(Predicate<AccessRequest> rule) {
+    return loaded(rule, Duration.ofMinutes(1));
+  }
+
+  private Optional<PolicyGuard<AuthorizationPolicy>> loaded(
+      Predicate<AccessRequest> rule, Duration timeout) {
     AuthorizationPolicy policy =
         new AuthorizationPolicy() {
           @Override
@@ -62,7 +68,7 @@ final class PolicyAuthorizerTest {
         };
     return new PolicyRegistry(
             List.of(new LoadedPolicy(PolicyKind.AUTHORIZATION, "own", policy, "Own.java", "00")),
-            Duration.ofMinutes(1),
+            timeout,
             System::nanoTime)
         .find(AuthorizationPolicy.class, "own");
   }
@@ -120,6 +126,18 @@ final class PolicyAuthorizerTest {
         .isEqualTo(Errno.EACCES);
     assertThat(errno(authorize(Optional.empty(), batch(mkdir(DIRECTORY, NEW_INODE)))))
         .isEqualTo(Errno.EAGAIN);
+  }
+
+  @Test
+  void aSlowOrSuspendedPolicyMakesTheClientAskAgain() {
+    CompletableFuture<Boolean> answer = new CompletableFuture<>();
+    var slow = loaded(request -> answer.join(), Duration.ofMillis(1));
+
+    for (int call = 0; call < 5; call++) {
+      assertThat(errno(authorize(slow, new VolumeCommand.GetAttributes(DIRECTORY, nobody()))))
+          .isEqualTo(Errno.EAGAIN);
+    }
+    answer.complete(true);
   }
 
   @Test
