@@ -44,8 +44,7 @@ public sealed interface CacheRequest {
    * Starts to fetch the objects that a cache lacks. Replies at once, with a {@link CacheEntryState}
    * for each.
    *
-   * @param pinnedUntilMillis the time since the epoch until which to pin them; 0 leaves their pins
-   *     unchanged
+   * @param pinnedUntilMillis the time since the epoch until which to pin them; no pin is shortened
    */
   record Load(OsdId store, long pinnedUntilMillis, List<Item> items) implements CacheRequest {}
 
@@ -63,6 +62,9 @@ public sealed interface CacheRequest {
    */
   record Unpin() implements CacheRequest {}
 
+  /** Unpins all objects of the request's volume, also those of deleted files. Since protocol 22. */
+  record UnpinVolume() implements CacheRequest {}
+
   /** Sends one object request. */
   @FunctionalInterface
   interface Transport {
@@ -78,7 +80,7 @@ public sealed interface CacheRequest {
       case Load load -> load.items().size();
       case Query query -> query.items().size();
       case Probe _ -> 1;
-      case Unpin _ -> 0;
+      case Unpin _, UnpinVolume _ -> 0;
     };
   }
 

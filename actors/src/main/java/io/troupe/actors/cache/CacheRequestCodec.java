@@ -35,6 +35,7 @@ public final class CacheRequestCodec {
   private static final byte QUERY = 5;
   private static final byte PROBE = 6;
   private static final byte UNPIN = 7;
+  private static final byte UNPIN_VOLUME = 8;
 
   private CacheRequestCodec() {}
 
@@ -60,6 +61,7 @@ public final class CacheRequestCodec {
       case CacheRequest.Probe probe ->
           probe.version().encode(putId(out.put(PROBE), probe.sender().uuid()));
       case CacheRequest.Unpin _ -> out.put(UNPIN);
+      case CacheRequest.UnpinVolume _ -> out.put(UNPIN_VOLUME);
     }
     return MemorySegment.ofBuffer(out.putInt(0, out.position()).flip());
   }
@@ -104,6 +106,7 @@ public final class CacheRequestCodec {
       case QUERY -> new CacheRequest.Query(getItems(in));
       case PROBE -> new CacheRequest.Probe(new NodeId(getId(in)), ObjectVersion.decode(in));
       case UNPIN -> new CacheRequest.Unpin();
+      case UNPIN_VOLUME -> new CacheRequest.UnpinVolume();
       default -> throw new IllegalArgumentException("unknown type of request");
     };
   }
@@ -135,7 +138,11 @@ public final class CacheRequestCodec {
               && load.pinnedUntilMillis() >= 0
               && load.items().stream()
                   .allMatch(item -> item.object() >= 0 && item.version().isCacheable());
-      case CacheRequest.Query _, CacheRequest.Probe _, CacheRequest.Unpin _ -> true;
+      case CacheRequest.Query _,
+          CacheRequest.Probe _,
+          CacheRequest.Unpin _,
+          CacheRequest.UnpinVolume _ ->
+          true;
     };
   }
 

@@ -2,6 +2,7 @@ package io.troupe.gateway.cache;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.cache.CacheLocator;
+import io.troupe.actors.cache.CacheRequest;
 import io.troupe.actors.cache.VersionList;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.ProtocolVersions;
@@ -13,6 +14,8 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
@@ -129,6 +132,27 @@ public final class ReadOnlyReplicas {
                 AsyncResultCombinators.map(
                     retry.whileUnanswered(page::unpin), done -> ReplicaCompleteness.NOTHING)),
         nothing -> Done.DONE);
+  }
+
+  /**
+   * Lets the online caches of a site evict all data of a volume, also that of deleted files and of
+   * snapshots. Fails with EACCES for a restricted key.
+   */
+  public CompletionStage<Result<Done>> unpinVolume(VolumeId volume, String site) {
+    if (cluster.view().protocol() < ProtocolVersions.SAFE_WRITE_BACK) {
+      return UpgradeRequired.refusal();
+    }
+    ObjectRequest root =
+        new ObjectRequest(
+            ObjectRequest.Kind.READ, new FileId(volume, FileId.ROOT_INODE), 0, 0, 0, 0, 0);
+    return cluster
+        .mailbox()
+        .call(
+            () ->
+                retry.whileUnanswered(
+                    () ->
+                        ReplicaPage.tellAllCaches(
+                            cluster, io, site, root, new CacheRequest.UnpinVolume())));
   }
 
   private CompletionStage<Result<ReplicaCompleteness>> forEachPage(

@@ -64,7 +64,16 @@ record ReplicaPage(
 
   /** Asks all caches of the site, because an object's home may have changed since it was pinned. */
   CompletionStage<Result<Done>> unpin() {
-    List<NodeId> caches = locator().cachesIn(site);
+    return tellAllCaches(cluster, io, site, about(), new CacheRequest.Unpin());
+  }
+
+  static CompletionStage<Result<Done>> tellAllCaches(
+      ClusterRpcClient cluster,
+      StripedIo io,
+      String site,
+      ObjectRequest about,
+      CacheRequest request) {
+    List<NodeId> caches = CacheLocator.of(cluster.view(), cluster.topology()).cachesIn(site);
     return caches.isEmpty()
         ? noCache()
         : AsyncResultCombinators.allOf(
@@ -72,7 +81,8 @@ record ReplicaPage(
                 .map(
                     cache ->
                         AsyncResultCombinators.map(
-                            sendToCache(cache, new CacheRequest.Unpin()), reply -> Done.DONE))
+                            send(io, OsdId.of(cache), about.of(ObjectRequest.CACHE_SET), request),
+                            reply -> Done.DONE))
                 .toList());
   }
 
@@ -159,10 +169,17 @@ record ReplicaPage(
   }
 
   private CompletionStage<Result<MemorySegment>> send(OsdId to, int set, CacheRequest request) {
+    return send(io, to, about().of(set), request);
+  }
+
+  private ObjectRequest about() {
+    return column.request(first, 0, file.xlocs().orElseThrow().version());
+  }
+
+  private static CompletionStage<Result<MemorySegment>> send(
+      StripedIo io, OsdId to, ObjectRequest about, CacheRequest request) {
     return request
-        .send(
-            column.request(first, 0, file.xlocs().orElseThrow().version()).of(set),
-            (r, memory) -> io.transferOnce(to, r, memory, TIMEOUT))
+        .send(about, (r, memory) -> io.transferOnce(to, r, memory, TIMEOUT))
         .thenApply(
             reply ->
                 reply instanceof Result.Failed<MemorySegment> f

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -129,6 +130,14 @@ final class ObjectCache {
         unpinPage(key);
         reply(responder, List.of());
       }
+      case CacheRequest.UnpinVolume _ -> {
+        Predicate<CacheKey> ofVolume = other -> other.file().volume().equals(key.file().volume());
+        index.pinnedEntries().stream()
+            .filter(entry -> ofVolume.test(entry.key()))
+            .forEach(entry -> index.setPin(entry, 0));
+        loader.unpin(ofVolume);
+        reply(responder, List.of());
+      }
       case CacheRequest.ListVersions _ ->
           responder.failed(Errno.EINVAL, "only a master lists versions");
     }
@@ -136,6 +145,7 @@ final class ObjectCache {
 
   private static boolean needsFullAccess(CacheRequest request) {
     return request instanceof CacheRequest.Unpin
+        || request instanceof CacheRequest.UnpinVolume
         || request instanceof CacheRequest.Probe
         || (request instanceof CacheRequest.Load load && load.pinnedUntilMillis() != 0);
   }
@@ -164,10 +174,15 @@ final class ObjectCache {
             : Math.max(load.pinnedUntilMillis(), environment.millis() + MIN_PIN.toMillis());
     Optional<CachedObject> present = index.get(key, version);
     if (present.isEmpty()) {
-      return loader.load(new CachedObject(key, version, load.store(), pinnedUntilMillis));
+      CacheEntryState state =
+          loader.load(new CachedObject(key, version, load.store(), pinnedUntilMillis));
+      // A fill repeats its request for an absent object.
+      return state == CacheEntryState.NO_SPACE && pinnedUntilMillis != 0 && pinCollector.makeRoom()
+          ? CacheEntryState.ABSENT
+          : state;
     }
     index.touch(present.get());
-    if (pinnedUntilMillis != 0) {
+    if (pinnedUntilMillis > present.get().pinnedUntilMillis()) {
       index.setPin(present.get(), pinnedUntilMillis);
     }
     return state(key, version);

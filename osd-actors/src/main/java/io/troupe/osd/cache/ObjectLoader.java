@@ -87,7 +87,7 @@ final class ObjectLoader {
     }
     Optional<PendingLoad> known = find(id);
     if (known.isPresent()) {
-      if (wanted.isPinned()) {
+      if (wanted.pinnedUntilMillis() > known.get().entry.pinnedUntilMillis()) {
         known.get().entry = known.get().entry.pinnedUntil(wanted.pinnedUntilMillis());
       }
       return CacheEntryState.LOADING;
@@ -170,11 +170,10 @@ final class ObjectLoader {
     if (!index.hasRoomFor(load.entry)) {
       return completedFuture(noSpace());
     }
-    if (!load.entry.isPinned()) {
-      index
-          .get(load.entry.key())
-          .ifPresent(replaced -> load.entry = load.entry.pinnedUntil(replaced.pinnedUntilMillis()));
-    }
+    index
+        .get(load.entry.key())
+        .filter(replaced -> replaced.pinnedUntilMillis() > load.entry.pinnedUntilMillis())
+        .ifPresent(replaced -> load.entry = load.entry.pinnedUntil(replaced.pinnedUntilMillis()));
     CachedObject written = load.entry;
     index.reserve(written);
     return shared

@@ -411,6 +411,42 @@ final class CacheScenarioSimTest {
   }
 
   @Test
+  void aFillThatFindsNoRoomDiscardsObsoletePins() throws IOException {
+    Scenario s = new Scenario(1, "", 1, 1).withLargeFile();
+    s.caches.limit(FILE_DISK_BYTES);
+    s.fill().orThrow();
+    s.sim.call(s.sim.second, fs -> fs.truncate(s.sim.inode, 0)).orThrow();
+    ScriptedClusterSim.File file = s.sim.open(s.sim.second);
+    s.sim
+        .call(
+            file.mount,
+            fs -> fs.write(file.handle, FILE_BYTES, MemorySegment.ofArray(new byte[] {1}), false))
+        .orThrow();
+    s.sim.await(file.fsync()).orThrow();
+
+    assertThat(s.fill().orThrow().pinnedBytes()).isEqualTo(1);
+    assertThat(s.caches.storedBytes()).isLessThanOrEqualTo(FILE_DISK_BYTES / OBJECTS);
+  }
+
+  @Test
+  void aFillNeverShortensAPinAndUnpinningItsVolumeEndsIt() throws IOException {
+    Scenario s = new Scenario(1, "", 1, 1);
+    s.sim.open(s.sim.second).store(1);
+    s.fill().orThrow();
+
+    s.sim.await(s.fill(0, s.sim.cluster.events.instant().plusSeconds(30))).orThrow();
+    s.sim.pass(31);
+    assertThat(s.completeness().pinnedBytes()).isPositive();
+
+    s.sim
+        .call(
+            s.sim.second,
+            fs -> fs.readOnlyReplicas().unpinVolume(fs.volume(), s.caches.siteName(0)))
+        .orThrow();
+    assertThat(s.completeness().pinnedBytes()).isZero();
+  }
+
+  @Test
   void aPinEndsWhenItsOsdIsDecommissioned() throws IOException {
     Scenario s = new Scenario(1, "", 1, 1);
     s.sim.open(s.sim.second).store(1);

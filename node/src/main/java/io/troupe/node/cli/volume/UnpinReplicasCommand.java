@@ -1,6 +1,8 @@
 package io.troupe.node.cli.volume;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.id.FileId;
 import io.troupe.gateway.cache.ReplicaCompleteness;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
@@ -37,6 +39,7 @@ public final class UnpinReplicasCommand implements Callable<Integer> {
                         done -> ReplicaCompleteness.NOTHING),
                 bar.progress()::addFile);
       }
+      unpinDeletedFiles(tree);
       System.out.println(
           options.json
               ? JsonOutput.of(
@@ -46,6 +49,22 @@ public final class UnpinReplicasCommand implements Callable<Integer> {
                   + ReplicaTree.labels(tree.sites)
                   + SetReplicaCountCommand.failures(summary.failed()));
       return summary.exitStatus();
+    }
+  }
+
+  /**
+   * No walk finds the pins of deleted files, so only the caches can end those of a whole volume.
+   */
+  private static void unpinDeletedFiles(ReplicaTree tree) throws InterruptedException {
+    if (tree.top.inode() == FileId.ROOT_INODE
+        && tree.troupe.awaitWithRetry(tree.troupe.client()::status).protocol()
+            >= ProtocolVersions.SAFE_WRITE_BACK) {
+      for (String site : tree.sites) {
+        var unused =
+            tree.troupe
+                .await(tree.fs.readOnlyReplicas().unpinVolume(tree.fs.volume(), site))
+                .orThrow();
+      }
     }
   }
 }
