@@ -41,7 +41,7 @@ final class SambaServer {
     Files.writeString(
         server.configuration(),
         server.globalSection()
-            + shares.stream().map(SambaShare::section).collect(Collectors.joining()));
+            + shares.stream().map(share -> share.section(List.of())).collect(Collectors.joining()));
     server.shell(
         "printf '%s\\n' $1 $1 | pdbedit -s \"$0\" -a -t -u " + USER + " && smbd -D -l . -s \"$0\"");
     Deadline deadline = Deadline.after(START_LIMIT);

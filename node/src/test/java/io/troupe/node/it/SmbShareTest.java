@@ -127,9 +127,7 @@ final class SmbShareTest {
                 .replace("posix locking = yes", "posix locking = no")
             + section.replace("[" + SHARE, "[stale").replace(strict, closeToOpen.toString())
             + section.replace("[" + SHARE, "[unmounted").replace(strict, dir.toString())
-            + "[unrelated]\npath = "
-            + dir
-            + "\n");
+            + "[unrelated]\npath = /usr/share\nvfs objects = fruit streams_xattr\n");
 
     List<String> lines =
         troupe("SMB share unmounted", "doctor", "--smb-conf", dir.resolve("doctor.conf").toString())

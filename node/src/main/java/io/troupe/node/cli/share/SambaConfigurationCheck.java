@@ -2,6 +2,7 @@ package io.troupe.node.cli.share;
 
 import io.troupe.node.cli.connection.TroupeMountTable;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,8 +10,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Checks the shares of a Samba configuration that serve Troupe volumes, for {@code troupe doctor}.
@@ -34,7 +35,7 @@ public final class SambaConfigurationCheck {
   }
 
   /**
-   * Returns the problems of each enabled share that lies in a mount, or that {@code troupe share
+   * Returns the problems of each enabled share that can reach a mount, or that {@code troupe share
    * smb} has printed.
    *
    * @throws IOException if Samba is not installed or cannot load the file
@@ -44,27 +45,87 @@ public final class SambaConfigurationCheck {
     return run(
         SambaInstallation.shares(file),
         TroupeMountTable.read(),
-        SambaInstallation.missingModules());
+        SambaInstallation.missingModules(),
+        homeDirectories());
+  }
+
+  /** Returns where [homes] can lead. /home stands for the users of a directory service. */
+  private static List<Path> homeDirectories() throws IOException {
+    return Stream.concat(
+            Stream.of("/home"),
+            Files.readAllLines(Path.of("/etc/passwd"), StandardCharsets.ISO_8859_1).stream()
+                .map(line -> line.split(":", -1))
+                .filter(
+                    fields -> fields.length == 7 && !fields[6].matches(".*/(nologin|false|sync)"))
+                .map(fields -> fields[5]))
+        .distinct()
+        .map(SambaConfigurationCheck::real)
+        .toList();
   }
 
   static Map<String, List<SambaProblem>> run(
-      Map<String, Map<String, String>> shares, TroupeMountTable mounts, List<String> missingModules)
+      Map<String, Map<String, String>> shares,
+      TroupeMountTable mounts,
+      List<String> missingModules,
+      List<Path> homes)
       throws IOException {
+    List<String> withoutFruit =
+        shares.entrySet().stream()
+            .filter(
+                e -> new SambaConfigurationCheck(e.getValue()).isDiskShareWithoutFruit(e.getKey()))
+            .map(Map.Entry::getKey)
+            .toList();
     Map<String, List<SambaProblem>> found = new LinkedHashMap<>();
     for (Map.Entry<String, Map<String, String>> share : shares.entrySet()) {
       SambaConfigurationCheck check = new SambaConfigurationCheck(share.getValue());
       if (!check.isOn("available")) {
         continue;
       }
-      Optional<TroupeMountTable.Mount> mount = mounts.containing(check.directory());
-      if (mount.isPresent() || share.getValue().containsKey(SambaShare.EXCLUSIVE)) {
-        check.checkDirectory(mount);
-        check.checkSettings();
-        check.checkModules(missingModules);
-        found.put(share.getKey(), check.problems);
+      boolean isHomes =
+          check.value("path").contains("%H")
+              || (share.getKey().equalsIgnoreCase("homes") && check.value("path").isEmpty());
+      List<TroupeMountTable.Mount> reached =
+          reachable(mounts, isHomes ? homes : List.of(check.directory()));
+      if (reached.isEmpty() && !share.getValue().containsKey(SambaShare.EXCLUSIVE)) {
+        continue;
       }
+      if (!isHomes) {
+        check.checkDirectory(mounts);
+      }
+      for (TroupeMountTable.Mount mount : reached) {
+        check.problems.addAll(SharedMountCheck.problems(mount, check.isOn(SambaShare.EXCLUSIVE)));
+      }
+      check.checkSettings();
+      check.checkModules(missingModules, withoutFruit);
+      found.put(share.getKey(), check.problems);
     }
     return found;
+  }
+
+  /** Returns the mounts in which one of the directories lies, and those below them. */
+  private static List<TroupeMountTable.Mount> reachable(
+      TroupeMountTable mounts, List<Path> directories) {
+    return directories.stream()
+        .filter(Path::isAbsolute)
+        .flatMap(
+            directory ->
+                Stream.concat(
+                    mounts.containing(directory).stream(),
+                    mounts.mounts().stream()
+                        .filter(mount -> mount.directory().startsWith(directory))))
+        .distinct()
+        .toList();
+  }
+
+  private boolean isDiskShareWithoutFruit(String name) {
+    return isOn("available")
+        && !isOn("printable")
+        && !name.endsWith("$")
+        && !modules().contains("fruit");
+  }
+
+  private List<String> modules() {
+    return SambaInstallation.modules(value(SambaInstallation.MODULES));
   }
 
   /**
@@ -73,7 +134,11 @@ public final class SambaConfigurationCheck {
   private Path directory() {
     // Samba removes enclosing quotation marks, but testparm prints them.
     String unquoted = value("path").replaceAll("^\"|\"$", "");
-    Path path = Path.of(unquoted.replaceFirst("[^/]*%.*", ""));
+    return real(unquoted.replaceFirst("[^/]*%.*", ""));
+  }
+
+  private static Path real(String name) {
+    Path path = Path.of(name);
     try {
       return path.isAbsolute() ? path.toRealPath() : path;
     } catch (IOException e) {
@@ -81,8 +146,8 @@ public final class SambaConfigurationCheck {
     }
   }
 
-  private void checkDirectory(Optional<TroupeMountTable.Mount> mount) throws IOException {
-    if (mount.isEmpty()) {
+  private void checkDirectory(TroupeMountTable mounts) {
+    if (settings.containsKey(SambaShare.EXCLUSIVE) && mounts.containing(directory()).isEmpty()) {
       require(
           false,
           value("path")
@@ -91,7 +156,6 @@ public final class SambaConfigurationCheck {
       require(
           Files.isDirectory(directory()),
           value("path") + " is not an accessible directory; create it, or correct the path");
-      problems.addAll(SharedMountCheck.problems(mount.get(), isOn(SambaShare.EXCLUSIVE)));
     }
   }
 
@@ -114,9 +178,20 @@ public final class SambaConfigurationCheck {
         "Samba ignores flushes, so a crash can lose saved files; set strict sync = yes");
   }
 
-  private void checkModules(List<String> missingModules) {
-
-    List<String> modules = List.of(value("vfs objects").split("[\\s,]+", -1));
+  private void checkModules(List<String> missingModules, List<String> withoutFruit) {
+    List<String> modules = modules();
+    for (String module : SambaInstallation.modules(value(SambaInstallation.GLOBAL_MODULES))) {
+      require(
+          modules.contains(module),
+          "the module "
+              + module
+              + " of [global] is off for this share; add it to the share's vfs objects");
+    }
+    recommend(
+        !modules.contains("fruit") || withoutFruit.isEmpty(),
+        "a Mac that first connects to "
+            + String.join(" or ", withoutFruit)
+            + " loses Apple's extensions on this share too; list fruit and streams_xattr in the vfs objects of every share");
     for (String module : missingModules) {
       require(
           !modules.contains(module),

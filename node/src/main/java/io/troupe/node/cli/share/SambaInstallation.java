@@ -22,6 +22,11 @@ import java.util.stream.Stream;
  * defaults.
  */
 final class SambaInstallation {
+  /** The key under which each share has the value of "vfs objects" in [global]. */
+  static final String GLOBAL_MODULES = "global vfs objects";
+
+  static final String MODULES = "vfs objects";
+
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final String GLOBAL = "global";
   private static final Pattern MODULE_DIRECTORY = Pattern.compile("MODULESDIR: (.+)");
@@ -34,13 +39,26 @@ final class SambaInstallation {
    */
   static Map<String, Map<String, String>> shares(Path file)
       throws IOException, InterruptedException {
-    return parse(
-        run(
-            "testparm",
-            "--suppress-prompt",
-            "--verbose",
-            "--skip-logic-checks",
-            file.toAbsolutePath().toString()));
+    return parse(testparm(file, "--verbose"));
+  }
+
+  /** Returns the VFS modules that [global] loads for every share without a list of its own. */
+  static List<String> globalModules(Path file) throws IOException, InterruptedException {
+    return modules(testparm(file, "--parameter-name=" + MODULES));
+  }
+
+  static List<String> modules(String list) {
+    return Stream.of(list.split("[\\s,]+", -1)).filter(module -> !module.isEmpty()).toList();
+  }
+
+  private static String testparm(Path file, String option)
+      throws IOException, InterruptedException {
+    return run(
+        "testparm",
+        "--suppress-prompt",
+        option,
+        "--skip-logic-checks",
+        file.toAbsolutePath().toString());
   }
 
   /**
@@ -53,6 +71,7 @@ final class SambaInstallation {
       int equals = line.indexOf('=');
       if (line.startsWith("[") && line.endsWith("]")) {
         settings = new HashMap<>(sections.getOrDefault(GLOBAL, Map.of()));
+        settings.put(GLOBAL_MODULES, settings.getOrDefault(MODULES, ""));
         sections.put(line.substring(1, line.length() - 1), settings);
       } else if (equals > 0) {
         settings.put(

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A Samba share of a directory in a mount. It is one section of smb.conf(5), without global
@@ -71,8 +73,10 @@ public record SambaShare(String name, Path path, boolean isExclusive) {
   /**
    * Returns the section. It starts with an empty line, in case the file that it is appended to
    * lacks its last line end.
+   *
+   * @param globalModules the VFS modules of [global], which the share's own list replaces
    */
-  public String section() {
+  public String section(List<String> globalModules) {
     return """
 
         [%1$s]
@@ -100,7 +104,10 @@ public record SambaShare(String name, Path path, boolean isExclusive) {
         .formatted(
             name,
             path,
-            String.join(" ", MODULES),
+            Stream.concat(
+                    globalModules.stream().filter(module -> !MODULES.contains(module)),
+                    MODULES.stream())
+                .collect(Collectors.joining(" ")),
             EXCLUSIVE,
             isExclusive ? "yes" : "no",
             SNAPSHOT_FORMAT);

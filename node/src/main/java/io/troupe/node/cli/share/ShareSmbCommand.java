@@ -5,6 +5,7 @@ import io.troupe.node.cli.output.CommandFailedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +35,15 @@ final class ShareSmbCommand implements Callable<Integer> {
           "let SMB clients cache files (oplocks and leases); safe only if nothing but this Samba server uses the directory")
   private boolean exclusive;
 
+  @Option(
+      names = "--smb-conf",
+      paramLabel = "FILE",
+      description =
+          "the configuration whose global VFS modules the share keeps (default: /etc/samba/smb.conf)")
+  private @Nullable Path configuration;
+
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, InterruptedException {
     PathInMountedVolume directory = PathInMountedVolume.of(path);
     if (!Files.isDirectory(directory.real())) {
       throw new CommandFailedException(path + " is not a directory; name the directory to share");
@@ -44,7 +52,12 @@ final class ShareSmbCommand implements Callable<Integer> {
         name != null
             ? name
             : Objects.toString(directory.real().getFileName(), directory.mount().volume());
-    System.out.print(new SambaShare(shareName, directory.real(), exclusive).section());
+    List<String> globalModules =
+        configuration != null || SambaConfigurationCheck.hasDefaultServer()
+            ? SambaInstallation.globalModules(
+                Objects.requireNonNullElse(configuration, SambaConfigurationCheck.DEFAULT_FILE))
+            : List.of();
+    System.out.print(new SambaShare(shareName, directory.real(), exclusive).section(globalModules));
     SharedMountCheck.problems(directory.mount(), exclusive)
         .forEach(problem -> System.err.println("troupe: warning: " + problem.text()));
     return 0;

@@ -7,6 +7,7 @@ import io.troupe.testkit.RequiresTestPrerequisite;
 import io.troupe.testkit.TestPrerequisite;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,7 +17,8 @@ final class DoctorCommandTest {
   void failsForAnUnmountedShareOnlyIfTheUserNamedTheConfiguration(@TempDir Path dir)
       throws Exception {
     Path file =
-        Files.writeString(dir.resolve("smb.conf"), new SambaShare("team", dir, false).section());
+        Files.writeString(
+            dir.resolve("smb.conf"), new SambaShare("team", dir, false).section(List.of()));
     HostPrerequisiteChecks checks = new HostPrerequisiteChecks();
 
     DoctorCommand.samba(checks, file, false);

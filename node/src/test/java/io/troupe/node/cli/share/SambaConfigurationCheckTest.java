@@ -19,7 +19,8 @@ final class SambaConfigurationCheckTest {
         SambaInstallation.parse(
             "[global]\navailable = Yes\n" + sections.replace("DIR", dir.toString())),
         new TroupeMountTable(List.of(new TroupeMountTable.Mount("troupe:home", dir.toRealPath()))),
-        List.of(missingModules));
+        List.of(missingModules),
+        List.of(dir.toRealPath().resolve("alice")));
   }
 
   @Test
@@ -27,6 +28,34 @@ final class SambaConfigurationCheckTest {
     assertThat(check("[a]\npath = \"DIR\"\noplocks = Yes").get("a"))
         .anyMatch(problem -> problem.text().contains("set oplocks = no"))
         .noneMatch(problem -> problem.text().contains("correct the path"));
+  }
+
+  @Test
+  void checksHomesAndAShareAboveTheMount() throws IOException {
+    var found =
+        check("oplocks = Yes\n[homes]\n[above]\npath = DIR/..\n[beside]\npath = /usr/share");
+
+    assertThat(found).containsOnlyKeys("homes", "above");
+    assertThat(found.values())
+        .allMatch(
+            all -> all.stream().anyMatch(problem -> problem.text().contains("set oplocks = no")));
+  }
+
+  @Test
+  void comparesTheModulesWithThoseOfTheRestOfTheFile() throws IOException {
+    assertThat(
+            check(
+                    "vfs objects = acl_xattr full_audit\n[a]\npath = DIR\nvfs objects = acl_xattr fruit\n[other]\npath = /usr/share")
+                .get("a"))
+        .anyMatch(problem -> problem.text().contains("the module full_audit of [global] is off"))
+        .anyMatch(problem -> problem.text().contains("first connects to other"))
+        .noneMatch(problem -> problem.text().contains("acl_xattr"));
+  }
+
+  @Test
+  void aPrintedShareKeepsTheGlobalModules() {
+    assertThat(new SambaShare("a", dir, false).section(List.of("acl_xattr", "fruit")))
+        .contains("vfs objects = acl_xattr shadow_copy2 fruit streams_xattr\n");
   }
 
   @Test

@@ -54,7 +54,8 @@ final class SambaShareTest {
     Path file =
         Files.writeString(
             dir.resolve("smb.conf"),
-            "[global]\noplocks = no" + new SambaShare(name, Path.of(path), true).section());
+            "[global]\noplocks = no"
+                + new SambaShare(name, Path.of(path), true).section(List.of()));
 
     Map<String, Map<String, String>> shares = SambaInstallation.shares(file);
 
