@@ -4,6 +4,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Redundancy;
@@ -21,6 +22,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,6 +32,7 @@ import java.util.stream.Collectors;
 /** Builds the text that {@code troupe info} prints for an inode. */
 record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, VolumeId volume) {
   private static final int SHOWN_OBJECTS = 16;
+  private static final int SHOWN_NODES = 7;
 
   CompletionStage<Result<String>> describe(long inode) {
     CompletionStage<Result<AttributesAndLayout>> s =
@@ -69,6 +72,17 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
               + " for new files in this directory");
     } else if (d.newFileReplicas() > 0) {
       line(out, "replicas", d.newFileReplicas() + " for new files in this directory");
+    }
+    if (a.isDirectory()) { // subcommands that are given a mounted path connect to these
+      line(
+          out,
+          "nodes",
+          cluster.view().services().stream()
+              .filter(s -> s.record().roles().contains(Role.DIR))
+              .sorted(Comparator.comparing(s -> !s.online()))
+              .limit(SHOWN_NODES)
+              .map(s -> s.record().address())
+              .collect(Collectors.joining(",")));
     }
     if (d.xlocs().isEmpty()) {
       return ok(out.toString());

@@ -116,7 +116,11 @@ final class MultiTenantClusterFixture implements AutoCloseable {
 
   /** Runs a subcommand that must print the marker, and returns its output. */
   String output(String mark, String commandLine) throws IOException {
-    try (TroupeProcess command = cluster.start(mark, commandLine + " --node " + cluster.head())) {
+    return outputWithoutNode(mark, commandLine + " --node " + cluster.head());
+  }
+
+  String outputWithoutNode(String mark, String commandLine) throws IOException {
+    try (TroupeProcess command = cluster.start(mark, commandLine)) {
       TestConditionPoller.holds("it has ended", LIMIT, () -> !command.isAlive());
       command.terminate();
       return command.output();

@@ -300,13 +300,13 @@ final class UntrustedClientAccessTest {
   }
 
   @Test
-  void quotaSetAcceptsAPathInAMount() throws IOException {
+  void quotaSetFindsTheClusterOfAPathInAMount() throws IOException {
     get(multiTenantClusterFixture.home.makeDirectory("/counted"));
     // The team's mount shows only a subtree, so its paths are not those of the volume.
     Path whole = multiTenantClusterFixture.mount(multiTenantClusterFixture.key("whole", ""));
     String command = "quota set " + whole.resolve("counted") + " --bytes 8MiB";
 
-    assertThat(multiTenantClusterFixture.output("has", command))
+    assertThat(multiTenantClusterFixture.outputWithoutNode("has", command))
         .startsWith("home:/counted has ")
         .endsWith(" of 8.0 MiB, and 1 file");
   }

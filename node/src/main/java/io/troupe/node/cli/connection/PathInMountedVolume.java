@@ -4,11 +4,21 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.cli.output.CommandFailedException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.UserDefinedFileAttributeView;
+import java.util.List;
+import java.util.Optional;
 
 /** A local path inside a mounted volume. */
 public record PathInMountedVolume(Path real, TroupeMountTable.Mount mount) {
+  /** The virtual attribute of the FUSE bridge, without its {@code user.} prefix. */
+  private static final String INFO_ATTRIBUTE = "troupe.info";
+
+  private static final String NODES = "nodes ";
+
   public static PathInMountedVolume of(Path path) throws IOException {
     Path real = path.toRealPath();
     return new PathInMountedVolume(
@@ -17,6 +27,35 @@ public record PathInMountedVolume(Path real, TroupeMountTable.Mount mount) {
             .containing(real)
             .orElseThrow(
                 () -> new CommandFailedException(path + " is not in a mounted Troupe volume")));
+  }
+
+  /** Returns the text that the FUSE bridge shows for a file in a mount. */
+  public static String info(Path real) throws IOException {
+    UserDefinedFileAttributeView view =
+        Files.getFileAttributeView(real, UserDefinedFileAttributeView.class);
+    // The value may grow between the size query and the read.
+    ByteBuffer text = ByteBuffer.allocate(2 * view.size(INFO_ATTRIBUTE));
+    view.read(INFO_ATTRIBUTE, text);
+    return new String(text.array(), 0, text.position(), StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns the addresses of the mount's cluster; empty if the mount does not tell, as before 0.4.
+   */
+  Optional<String> nodes() {
+    for (Path directory :
+        List.of(mount.directory(), Files.isDirectory(real) ? real : real.resolveSibling("."))) {
+      try {
+        return info(directory)
+            .lines()
+            .filter(line -> line.startsWith(NODES))
+            .map(line -> line.substring(NODES.length()).strip())
+            .findAny();
+      } catch (IOException e) {
+        // The user may be allowed to read only the other directory.
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns the path from the volume's root. */

@@ -1,15 +1,13 @@
 package io.troupe.node.cli.volume;
 
+import io.troupe.node.cli.connection.PathInMountedVolume;
 import io.troupe.node.cli.connection.TroupeMountTable;
 import io.troupe.node.cli.output.CommandFailedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +21,6 @@ import picocli.CommandLine.Parameters;
     description = "Show a file's inode, size, striping and replicas, and the OSD of each object.",
     mixinStandardHelpOptions = true)
 public final class FileInfoCommand implements Callable<Integer> {
-  /** The virtual attribute of the FUSE bridge, without its {@code user.} prefix. */
-  private static final String ATTRIBUTE = "troupe.info";
-
   @Parameters(paramLabel = "PATH", description = "file or directory in a mounted volume")
   private Path path = Path.of("");
 
@@ -49,14 +44,10 @@ public final class FileInfoCommand implements Callable<Integer> {
             .containing(real)
             .orElseThrow(
                 () -> new CommandFailedException(path + " is not in a mounted Troupe volume"));
-    UserDefinedFileAttributeView view =
-        Files.getFileAttributeView(real, UserDefinedFileAttributeView.class);
-    // The value may grow between the size query and the read.
-    ByteBuffer text = ByteBuffer.allocate(2 * view.size(ATTRIBUTE));
-    view.read(ATTRIBUTE, text);
+    String info = PathInMountedVolume.info(real);
     System.out.println("path       " + real);
     System.out.println("volume     " + mount.volume());
-    System.out.print(new String(text.array(), 0, text.position(), StandardCharsets.UTF_8));
+    System.out.print(info);
     return 0;
   }
 

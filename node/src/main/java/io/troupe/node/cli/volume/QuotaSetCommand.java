@@ -103,7 +103,8 @@ public final class QuotaSetCommand implements Callable<Integer> {
     Optional<Account> owner = owner();
     try (CliConnection troupe =
             CliConnection.connect(
-                cluster(), QuotaListCommand.of(parent).load(ConfigFactory.empty()));
+                mounted.map(cluster()::orThatOf).orElseGet(this::cluster),
+                QuotaListCommand.of(parent).load(ConfigFactory.empty()));
         TroupeVolume volume = named.open(troupe)) {
       if (mounted.isPresent()) {
         var unused = mounted.get().verifyAndStat(troupe, volume);

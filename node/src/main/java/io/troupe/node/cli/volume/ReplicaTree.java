@@ -82,11 +82,9 @@ final class ReplicaTree implements AutoCloseable {
   final Attributes top;
   final List<String> sites;
 
-  private ReplicaTree(CliConnection troupe, ReplicaTreeOptions options)
+  private ReplicaTree(
+      CliConnection troupe, ReplicaTreeOptions options, Optional<PathInMountedVolume> mounted)
       throws IOException, InterruptedException {
-    boolean isLocal = !options.path.contains(":/") || Files.exists(Path.of(options.path));
-    Optional<PathInMountedVolume> mounted =
-        isLocal ? Optional.of(PathInMountedVolume.of(Path.of(options.path))) : Optional.empty();
     VolumePath named =
         mounted
             .map(m -> new VolumePath(m.mount().volume(), m.inVolume()))
@@ -109,12 +107,16 @@ final class ReplicaTree implements AutoCloseable {
 
   static ReplicaTree open(ReplicaTreeOptions options, @Nullable ReplicaCountCommand parent)
       throws IOException, InterruptedException {
+    boolean isLocal = !options.path.contains(":/") || Files.exists(Path.of(options.path));
+    Optional<PathInMountedVolume> mounted =
+        isLocal ? Optional.of(PathInMountedVolume.of(Path.of(options.path))) : Optional.empty();
     CliConnection troupe =
         CliConnection.connect(
-            options.cluster, ReplicaCountCommand.of(parent).load(ConfigFactory.empty()));
+            mounted.map(options.cluster::orThatOf).orElse(options.cluster),
+            ReplicaCountCommand.of(parent).load(ConfigFactory.empty()));
     boolean isOpen = false;
     try {
-      ReplicaTree tree = new ReplicaTree(troupe, options);
+      ReplicaTree tree = new ReplicaTree(troupe, options, mounted);
       isOpen = true;
       return tree;
     } finally {

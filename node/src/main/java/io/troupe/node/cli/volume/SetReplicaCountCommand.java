@@ -102,7 +102,8 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
     TroupeMountTable.Mount mount = mounted.mount();
     try (CliConnection troupe =
             CliConnection.connect(
-                cluster, ReplicaCountCommand.of(parent).load(ConfigFactory.empty()));
+                cluster.orThatOf(mounted),
+                ReplicaCountCommand.of(parent).load(ConfigFactory.empty()));
         TroupeVolume volume = troupe.await(troupe.client().openVolume(mount.volume()));
         VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(mount.volume()))) {
       Attributes top = mounted.verifyAndStat(troupe, volume);

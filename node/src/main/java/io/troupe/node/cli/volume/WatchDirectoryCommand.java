@@ -60,7 +60,8 @@ public final class WatchDirectoryCommand implements Callable<Integer> {
       throw new CommandFailedException(path + " is not a directory; watch its parent directory");
     }
     try (CliConnection troupe =
-            CliConnection.connect(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()));
+            CliConnection.connect(
+                cluster.orThatOf(mounted), CommonOptions.of(parent).load(ConfigFactory.empty()));
         TroupeVolume volume = troupe.await(troupe.client().openVolume(mounted.mount().volume()))) {
       var unused = mounted.verifyAndStat(troupe, volume);
       try (TroupeWatch watch =
