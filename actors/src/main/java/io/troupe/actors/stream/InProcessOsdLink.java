@@ -153,7 +153,9 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
       take(request)
           .ifPresent(
               p -> {
-                boolean isLostWithClient = request.request().set() == 0;
+                // A replay comes from a mount's journal, which has outlived a process.
+                boolean isLostWithClient =
+                    request.request().set() == 0 && request.request().rewrite().isEmpty();
                 Result<ObjectIoResult> result =
                     Result.ok(
                         new ObjectIoResult(

@@ -4,8 +4,10 @@ import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectIoResult;
+import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.gateway.journal.JournalFile;
 import io.troupe.gateway.journal.WriteJournal;
 import io.troupe.gateway.journal.WriteJournalEntry;
@@ -32,6 +34,12 @@ public final class WriteJournalRecovery {
 
   /** The first write also waits for the stream's handshake, and each for its replication. */
   private static final int SEND_EXCHANGES = 4;
+
+  /** Below the sequence number of every write that an OSD has applied. */
+  private static final long OLDEST_RANK = 1;
+
+  /** Matches no incarnation of any OSD, so the next sync or read replays the write. */
+  private static final long NO_INCARNATION = 0;
 
   /**
    * The entries of one file.
@@ -198,6 +206,39 @@ public final class WriteJournalRecovery {
 
   private Optional<FileEntries> take(long inode) {
     return Optional.ofNullable(files.remove(inode));
+  }
+
+  /**
+   * Like {@link #adopt}, for a file that no program has open any more, so that no failure may
+   * discard its writes.
+   */
+  public void adoptClosed(OpenInode open) {
+    FileEntries entries = files.get(open.file().inode());
+    if (entries != null && entries.unsent().stream().allMatch(e -> isAheadOfItsData(open, e))) {
+      // As the oldest writes of the file they overwrite nothing, and need not wait for other
+      // clients.
+      entries.unsent().forEach(e -> e.acknowledged(NO_INCARNATION, OLDEST_RANK, OLDEST_RANK));
+      entries.others().addAll(entries.unsent());
+      entries.unsent().clear();
+    }
+    if (adopt(open)) {
+      open.keepBufferedWrites();
+    }
+  }
+
+  /**
+   * Whether the entry is the first write to its range, and the MRC has a size that includes it.
+   * That happens if the OSD was unavailable when the dead process's metadata was flushed.
+   */
+  private boolean isAheadOfItsData(OpenInode open, WriteJournalEntry entry) {
+    ObjectRequest request = entry.request(volume);
+    ReplicaLocation replica = open.content().target().xlocs().first();
+    long offset =
+        request.object() * replica.striping().objectSizeBytes() + request.offsetInObject();
+    return request.truncateEpoch() == 0
+        && entry.osd().equals(replica.osdOf(request.object()))
+        && offset >= entry.sizeBeforeBytes()
+        && offset + request.lengthBytes() <= open.content().sizeBytes();
   }
 
   /** Gives an open file its entries; returns whether there were any. */

@@ -114,11 +114,15 @@ record FileHandleOperations(
    * handles.
    */
   private void syncIfMemoryLow(OpenInode open) {
+    syncClosedFilesIfMemoryLow();
+    if (memory.isHalfFull() && open.hasUncommittedWrites() && !open.isFlushing()) {
+      var unused = flush.flush(open, FlushDurabilityLevel.STABLE);
+    }
+  }
+
+  void syncClosedFilesIfMemoryLow() {
     if (memory.isHalfFull()) {
       closedFiles.freeCopies();
-      if (open.hasUncommittedWrites() && !open.isFlushing()) {
-        var unused = flush.flush(open, FlushDurabilityLevel.STABLE);
-      }
     }
   }
 

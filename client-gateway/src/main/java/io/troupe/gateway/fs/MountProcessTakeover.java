@@ -516,9 +516,7 @@ record MountProcessTakeover(
         .thenAccept(
             opened -> {
               if (opened instanceof Result.Ok<FileOpener.Opened>(FileOpener.Opened o)) {
-                Optional.ofNullable(files.ofHandle(o.handle()))
-                    .filter(recovery::adopt)
-                    .ifPresent(OpenInode::keepBufferedWrites);
+                Optional.ofNullable(files.ofHandle(o.handle())).ifPresent(recovery::adoptClosed);
                 var unused = opener.release(o.handle());
               } else if (opened instanceof Result.Failed<FileOpener.Opened> f
                   && f.errno() == Errno.ENOENT) {

@@ -57,6 +57,7 @@ record OpenVolumeLifecycle(ClientVolumeComponents parts) {
         : released.thenApply(
             r -> {
               parts.quotaVoucherClient.returnSpare(open, true);
+              parts.calls.syncClosedFilesIfMemoryLow();
               closed(open.file().inode());
               return r;
             });

@@ -265,6 +265,25 @@ final class ClosedFileDataSimTest {
   }
 
   @Test
+  void aClosedFileSurvivesATakeoverDuringAnOutageAndAnAppend() throws IOException {
+    Run run = new Run(SimMount.Kind.DEFERRING);
+    run.losePowerAtOsds(20);
+    run.writeAndClose();
+    run.writer.killFor(Duration.ofMillis(100));
+    run.pass(15);
+    OpenedFile appender = run.open(run.other);
+    MemorySegment more = MemorySegment.ofArray(bytes(100, 2));
+
+    run.call(run.other, fs -> fs.write(appender.handle(), LENGTH, more, false)).orThrow();
+    run.call(run.other, fs -> fs.fsync(appender.handle())).orThrow();
+    run.pass(30);
+
+    byte[] expected = bytes(LENGTH + 100, 2);
+    Arrays.fill(expected, 0, LENGTH, (byte) 1);
+    run.assertContent(expected);
+  }
+
+  @Test
   void aResentWriteKeepsTheLaterWriteOfAnotherClient() throws IOException {
     Run run = new Run(SimMount.Kind.CLOSE_TO_OPEN);
     run.writeAndClose();
