@@ -211,7 +211,7 @@ final class CheckedSystemCalls {
   }
 
   /** Returns the offset that the error of a read names as lost, which outlasts the fault. */
-  private static Optional<Long> lostOffset(Result<?> result) {
+  static Optional<Long> lostOffset(Result<?> result) {
     Matcher lost = LOST_DATA.matcher(result instanceof Result.Failed<?> f ? f.detail() : "");
     return lost.find() ? Optional.of(Long.parseLong(lost.group(1))) : Optional.empty();
   }

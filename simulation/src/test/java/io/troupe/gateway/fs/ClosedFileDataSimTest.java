@@ -172,6 +172,7 @@ final class ClosedFileDataSimTest {
             run.writer, fs -> fs.makeDirectory(run.directory, Name.of("d"), 0755, Caller.ROOT)),
         Errno.ENOSPC);
 
+    run.cluster.clusterFaultInjector.countScriptedFault(); // the size precedes the unlink
     run.call(run.writer, fs -> fs.unlink(run.directory, FILE)).orThrow();
 
     run.call(run.writer, VolumeFileSystem::sync).orThrow();
@@ -267,6 +268,7 @@ final class ClosedFileDataSimTest {
   @Test
   void aClosedFileSurvivesATakeoverDuringAnOutageAndAnAppend() throws IOException {
     Run run = new Run(SimMount.Kind.DEFERRING);
+    run.cluster.clusterFaultInjector.countScriptedFault();
     run.losePowerAtOsds(20);
     run.writeAndClose();
     run.writer.killFor(Duration.ofMillis(100));

@@ -83,6 +83,11 @@ final class ClusterFaultInjector {
     return count;
   }
 
+  /** Counts a fault that a test injects itself. */
+  void countScriptedFault() {
+    count++;
+  }
+
   /** Called whenever a call has returned. */
   void afterCall() {
     if (events.oneIn(cluster.scenario.callsPerFault())) {

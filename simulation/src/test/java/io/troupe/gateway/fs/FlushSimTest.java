@@ -104,8 +104,8 @@ final class FlushSimTest {
   @CsvSource({
     "COMPARE_INCARNATIONS, 4",
     "SYNC_AGAIN, 6523",
-    "TELL_WRITES_OF_A_LOSS, 345",
-    "COUNT_WRITES_OF_THEIR_EPOCH, 2561",
+    "TELL_WRITES_OF_A_LOSS, 376",
+    "COUNT_WRITES_OF_THEIR_EPOCH, 2660",
     "WAIT_FOR_TRUNCATE, 3040",
     "FLUSH_IN_TURN, 84",
     "SYNC_REWRITES, 824"
@@ -175,8 +175,8 @@ final class FlushSimTest {
   private static long knownToFail(FlushSafetyRules.Rule rule) {
     return switch (rule) {
       case COMPARE_INCARNATIONS -> 9;
-      case SYNC_AGAIN -> 895;
-      case TELL_WRITES_OF_A_LOSS -> 841;
+      case SYNC_AGAIN -> 1380;
+      case TELL_WRITES_OF_A_LOSS -> 886;
       case COUNT_WRITES_OF_THEIR_EPOCH -> 288;
       case WAIT_FOR_TRUNCATE -> 3003;
       case REPORT_AGAIN -> throw new AssertionError("tested with an MRC outage");

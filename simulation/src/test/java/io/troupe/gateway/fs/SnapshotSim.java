@@ -410,12 +410,28 @@ final class SnapshotSim {
     return tree;
   }
 
+  /**
+   * The history then decides whether a fault explains the blocks that the client reports as lost.
+   */
+  private Result<Integer> readLostAsZeros(long handle, long offset, MemorySegment into) {
+    Result<Integer> whole = tryCall(fs -> fs.read(handle, offset, into));
+    if (CheckedSystemCalls.lostOffset(whole).isEmpty()) {
+      return whole;
+    }
+    int block = ClusterSim.OBJECT_BYTES;
+    if (into.byteSize() <= block) {
+      into.fill((byte) 0);
+      return Result.ok((int) into.byteSize());
+    }
+    int first = readLostAsZeros(handle, offset, into.asSlice(0, block)).orThrow();
+    return readLostAsZeros(handle, offset + block, into.asSlice(block)).map(rest -> first + rest);
+  }
+
   private TrackedFile.Found read(DirectoryEntry entry) {
     long inode = entry.attributes().inode();
     OpenedFile opened = call(fs -> fs.open(inode, false));
     byte[] content = new byte[(int) opened.attributes().sizeBytes()];
-    Result<Integer> length =
-        tryCall(fs -> fs.read(opened.handle(), 0, MemorySegment.ofArray(content)));
+    Result<Integer> length = readLostAsZeros(opened.handle(), 0, MemorySegment.ofArray(content));
     var unused = tryCall(fs -> fs.release(opened.handle()));
     if (inode != SnapshotInodeNumbers.inVolume(inode)) {
       assertThat(length.orThrow())
