@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 final class ClientMetricsTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final String SNAPSHOT_AGE = "troupe_snapshot_age_seconds{volume=\"home\"}";
 
   @TempDir Path dir;
   private String endpoint = "";
@@ -84,6 +85,9 @@ final class ClientMetricsTest {
       node.makeVolumeIfMissing("home");
       try (TroupeVolume volume = await(node.client().openVolume("home"))) {
         use(volume);
+        assertThat(value(SNAPSHOT_AGE)).isNegative();
+        await(volume.createSnapshot("now"));
+        assertThat(value(SNAPSHOT_AGE)).isNotNegative();
         volume.quotas().set(Account.VOLUME, Amount.ofBytes(50_000));
       }
 
