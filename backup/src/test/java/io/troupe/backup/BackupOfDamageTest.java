@@ -60,6 +60,24 @@ final class BackupOfDamageTest {
   }
 
   @Test
+  void aPruneKeepsTheLastWholeCopyOfAnUnreadableFile() {
+    long file = volume.addFile(ROOT, "file", randomBytes(1, 100));
+    backups.backUp();
+    backups.backUp();
+    volume.write(file, 0, new byte[] {1, 2, 3});
+    volume.badBytes.put(file, 0L);
+    backups.backUp();
+    backups.backUp();
+    List<String> others = List.of(backups.find("1").name(), backups.find("3").name());
+
+    assertThat(backups.prune("1").removed()).containsExactlyInAnyOrderElementsOf(others);
+
+    volume.badBytes.clear();
+    backups.backUp();
+    assertThat(backups.prune("1").kept()).isEqualTo(1);
+  }
+
+  @Test
   void theLastShareNamesTheUnreadableFilesOfAllShares() {
     for (int i = 0; i < 6; i++) {
       volume.badBytes.put(volume.addFile(ROOT, "bad" + i, randomBytes(i, 100)), 0L);

@@ -79,7 +79,17 @@ public final class BackupPruner {
 
   /** Returns the names of the backups that a prune would remove. */
   public List<String> expiredNames(RetentionPolicy policy) {
-    return policy.expired(backups(), Dated::time).stream().map(Dated::name).toList();
+    return expired(backups(), policy).stream().map(Dated::name).toList();
+  }
+
+  private List<Dated> expired(List<Dated> all, RetentionPolicy policy) {
+    List<Dated> expired = policy.expired(all, Dated::time);
+    if (expired.isEmpty()) {
+      return expired;
+    }
+    Set<ManifestStore.Id> needed =
+        new WholeCopyFinder(manifests, cache).find(all.stream().map(Dated::id).toList());
+    return expired.stream().filter(backup -> !needed.contains(backup.id())).toList();
   }
 
   private List<Dated> backups() {
@@ -112,7 +122,7 @@ public final class BackupPruner {
 
   private Outcome prune(RetentionPolicy policy, boolean isForced, RepositoryLock lock) {
     List<Dated> all = backups();
-    List<Dated> expired = policy.expired(all, Dated::time);
+    List<Dated> expired = expired(all, policy);
     Set<Dated> removed = Set.copyOf(expired);
     List<ManifestStore.Id> kept =
         all.stream().filter(backup -> !removed.contains(backup)).map(Dated::id).toList();
