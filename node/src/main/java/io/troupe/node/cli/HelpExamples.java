@@ -70,7 +70,7 @@ final class HelpExamples {
       troupe backup verify /backup/home
       troupe backup prune /backup/home --keep 24h,7d,4w
       troupe backup restore /backup/home home2 --at 2030-01-31T18:00
-      troupe backup password /backup/home --password-file old.key --new-password-file new.key
+      troupe backup password /backup --password-file old --new-password-file new
       troupe plugins list --node head
       troupe plugins check /etc/troupe/plugins
       troupe status --node head
