@@ -287,7 +287,7 @@ public record OpenFileIo(
    * @return the first failure in offset order, after which parts of the range may be unchanged
    */
   CompletionStage<Result<Done>> punch(OpenInode open, long offset, long end) {
-    return offset < end && mustAnnounceHoles(open)
+    return offset < end && mustAnnounceHoles(open) && open.content().reportableBytes() > 0
         ? then(announceHoles(open), announced -> punchParts(open, offset, end))
         : punchParts(open, offset, end);
   }
@@ -505,6 +505,11 @@ public record OpenFileIo(
       return;
     }
     if (w.position() instanceof HolePosition && mustAnnounceHoles(open)) {
+      if (open.content().reportableBytes() == 0) {
+        // A truncate has left nothing to punch, and the MRC cannot mark an empty file as sparse.
+        w.done().complete(Result.ok(w.length()));
+        return;
+      }
       var unused =
           announceHoles(open)
               .whenComplete(

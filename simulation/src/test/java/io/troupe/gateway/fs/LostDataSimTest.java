@@ -149,6 +149,23 @@ final class LostDataSimTest {
   }
 
   @Test
+  void aHoleReadsAsZerosAfterAnEarlierPunchFoundTheFileEmptied() throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    write(run, writer, 0, 3 * BLOCK);
+    run.await(writer.fsync()).orThrow();
+    run.call(run.second, fs -> fs.truncate(run.inode, 0)).orThrow();
+    run.call(writer.mount, fs -> fs.punch(writer.handle, BLOCK, BLOCK, false)).orThrow();
+    write(run, writer, 0, 3 * BLOCK);
+    run.await(writer.fsync()).orThrow();
+
+    run.call(writer.mount, fs -> fs.punch(writer.handle, BLOCK, BLOCK, false)).orThrow();
+    run.await(writer.fsync()).orThrow();
+
+    assertThat(read(run, run.open(run.second), BLOCK, BLOCK)).isEqualTo(Outcome.ZEROS);
+  }
+
+  @Test
   void detectsAnUnannouncedHole() throws IOException {
     assertThat(punchAndDie(new ClusterSimSafetyRules("ANNOUNCE_HOLES"))).isEqualTo(Outcome.EIO);
   }
