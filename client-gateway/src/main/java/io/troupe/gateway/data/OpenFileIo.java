@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -200,9 +201,10 @@ public record OpenFileIo(
           if (!isLost) {
             return CompletableFuture.completedFuture(result);
           }
-          CompletableFuture<Done> due = new CompletableFuture<>();
-          if (replayGrace.retry(() -> due.complete(Done.DONE))) {
-            return due.thenCompose(now -> readWithinKnownSize(open, offset, destination));
+          Optional<CompletionStage<Result<Integer>>> repeated =
+              replayGrace.retry(() -> readWithinKnownSize(open, offset, destination));
+          if (repeated.isPresent()) {
+            return repeated.get();
           }
           LOG.warn("file={} offset={} event=written-data-missing", open.file(), unwritten.offset());
           return CompletableFuture.completedFuture(unwritten.asLoss(open.file()));

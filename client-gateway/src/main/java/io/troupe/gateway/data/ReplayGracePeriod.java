@@ -1,7 +1,12 @@
 package io.troupe.gateway.data;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * Lets reads wait for data that an OSD has lost, since its writer replays it within seconds if it
@@ -12,7 +17,7 @@ public final class ReplayGracePeriod {
   /** An idle writer checks for a loss every five seconds. */
   private static final Duration LENGTH = Duration.ofSeconds(10);
 
-  /** A new period begins if no read has missed data for this long. */
+  /** After a period has expired, a new one begins if no read has missed data for this long. */
   private static final Duration REST = Duration.ofSeconds(30);
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
@@ -20,26 +25,30 @@ public final class ReplayGracePeriod {
   private final Timer timer;
   private long begunNanos;
   private long lastMissNanos;
+  private int pendingRetries;
+  private boolean hasExpired;
 
   public ReplayGracePeriod(Timer timer) {
     this.timer = timer;
     this.lastMissNanos = timer.nanos() - REST.toNanos();
   }
 
-  /**
-   * Schedules another attempt of a read that has missed data; returns false once the period is
-   * over.
-   */
-  boolean retry(Runnable read) {
+  /** Repeats a read that has missed data, after a pause; empty once the period is over. */
+  <T> Optional<CompletionStage<T>> retry(Supplier<CompletionStage<T>> read) {
     long now = timer.nanos();
-    if (now - lastMissNanos >= REST.toNanos()) {
+    boolean haveAllRecovered = pendingRetries == 0 && !hasExpired;
+    if (haveAllRecovered || now - lastMissNanos >= REST.toNanos()) {
       begunNanos = now;
     }
     lastMissNanos = now;
-    if (now - begunNanos >= LENGTH.toNanos()) {
-      return false;
+    hasExpired = now - begunNanos >= LENGTH.toNanos();
+    if (hasExpired) {
+      return Optional.empty();
     }
-    timer.after(RETRY_DELAY, read);
-    return true;
+    CompletableFuture<Done> due = new CompletableFuture<>();
+    CompletionStage<T> repeated = due.thenCompose(unused -> read.get());
+    timer.after(RETRY_DELAY, () -> due.complete(Done.DONE));
+    pendingRetries++;
+    return Optional.of(repeated.whenComplete((result, failure) -> pendingRetries--));
   }
 }
