@@ -162,13 +162,15 @@ public record OpenFileIo(
           refreshFromMrc(open, end), done -> readWithinKnownSize(open, offset, destination));
     }
     FileWriteState.Target t = writeState.target();
+    // The length is that of this epoch, even if the client learns of a truncate during the read.
+    int epochOfSize = writeState.truncateEpoch();
     UncommittedWriteReplayer.ReadObserver replies = writeReplayer.readObserver(open);
     var read =
         io.transfer(
             ObjectRequest.Kind.READ, open.file(), t.xlocs(), t.epoch(), offset, wanted, replies);
     return read.thenCompose(
         result -> {
-          if (replies.truncateEpoch() > writeState.truncateEpoch()) {
+          if (replies.truncateEpoch() > epochOfSize) {
             return readAfterTruncate(open, offset, destination, replies.truncateEpoch(), result);
           }
           if (mayHaveMigrated(result)) {
