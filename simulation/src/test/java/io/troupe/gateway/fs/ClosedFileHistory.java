@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 
 /**
  * Records what the programs of a {@link ClosedFileSim} did, and checks two invariants against it.
@@ -227,6 +228,13 @@ final class ClosedFileHistory {
   }
 
   // ---- a closed file is lost only with its client's machine
+
+  /** Returns the offsets at which the writes to a file begin and end, in no order. */
+  IntStream writeBounds(long inode) {
+    return writes.stream()
+        .filter(w -> w.session().inode == inode)
+        .flatMapToInt(w -> IntStream.of(w.from(), w.to()));
+  }
 
   /** Checks all files of the volume, and returns the number of writes that had to be there. */
   int checkEnd(Collection<Found> files) {

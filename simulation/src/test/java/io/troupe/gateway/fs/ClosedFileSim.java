@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * Runs a {@link ClosedFileWorkload} on a {@link ClusterSim} with long outages. Once the faults have
@@ -187,10 +188,16 @@ final class ClosedFileSim {
     OpenedFile file = call(auditor, fs -> fs.open(inode, false)).orThrow();
     byte[] content = new byte[(int) file.attributes().sizeBytes()];
     if (!read(auditor, file, content, 0, content.length)) {
-      for (int at = 0; at < content.length; at += ClusterSim.OBJECT_BYTES) {
-        int end = Math.min(content.length, at + ClusterSim.OBJECT_BYTES);
-        if (!read(auditor, file, content, at, end)) {
-          Arrays.fill(content, at, end, ClosedFileHistory.UNREADABLE);
+      // Some writes may have been lost with their machine, so each has to be read on its own.
+      int[] bounds =
+          IntStream.concat(history.writeBounds(inode), IntStream.of(0, content.length))
+              .filter(offset -> offset <= content.length)
+              .distinct()
+              .sorted()
+              .toArray();
+      for (int i = 1; i < bounds.length; i++) {
+        if (!read(auditor, file, content, bounds[i - 1], bounds[i])) {
+          Arrays.fill(content, bounds[i - 1], bounds[i], ClosedFileHistory.UNREADABLE);
         }
       }
     }
