@@ -42,9 +42,17 @@ final class SambaInstallation {
     return parse(testparm(file, "--verbose"));
   }
 
-  /** Returns the VFS modules that [global] loads for every share without a list of its own. */
-  static List<String> globalModules(Path file) throws IOException, InterruptedException {
-    return modules(testparm(file, "--parameter-name=" + MODULES));
+  /**
+   * Returns the VFS modules that [global] loads for every share without a list of its own; empty if
+   * Samba cannot load the file.
+   */
+  static Optional<List<String>> globalModules(Path file) throws IOException, InterruptedException {
+    return parseModules(testparm(file, "--parameter-name=" + MODULES));
+  }
+
+  /** Parses the output of testparm, which has a line even for an empty list. */
+  static Optional<List<String>> parseModules(String output) {
+    return output.isEmpty() ? Optional.empty() : Optional.of(modules(output));
   }
 
   static List<String> modules(String list) {

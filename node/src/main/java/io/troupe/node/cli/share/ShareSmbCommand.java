@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -52,14 +53,28 @@ final class ShareSmbCommand implements Callable<Integer> {
         name != null
             ? name
             : Objects.toString(directory.real().getFileName(), directory.mount().volume());
-    List<String> globalModules =
-        configuration != null || SambaConfigurationCheck.hasDefaultServer()
-            ? SambaInstallation.globalModules(
-                Objects.requireNonNullElse(configuration, SambaConfigurationCheck.DEFAULT_FILE))
-            : List.of();
-    System.out.print(new SambaShare(shareName, directory.real(), exclusive).section(globalModules));
+    System.out.print(
+        new SambaShare(shareName, directory.real(), exclusive).section(globalModules()));
     SharedMountCheck.problems(directory.mount(), exclusive)
         .forEach(problem -> System.err.println("troupe: warning: " + problem.text()));
     return 0;
+  }
+
+  private List<String> globalModules() throws IOException, InterruptedException {
+    if (configuration == null && !SambaConfigurationCheck.hasDefaultServer()) {
+      return List.of();
+    }
+    Path file = Objects.requireNonNullElse(configuration, SambaConfigurationCheck.DEFAULT_FILE);
+    Optional<List<String>> modules = SambaInstallation.globalModules(file);
+    if (modules.isEmpty()) {
+      String problem =
+          "Samba cannot load %s, so its global VFS modules are unknown; run testparm on it to see why"
+              .formatted(file);
+      if (configuration != null) {
+        throw new CommandFailedException(problem);
+      }
+      System.err.println("troupe: warning: " + problem);
+    }
+    return modules.orElse(List.of());
   }
 }

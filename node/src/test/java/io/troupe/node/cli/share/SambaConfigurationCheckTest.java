@@ -69,4 +69,12 @@ final class SambaConfigurationCheckTest {
         .anyMatch(problem -> problem.text().contains("lacks the module fruit"))
         .noneMatch(problem -> problem.text().contains("lacks the module shadow_copy2"));
   }
+
+  @Test
+  void aFileThatSambaCannotLoadDiffersFromOneWithoutGlobalModules() {
+    assertThat(SambaInstallation.parseModules("")).isEmpty();
+    assertThat(SambaInstallation.parseModules("\n")).contains(List.of());
+    assertThat(SambaInstallation.parseModules("acl_xattr recycle\n"))
+        .contains(List.of("acl_xattr", "recycle"));
+  }
 }
