@@ -20,18 +20,24 @@ import java.util.stream.IntStream;
 /**
  * Provides the directories {@code lost+found/UID}, which receive the files of buffered changes that
  * conflict. Such a directory belongs to that user, who alone can enter it. Quotas count these
- * directories and their files, but never refuse them.
+ * directories and their files, but never make the MRC discard them.
+ *
+ * @param isRestricted whether the client has a restricted key
  */
 record LostAndFound(
     PartitionMetadataWriter tables,
     UncommittedRecordOverlay overlay,
     FileTime now,
-    WriteBackClientContext client) {
+    WriteBackClientContext client,
+    boolean isRestricted) {
   private static final int SHARED_MODE = 0755;
   private static final int PRIVATE_MODE = 0700;
 
-  /** Bounds how far a restricted key can exceed its quota by provoking conflicts. */
-  private static final long MAX_RESTRICTED_ENTRIES = 100_000;
+  /**
+   * The number of files by which a restricted key can exceed a quota by provoking conflicts: about
+   * ten full write-back queues.
+   */
+  static final long MAX_RESTRICTED_OVERDRAFT = 10_000;
 
   private LostAndFoundRecords index() {
     return new LostAndFoundRecords(tables.partition, overlay);
@@ -58,12 +64,12 @@ record LostAndFound(
   }
 
   /**
-   * Returns a user's directory for one more entry, and creates what is missing. EBUSY if the caller
+   * Returns a user's directory, and creates what is missing. EBUSY if the caller
    * has to try again later.
    *
    * @param top the directory that contains {@code lost+found}, in any partition
    */
-  Result<Long> directoryOf(Caller user, long top, boolean isRestricted) {
+  Result<Long> directoryOf(Caller user, long top) {
     Result<Attributes> shared = tables.isLocal(top) ? sharedIn(top) : sharedInOtherPartition(top);
     if (!(shared instanceof Result.Ok<Attributes>(Attributes parent))) {
       return NamespaceReader.failure(shared);
@@ -79,14 +85,10 @@ record LostAndFound(
       return NamespaceReader.failure(own);
     }
     long inode = directory.inode();
-    long added = tables.isEmpty(inode) ? 0 : index().added(inode).orElse(0L);
-    if (isRestricted && added >= MAX_RESTRICTED_ENTRIES) {
-      return Result.failed(Errno.EBUSY, "the user's directory in lost+found is full");
-    }
-    if (index().added(inode).isEmpty()) {
+    if (!index().contains(inode)) {
       forgetRemovedDirectories();
+      overlay.put(MetadataTableId.QUOTA, index().key(inode), LostAndFoundRecords.value());
     }
-    overlay.put(MetadataTableId.QUOTA, index().key(inode), QuotaRecordReader.encode(added + 1));
     return Result.ok(inode);
   }
 
@@ -159,12 +161,17 @@ record LostAndFound(
             });
   }
 
-  /** Charges a new inode even beyond the limits. */
+  /** Charges a new inode even beyond the limits. EBUSY if a restricted key is far beyond one. */
   QuotaCharger charger() {
     return (scope, wanted) -> {
-      if (tables.accounts().isEnabled()) {
-        tables.accounts().overdraw(scope.accounts(), wanted);
+      if (!tables.accounts().isEnabled()) {
+        return Optional.empty();
       }
+      if (isRestricted
+          && tables.accounts().overdrawnFiles(scope.accounts()) >= MAX_RESTRICTED_OVERDRAFT) {
+        return Optional.of(new Result.Failed<>(Errno.EBUSY, "a quota of files is far exceeded"));
+      }
+      tables.accounts().overdraw(scope.accounts(), wanted);
       return Optional.empty();
     };
   }
@@ -215,7 +222,7 @@ record LostAndFound(
     return withoutFootprint()
         .inode(inode)
         .map(InodeRecord::onlyDirectory)
-        .filter(directory -> index().added(directory).isPresent())
+        .filter(index()::contains)
         .filter(
             directory -> tables.dentry(directory, name).filter(d -> d.inode() == inode).isPresent())
         .map(directory -> new DentryPrecondition(directory, name, inode));
@@ -232,7 +239,7 @@ record LostAndFound(
     long at = inode;
     while (at != 0 && at != FileId.ROOT_INODE) {
       Optional<InodeRecord> found = reader.inode(at);
-      if (index().added(at).isPresent()) {
+      if (index().contains(at)) {
         return found.map(InodeRecord::attributes);
       }
       at = found.map(InodeRecord::onlyDirectory).orElse(0L);

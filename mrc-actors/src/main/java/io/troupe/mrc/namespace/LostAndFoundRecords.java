@@ -4,19 +4,16 @@ import io.troupe.actors.id.PartitionId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The index of a partition's per-user directories in {@code lost+found}, which lets {@code troupe
- * status} find them. Stored in {@link MetadataTableId#QUOTA} under the directory's inode number:
- *
- * <pre>
- *   | format (u8) | entries added since the directory was last empty (i64) |
- * </pre>
+ * status} find them. Stored in {@link MetadataTableId#QUOTA} under the directory's inode number, with
+ * only a format byte as the value.
  *
  * <p>A record can outlive its directory. Release 0.3 ignores these records.
  */
 record LostAndFoundRecords(PartitionId partition, MetadataKeyValueReader records) {
+  private static final byte FORMAT = 1;
   private static final int MAX_LISTED = 1_000;
 
   byte[] key(long directory) {
@@ -27,11 +24,12 @@ record LostAndFoundRecords(PartitionId partition, MetadataKeyValueReader records
         .array();
   }
 
-  /** Returns the number of added entries; empty if the directory is not in the index. */
-  Optional<Long> added(long directory) {
-    return records
-        .get(MetadataTableId.QUOTA, key(directory))
-        .map(value -> ByteBuffer.wrap(value).getLong(1));
+  static byte[] value() {
+    return new byte[] {FORMAT};
+  }
+
+  boolean contains(long directory) {
+    return records.get(MetadataTableId.QUOTA, key(directory)).isPresent();
   }
 
   List<Long> directories() {

@@ -157,7 +157,8 @@ public final class NamespaceWriter {
       VolumeCommand.HandOver changes,
       WriteBackClientContext owner,
       Optional<String> auditedClient) {
-    LostAndFound lostAndFound = new LostAndFound(tables, overlay, now, owner);
+    LostAndFound lostAndFound =
+        new LostAndFound(tables, overlay, now, owner, changes.restriction().isPresent());
     WriteBackChangePipeline pipeline =
         new WriteBackChangePipeline(
             tables, overlay, unlinkOperations, lostAndFound, now, changes, auditedClient);

@@ -162,6 +162,13 @@ public final class QuotaAccounting {
         .forEach(overdrawn::add);
   }
 
+  /** Returns the most files by which one of the accounts exceeds its quota in this partition. */
+  long overdrawnFiles(List<Account> accounts) {
+    return accounts.stream()
+        .mapToLong(account -> -records.balance(account).available(partition.number() == 0).files())
+        .reduce(0, Math::max);
+  }
+
   /** Returns the accounts that have exceeded their local quota since the previous call. */
   public List<Account> takeOverdrawn() {
     List<Account> found = List.copyOf(overdrawn);

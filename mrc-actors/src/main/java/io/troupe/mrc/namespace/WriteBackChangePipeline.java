@@ -223,7 +223,7 @@ final class WriteBackChangePipeline {
     long top =
         (mayReach(origin) ? lostAndFound.topAbove(origin) : Optional.<Long>empty())
             .orElse(authorizer.map(a -> a.grant().root()).orElse(FileId.ROOT_INODE));
-    Result<Long> found = lostAndFound.directoryOf(owner, top, authorizer.isPresent());
+    Result<Long> found = lostAndFound.directoryOf(owner, top);
     if (!(found instanceof Result.Ok<Long>(Long directory))) {
       return found;
     }

@@ -24,6 +24,7 @@ import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.InodeQuotaOwnership;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
@@ -56,6 +57,7 @@ final class WriteBackChangePipelineTest {
       new InodeQuotaOwnership(2001, 2001, List.of());
   private static final Name A = Name.of("a");
   private static final Name B = Name.of("b");
+  private static final Name LOST = Name.of("lost+found");
 
   private final NamespaceFixture volume = new NamespaceFixture();
   private final long shared = volume.directory("shared");
@@ -107,7 +109,7 @@ final class WriteBackChangePipelineTest {
 
   /** Returns Alice's file in the lost+found of a directory. */
   private Attributes setAside(long top, long inode, Name name) {
-    long lost = volume.namespace().target(top, Name.of("lost+found"));
+    long lost = volume.namespace().target(top, LOST);
     long own = volume.namespace().target(lost, Name.of("2001"));
     return volume.namespace().lookup(own, Name.of(inode + "-" + name)).orThrow();
   }
@@ -344,6 +346,24 @@ final class WriteBackChangePipelineTest {
   }
 
   @Test
+  void aKeyCannotExceedAQuotaWithoutBoundThroughLostAndFound() {
+    Amount all = new Amount(0, LostAndFound.MAX_RESTRICTED_OVERDRAFT - 1);
+    limit(Amount.ONE_FILE);
+    volume.commit(
+        n -> {
+          n.accounts().change(Account.ofUser(2001), b -> b.plusUsage(all, Amount.NONE));
+          return NamespaceReader.done();
+        });
+    restricted(make(shared, A, first, FILE));
+    long own = volume.namespace().target(volume.namespace().target(ROOT, LOST), Name.of("2001"));
+    volume.commit(n -> n.rename(own, Name.of(first + "-a"), shared, A, RenameMode.REPLACE));
+
+    assertThat(flush(2, reaching(shared), make(shared, B, first + 1, FILE)).upTo()).isOne();
+    limit(Amount.NONE);
+    assertThat(restricted(make(shared, B, first + 1, FILE))).isEmpty();
+  }
+
+  @Test
   void afterALostPermissionAFileIsSetAsideWithItsSize() {
     volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(0700)));
 
@@ -373,7 +393,7 @@ final class WriteBackChangePipelineTest {
         new BufferedMetadataChange.Rename(volume.now(), ROOT, A, file, ROOT, B, 0, alice));
 
     assertThat(volume.namespace().lookup(ROOT, A).orThrow().nlink()).isOne();
-    assertThat(exists(ROOT, Name.of("lost+found"))).isFalse();
+    assertThat(exists(ROOT, LOST)).isFalse();
   }
 
   @Test
@@ -395,6 +415,6 @@ final class WriteBackChangePipelineTest {
         make(ROOT, A, inode, FILE));
 
     assertThat(setAside(shared, inode, A).trees()).containsExactly(shared);
-    assertThat(exists(ROOT, Name.of("lost+found"))).isFalse();
+    assertThat(exists(ROOT, LOST)).isFalse();
   }
 }
