@@ -14,6 +14,7 @@ import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.LostAndFoundNames;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -233,14 +234,18 @@ record LostAndFound(
     return new PartitionMetadataReader(tables.partition, overlay);
   }
 
-  /** Returns the user's directory that contains the inode at any depth, if there is one. */
-  Optional<Attributes> directoryAbove(long inode) {
+  /**
+   * Returns the user's directory that contains the inode at any depth, if these users own it and
+   * all directories between the two.
+   */
+  Optional<Attributes> directoryAbove(long inode, IntPredicate users) {
     PartitionMetadataReader reader = withoutFootprint();
     long at = inode;
     while (at != 0 && at != FileId.ROOT_INODE) {
       Optional<InodeRecord> found = reader.inode(at);
-      if (index().contains(at)) {
-        return found.map(InodeRecord::attributes);
+      Optional<Attributes> own = found.map(InodeRecord::attributes).filter(a -> users.test(a.uid()));
+      if (index().contains(at) || (at != inode && own.isEmpty())) {
+        return own;
       }
       at = found.map(InodeRecord::onlyDirectory).orElse(0L);
     }

@@ -5,6 +5,7 @@ import io.troupe.actors.access.InodePermissions;
 import io.troupe.actors.access.WriteBackAuthorizationContext;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.permission.NamespaceChangeAuthorizer;
@@ -17,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntPredicate;
 
 /**
  * Authorizes the deferred changes of a restricted key against the records as the preceding changes
@@ -29,6 +31,7 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   private final PartitionMetadataReader partitionTableReader;
   private final ClientKeyPermissions grant;
   private final boolean seesAll;
+  private final IntPredicate users;
   private final Set<Long> reachable;
   private final LostAndFound lostAndFound;
 
@@ -43,6 +46,7 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
     this.partitionTableReader = partitionTableReader;
     this.grant = ClientKeyPermissions.parse(restriction.grant());
     this.seesAll = grant.seesAll();
+    this.users = UserIdentity.of(grant, OptionalInt.empty()).users();
     this.reachable = new HashSet<>(restriction.reachable());
   }
 
@@ -64,11 +68,11 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   boolean mayReach(long inode) {
     return seesAll
         || reachable.contains(inode)
-        || lostAndFound
-            .directoryAbove(inode)
-            .filter(a -> grant.root() == FileId.ROOT_INODE || a.trees().contains(grant.root()))
-            .filter(a -> UserIdentity.of(grant, OptionalInt.empty()).users().test(a.uid()))
-            .isPresent();
+        || lostAndFound.directoryAbove(inode, users).filter(this::isInSubtree).isPresent();
+  }
+
+  private boolean isInSubtree(Attributes a) {
+    return grant.root() == FileId.ROOT_INODE || a.trees().contains(grant.root());
   }
 
   /** Returns the change with the cluster's user numbers, and without forbidden mode bits. */

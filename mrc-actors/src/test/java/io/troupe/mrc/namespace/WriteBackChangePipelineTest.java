@@ -397,6 +397,19 @@ final class WriteBackChangePipelineTest {
   }
 
   @Test
+  void anotherUsersDirectoryStaysClosedInLostAndFound() {
+    restricted(make(ROOT, A, first, DIRECTORY));
+    Caller other = new Caller(3000, 3000);
+    long closed = volume.commit(n -> n.makeDirectory(first, A, 0700, other)).inode();
+    long inner = volume.commit(n -> n.makeDirectory(closed, A, 0777, other)).inode();
+
+    assertThat(restricted(make(first, B, first + 1, FILE))).isEmpty();
+    assertThat(restricted(make(inner, B, first + 2, FILE))).hasSize(1);
+
+    assertThat(exists(inner, B)).isFalse();
+  }
+
+  @Test
   void aKeyForASubtreeGetsItsOwnLostAndFound() {
     volume.commit(n -> n.addToSubtree(shared, ROOT, List.of(shared)));
     String grant =
