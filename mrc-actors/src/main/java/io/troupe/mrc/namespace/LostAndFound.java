@@ -230,7 +230,7 @@ record LostAndFound(
   }
 
   /** Reading through this recalls no delegations. */
-  private PartitionMetadataReader withoutFootprint() {
+  PartitionMetadataReader withoutFootprint() {
     return new PartitionMetadataReader(tables.partition, overlay);
   }
 

@@ -77,11 +77,31 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
 
   /** Returns the change with the cluster's user numbers, and without forbidden mode bits. */
   Result<VolumeCommand.Change> authorize(OptionalInt uid, VolumeCommand.Change change) {
+    if (change instanceof VolumeCommand.ReportSize c
+        && !mayReach(c.inode())
+        && mayReportFirstSize(c.inode())) {
+      return Result.ok(change);
+    }
     return new NamespaceChangeAuthorizer(grant, uid, this)
         .authorize(change)
         .toCompletableFuture()
         .join()
         .map(NamespaceChangeAuthorizer.AuthorizedChange::change);
+  }
+
+  /**
+   * A new file of the key's users gets its size even if the path to it has been closed since its
+   * create. Its data would be lost otherwise.
+   */
+  private boolean mayReportFirstSize(long inode) {
+    return grant.writes()
+        && lostAndFound
+            .withoutFootprint()
+            .inode(inode)
+            .map(InodeRecord::attributes)
+            .filter(a -> a.isRegular() && a.sizeBytes() == 0 && a.truncateEpoch() == 0)
+            .filter(a -> users.test(a.uid()) && isInSubtree(a))
+            .isPresent();
   }
 
   boolean mayWrite(long inode) {

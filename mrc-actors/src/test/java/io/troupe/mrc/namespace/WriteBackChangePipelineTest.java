@@ -378,6 +378,25 @@ final class WriteBackChangePipelineTest {
     assertThat(log().getFirst().detail()).contains("kept=lost+found");
   }
 
+  private BufferedMetadataChange size(long inode, long bytes) {
+    return new BufferedMetadataChange.ReportSize(
+        volume.now(), inode, 0, bytes, volume.now(), false, Optional.empty());
+  }
+
+  @Test
+  void anUnreachableFileGetsOnlyItsFirstSizeAndOnlyFromItsOwner() {
+    long others =
+        volume.commit(n -> n.makeNode(shared, B, FILE | 0666, 0, Caller.ROOT)).inode();
+    restricted(make(shared, A, first, FILE));
+    volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(0700)));
+
+    assertThat(restricted(size(first, 40))).isEmpty();
+    assertThat(restricted(size(first, 50), size(others, 50))).hasSize(2);
+
+    assertThat(volume.namespace().attributes(first).orThrow().sizeBytes()).isEqualTo(40);
+    assertThat(volume.namespace().attributes(others).orThrow().sizeBytes()).isZero();
+  }
+
   @Test
   void aKeyCannotMoveOrLinkAForbiddenFileIntoLostAndFound() {
     long file = volume.file("a");
