@@ -1,5 +1,6 @@
 package io.troupe.actors.volume;
 
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.Optional;
@@ -155,6 +156,18 @@ public record AttributeChange(
   public AttributeChange withNewFileReplicas(int replicas) {
     return new AttributeChange(
         mode, uid, gid, atime, mtime, ctime, clearPrivileges, clearSetGid, replicas);
+  }
+
+  /** Returns the inode's values of the mode, owner, group and times that this change sets. */
+  public AttributeChange replacedIn(Attributes a) {
+    return new AttributeChange(
+        mode.isPresent() ? OptionalInt.of(a.mode()) : mode,
+        uid.isPresent() ? OptionalInt.of(a.uid()) : uid,
+        gid.isPresent() ? OptionalInt.of(a.gid()) : gid,
+        atime.map(t -> a.atime()),
+        mtime.map(t -> a.mtime()),
+        Optional.empty(),
+        false);
   }
 
   /** Whether the change only updates the access time after a read. */

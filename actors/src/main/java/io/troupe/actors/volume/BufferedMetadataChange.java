@@ -190,17 +190,18 @@ public sealed interface BufferedMetadataChange {
   /**
    * Changes attributes.
    *
-   * @param modeBefore the mode that a chmod replaces, which tells it from other clients' changes
+   * @param replaced the values that the mount saw in place of the new ones, with the cluster's user
+   *     numbers; see {@link AttributeChange#replacedIn}
    */
   record SetAttributes(
       FileTime at,
       long inode,
       AttributeChange change,
       @AddedInLaterRelease OptionalInt uid,
-      @AddedInLaterRelease OptionalInt modeBefore)
+      @AddedInLaterRelease Optional<AttributeChange> replaced)
       implements Mutation {
     public SetAttributes(FileTime at, long inode, AttributeChange change, OptionalInt uid) {
-      this(at, inode, change, uid, OptionalInt.empty());
+      this(at, inode, change, uid, Optional.empty());
     }
 
     public SetAttributes(FileTime at, long inode, AttributeChange change) {

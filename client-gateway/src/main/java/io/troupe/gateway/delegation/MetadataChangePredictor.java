@@ -259,7 +259,7 @@ public final class MetadataChangePredictor {
                         inode,
                         change,
                         uid,
-                        change.mode().isPresent() ? OptionalInt.of(a.mode()) : OptionalInt.empty()),
+                        Optional.of(change.replacedIn(rights.map(r -> r.inCluster(a)).orElse(a)))),
                     List.of(AttributeUpdateRules.afterSetAttributes(a, change, now)),
                     List.of()));
   }

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
@@ -67,16 +66,21 @@ record WriteBackConflictCheck(
   }
 
   /**
-   * Whether the change leaves the later work on an inode intact. A file that somebody else has
-   * written must not become setuid or setgid.
+   * Whether the change leaves the later work on an inode intact, because it replaces only values
+   * that are still the same. A file that somebody else has changed must not become setuid or
+   * setgid, nor lose those bits or pass them to another owner.
    */
   private static boolean commutes(BufferedMetadataChange.SetAttributes c, Attributes current) {
     AttributeChange change = c.change();
+    boolean affectsSetId =
+        change.uid().isPresent()
+            || change.gid().isPresent()
+            || change.clearPrivileges()
+            || change.clearSetGid();
+    int mode = change.mode().orElse(affectsSetId ? current.mode() : 0);
     return change.isOfReader()
-        || (change.mode().isPresent()
-            && change.equals(AttributeChange.NONE.withMode(change.mode().getAsInt()))
-            && c.modeBefore().equals(OptionalInt.of(current.mode()))
-            && (current.isDirectory() || (change.mode().getAsInt() & SET_ID_BITS) == 0));
+        || (c.replaced().equals(Optional.of(change.replacedIn(current)))
+            && (current.isDirectory() || (mode & SET_ID_BITS) == 0));
   }
 
   private Optional<String> ofRemoval(
@@ -147,11 +151,12 @@ record WriteBackConflictCheck(
       ifChangedAfter(c.inode(), c).ifPresent(later::add);
     }
     T result = apply.get();
-    later.forEach(this::restoreTimes);
+    boolean setsMtime = change instanceof BufferedMetadataChange.SetAttributes;
+    later.forEach(before -> restoreTimes(before, setsMtime));
     return result;
   }
 
-  private void restoreTimes(Attributes before) {
+  private void restoreTimes(Attributes before, boolean setsMtime) {
     FileTime time = now.compareTo(before.ctime()) > 0 ? now : before.ctime();
     tables
         .inode(before.inode())
@@ -159,7 +164,8 @@ record WriteBackConflictCheck(
         .ifPresent(
             r -> {
               Attributes a = r.attributes();
-              boolean hasNewEntries = a.isDirectory() && !a.mtime().equals(before.mtime());
+              boolean hasNewEntries =
+                  !setsMtime && a.isDirectory() && !a.mtime().equals(before.mtime());
               tables.put(r.with(a.withTimes(a.atime(), hasNewEntries ? time : a.mtime(), time)));
             });
   }

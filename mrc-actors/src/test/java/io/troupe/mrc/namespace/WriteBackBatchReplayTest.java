@@ -307,21 +307,27 @@ final class WriteBackBatchReplayTest {
     assertThat(names()).isEqualTo(Map.of("b", file));
   }
 
-  private static BufferedMetadataChange chmod(long file, int mode) {
+  /** Buffers a change of the attributes that the inode has now. */
+  private BufferedMetadataChange set(long inode, AttributeChange change) {
     return new BufferedMetadataChange.SetAttributes(
         ACKNOWLEDGED,
-        file,
-        AttributeChange.NONE.withMode(mode),
+        inode,
+        change,
         OptionalInt.empty(),
-        OptionalInt.of(FileType.REGULAR.bits() | 0644));
+        Optional.of(change.replacedIn(namespace.attributes(inode).orThrow())));
+  }
+
+  private BufferedMetadataChange chmod(long file, int mode) {
+    return set(file, AttributeChange.NONE.withMode(mode));
   }
 
   @Test
   void aLaterChmodStays() {
     long file = create(100, A);
+    BufferedMetadataChange chmod = chmod(file, 0666);
     at(120, n -> n.setAttributes(file, AttributeChange.NONE.withMode(0600)));
 
-    assertThat(replay(chmod(file, 0666))).containsExactly(1L);
+    assertThat(replay(chmod)).containsExactly(1L);
 
     assertThat(namespace.attributes(file).orThrow().mode() & 0777).isEqualTo(0600);
   }
@@ -329,16 +335,44 @@ final class WriteBackBatchReplayTest {
   @Test
   void aLaterWriteConflictsWithSetuidAndTimesButNotWithOtherModes() {
     long file = create(100, A);
+    BufferedMetadataChange touch = set(file, AttributeChange.NONE.withMtime(ACKNOWLEDGED));
     write(120, file);
-    BufferedMetadataChange touch =
-        new BufferedMetadataChange.SetAttributes(
-            ACKNOWLEDGED, file, AttributeChange.NONE.withMtime(ACKNOWLEDGED));
 
     assertThat(replay(chmod(file, 04755), chmod(file, 0600), touch)).containsExactly(1L, 3L);
 
     Attributes after = namespace.attributes(file).orThrow();
     assertThat(after.mode() & FileType.PERMISSION_MASK).isEqualTo(0600);
     assertThat(after.mtime()).isEqualTo(new FileTime(120, 0));
+  }
+
+  @Test
+  void aChownAndUtimesApplyAfterALaterChangeOfOtherAttributes() {
+    long directory = at(100, n -> n.makeDirectory(ROOT, A, 0755, Caller.ROOT)).inode();
+    FileTime old = new FileTime(5, 0);
+    BufferedMetadataChange chown = set(directory, AttributeChange.NONE.withUid(7));
+    BufferedMetadataChange touch = set(directory, AttributeChange.NONE.withMtime(old));
+    at(120, n -> n.setAttributes(directory, AttributeChange.NONE.withMode(0700)));
+
+    assertThat(replay(chown, touch)).isEmpty();
+
+    Attributes after = namespace.attributes(directory).orThrow();
+    assertThat(List.of(after.uid(), after.mode() & 0777)).containsExactly(7, 0700);
+    assertThat(List.of(after.mtime(), after.ctime())).containsExactly(old, new FileTime(130, 0));
+  }
+
+  @Test
+  void aChownConflictsWithALaterChownOrSetuid() {
+    long owned = create(100, A);
+    long setuid = create(100, B);
+    AttributeChange chown = AttributeChange.NONE.withUid(7);
+    BufferedMetadataChange[] batch = {set(owned, chown), set(setuid, chown)};
+    at(120, n -> n.setAttributes(owned, AttributeChange.NONE.withUid(8)));
+    at(120, n -> n.setAttributes(setuid, AttributeChange.NONE.withMode(04755)));
+
+    assertThat(replay(batch)).containsExactly(1L, 2L);
+
+    assertThat(namespace.attributes(owned).orThrow().uid()).isEqualTo(8);
+    assertThat(namespace.attributes(setuid).orThrow().uid()).isZero();
   }
 
   @Test
