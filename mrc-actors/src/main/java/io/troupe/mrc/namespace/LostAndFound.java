@@ -112,7 +112,7 @@ record LostAndFound(
         LostAndFoundNames.LOCAL,
         SHARED_MODE,
         new Caller(parent.uid(), parent.gid()),
-        a -> a.uid() == 0 || a.uid() == parent.uid());
+        a -> LostAndFoundNames.isUsable(a, parent));
   }
 
   private Result<Attributes> sharedInOtherPartition(long top) {
@@ -188,7 +188,7 @@ record LostAndFound(
   }
 
   /**
-   * Redirects an unlink or rename of a name that was set aside to the entry in lost+found. A
+   * Redirects a removal or rename of a name that was set aside to the entry in lost+found. A
    * temporary file thus does not stay there.
    */
   BufferedMetadataChange.Mutation follow(BufferedMetadataChange.Mutation change) {
@@ -198,6 +198,13 @@ record LostAndFound(
               .map(
                   e ->
                       new BufferedMetadataChange.Unlink(
+                          c.at(), e.directory(), e.name(), c.inode(), c.uid()))
+              .orElse(c);
+      case BufferedMetadataChange.RemoveDirectory c ->
+          entryOf(c.inode(), c.name())
+              .map(
+                  e ->
+                      new BufferedMetadataChange.RemoveDirectory(
                           c.at(), e.directory(), e.name(), c.inode(), c.uid()))
               .orElse(c);
       case BufferedMetadataChange.Rename c ->

@@ -1,5 +1,6 @@
 package io.troupe.mrc.placement;
 
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -20,6 +21,8 @@ public final class LostAndFoundNames {
   /** Leaves room for the suffix of an {@link #alternative}. */
   private static final int MAX_ENTRY_BYTES = Name.MAX_BYTES - 11;
 
+  private static final int SEARCH_FOR_ALL = 0111;
+
   private LostAndFoundNames() {}
 
   public static Name ofPartition(int partition) {
@@ -32,6 +35,16 @@ public final class LostAndFoundNames {
     return matcher.matches()
         ? OptionalInt.of(Integer.parseInt(matcher.group(1)))
         : OptionalInt.empty();
+  }
+
+  /**
+   * Whether an existing inode can serve as the {@code lost+found} of its parent. A copy of ext4's
+   * cannot, since only root can enter it.
+   */
+  public static boolean isUsable(Attributes existing, Attributes parent) {
+    return existing.isDirectory()
+        && (existing.uid() == 0 || existing.uid() == parent.uid())
+        && (existing.mode() & SEARCH_FOR_ALL) == SEARCH_FOR_ALL;
   }
 
   /** Returns the name under which an inode is set aside: its number and its intended name. */

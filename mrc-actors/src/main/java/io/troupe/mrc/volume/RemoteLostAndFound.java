@@ -80,9 +80,7 @@ final class RemoteLostAndFound {
 
   private void onReply(Attributes parent, int taken, Result<Attributes> result) {
     if (result instanceof Result.Ok<Attributes>(Attributes a)) {
-      if (!a.isDirectory()
-          || PartitionId.numberOf(a.inode()) != partition
-          || (a.uid() != 0 && a.uid() != parent.uid())) {
+      if (!LostAndFoundNames.isUsable(a, parent) || PartitionId.numberOf(a.inode()) != partition) {
         lookUp(parent, taken + 1);
         return;
       }

@@ -250,6 +250,32 @@ final class WriteBackBatchReplayTest {
   }
 
   @Test
+  void aSymlinkOrAClosedOrForeignDirectoryDoesNotServeAsLostAndFound() {
+    create(120, A);
+    at(120, n -> n.makeDirectory(ROOT, LOST, 0700, Caller.ROOT));
+    at(120, n -> n.makeSymlink(ROOT, Name.of("lost+found~1"), new byte[] {'.'}, Caller.ROOT));
+    at(120, n -> n.makeDirectory(ROOT, Name.of("lost+found~2"), 0755, new Caller(666, 666)));
+
+    replay(make(ROOT, A));
+
+    assertThat(names()).containsEntry("lost+found~3/0/" + reserved + "-a", reserved);
+  }
+
+  @Test
+  void aTemporaryDirectoryDoesNotStayInLostAndFound() {
+    create(120, A);
+
+    assertThat(
+            replay(
+                make(ROOT, A, reserved, FileType.DIRECTORY, Caller.ROOT),
+                new BufferedMetadataChange.RemoveDirectory(
+                    ACKNOWLEDGED, ROOT, A, reserved, OptionalInt.empty())))
+        .containsExactly(1L);
+
+    assertThat(namespace.lostAndFound()).isEmpty();
+  }
+
+  @Test
   void aDirectoryIsSetAsideWithItsFiles() {
     create(120, A);
 
