@@ -116,8 +116,12 @@ record LostAndFound(
   }
 
   private Result<Attributes> sharedInOtherPartition(long top) {
-    OptionalLong known = client.lostAndFoundBelow(top);
-    return (known.isPresent() ? tables.inode(known.getAsLong()) : Optional.<InodeRecord>empty())
+    Result<Long> known = client.lostAndFoundBelow(top);
+    if (!(known instanceof Result.Ok<Long>(Long directory))) {
+      return NamespaceReader.failure(known);
+    }
+    return tables
+        .inode(directory)
         .map(r -> Result.ok(r.attributes()))
         .orElseGet(() -> Result.failed(Errno.EBUSY, "lost+found is being created"));
   }

@@ -1,7 +1,7 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.BufferedMetadataChange;
-import java.util.OptionalLong;
 
 /** The holder whose buffered changes are being replayed, as its Volume knows it. */
 public interface WriteBackClientContext {
@@ -9,10 +9,10 @@ public interface WriteBackClientContext {
   boolean hasClaim(long inode);
 
   /**
-   * Returns this partition's {@code lost+found} in a directory of another partition. Empty while it
-   * is being looked up or created.
+   * Returns this partition's {@code lost+found} in a directory of another partition. EBUSY while it
+   * is being looked up or created, and ENOENT if that directory was removed.
    */
-  OptionalLong lostAndFoundBelow(long directory);
+  Result<Long> lostAndFoundBelow(long directory);
 
   /** The change has taken effect, possibly in {@code lost+found}. */
   void applied(BufferedMetadataChange change);

@@ -195,7 +195,7 @@ final class MetadataPartitionServer {
             this::change,
             disk::diskSpace,
             quotaRequestHandler,
-            new RemoteLostAndFound(partition.number(), namespace, context),
+            new RemoteLostAndFound(partition, namespace, context, () -> clusterProtocol),
             rules,
             clock);
 

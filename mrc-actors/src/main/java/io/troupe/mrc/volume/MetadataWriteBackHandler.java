@@ -22,7 +22,6 @@ import java.time.Clock;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -192,7 +191,7 @@ final class MetadataWriteBackHandler {
     }
 
     @Override
-    public OptionalLong lostAndFoundBelow(long directory) {
+    public Result<Long> lostAndFoundBelow(long directory) {
       return remoteLostAndFound.below(directory);
     }
 

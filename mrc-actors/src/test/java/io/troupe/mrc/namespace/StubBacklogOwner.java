@@ -1,7 +1,8 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.BufferedMetadataChange;
-import java.util.OptionalLong;
 
 /** A holder that has claimed everything or nothing. */
 final class StubBacklogOwner implements WriteBackClientContext {
@@ -17,8 +18,8 @@ final class StubBacklogOwner implements WriteBackClientContext {
   }
 
   @Override
-  public OptionalLong lostAndFoundBelow(long directory) {
-    return OptionalLong.empty();
+  public Result<Long> lostAndFoundBelow(long directory) {
+    return Result.failed(Errno.EBUSY);
   }
 
   @Override

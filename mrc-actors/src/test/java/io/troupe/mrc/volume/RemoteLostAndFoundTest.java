@@ -6,6 +6,8 @@ import io.troupe.actors.delegation.ReservedInodeRange;
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
@@ -24,7 +26,7 @@ final class RemoteLostAndFoundTest {
   private static final Name A = Name.of("a");
 
   private final SimPartitionedVolume volume =
-      new SimPartitionedVolume(new Random(1), 3, ProtocolVersions.NEWEST);
+      new SimPartitionedVolume(new Random(1), 3, ProtocolVersions.SAFE_WRITE_BACK - 1);
   private final long directory = volume.directoryIn(2);
   private final ReservedInodeRange reserved =
       volume.<ReservedInodeRange>askAndWait(directory, VolumeCommand.Reserve::new).orThrow();
@@ -73,9 +75,8 @@ final class RemoteLostAndFoundTest {
 
   @Test
   void withoutThatDirectoryItGoesBelowTheRootAlsoAfterARestart() {
-    Name name = volume.node(ROOT).namespace().nameOf(directory, ROOT, 0).name().orElseThrow();
-    volume.<Done>askAndWait(ROOT, r -> new VolumeCommand.RemoveDirectory(ROOT, name, r)).orThrow();
-    volume.runFor(1_000);
+    volume.upgrade();
+    remove(directory);
 
     replayCreate(1);
     volume.node(directory).losePower();
@@ -83,5 +84,42 @@ final class RemoteLostAndFoundTest {
 
     assertSetAside(1, ROOT, "lost+found.2");
     assertSetAside(2, ROOT, "lost+found.2");
+  }
+
+  private void remove(long inode) {
+    Name name = volume.node(ROOT).namespace().nameOf(inode, ROOT, 0).name().orElseThrow();
+    volume.<Done>askAndWait(ROOT, r -> new VolumeCommand.RemoveDirectory(ROOT, name, r)).orThrow();
+    volume.runFor(1_000);
+  }
+
+  @Test
+  void itWaitsUntilAllNodesPlaceTheDirectoryByItsName() {
+    remove(directory);
+
+    replayCreate(1);
+    assertThat(volume.node(ROOT).namespace().target(ROOT, Name.of("lost+found.2"))).isZero();
+
+    volume.upgrade();
+    replayCreate(1);
+    assertSetAside(1, ROOT, "lost+found.2");
+  }
+
+  @Test
+  void theSearchEndsIfTheDirectoryOfAKeyWasRemoved() {
+    long ofKey = volume.directoryIn(1);
+    remove(ofKey);
+    SimPartitionedVolume.Node node = volume.node(directory);
+    RemoteLostAndFound remote =
+        new RemoteLostAndFound(
+            node.id, node.namespace(), node.process, () -> ProtocolVersions.NEWEST);
+
+    assertThat(errnoOf(remote.below(ofKey))).isEqualTo(Errno.EBUSY);
+    volume.runFor(1_000);
+
+    assertThat(errnoOf(remote.below(ofKey))).isEqualTo(Errno.ENOENT);
+  }
+
+  private static Errno errnoOf(Result<?> result) {
+    return ((Result.Failed<?>) result).errno();
   }
 }
