@@ -87,7 +87,7 @@ final class VolumeDurabilityTest {
   }
 
   @Test
-  void intervalModeRepliesWithoutSync() {
+  void intervalModeRepliesToInternalRequestsWithoutSync() {
     serve(MetadataDurability.INTERVAL);
     long file = volume.file("first"); // triggers the skip of inode numbers
     long before = syncs();
