@@ -65,8 +65,8 @@ record LostAndFound(
   }
 
   /**
-   * Returns a user's directory, and creates what is missing. EBUSY if the caller
-   * has to try again later.
+   * Returns a user's directory, and creates what is missing. EBUSY if the caller has to try again
+   * later.
    *
    * @param top the directory that contains {@code lost+found}, in any partition
    */
@@ -254,7 +254,8 @@ record LostAndFound(
     long at = inode;
     while (at != 0 && at != FileId.ROOT_INODE) {
       Optional<InodeRecord> found = reader.inode(at);
-      Optional<Attributes> own = found.map(InodeRecord::attributes).filter(a -> users.test(a.uid()));
+      Optional<Attributes> own =
+          found.map(InodeRecord::attributes).filter(a -> users.test(a.uid()));
       if (index().contains(at) || (at != inode && own.isEmpty())) {
         return own;
       }

@@ -7,8 +7,8 @@ import java.util.List;
 
 /**
  * The index of a partition's per-user directories in {@code lost+found}, which lets {@code troupe
- * status} find them. Stored in {@link MetadataTableId#QUOTA} under the directory's inode number, with
- * only a format byte as the value.
+ * status} find them. Stored in {@link MetadataTableId#QUOTA} under the directory's inode number,
+ * with only a format byte as the value.
  *
  * <p>A record can outlive its directory. Release 0.3 ignores these records.
  */

@@ -116,7 +116,8 @@ final class RemoteLostAndFound {
 
   private void onReply(Attributes parent, int taken, Result<Attributes> result) {
     if (result instanceof Result.Ok<Attributes>(Attributes a)) {
-      if (!LostAndFoundNames.isUsable(a, parent) || PartitionId.numberOf(a.inode()) != partition.number()) {
+      if (!LostAndFoundNames.isUsable(a, parent)
+          || PartitionId.numberOf(a.inode()) != partition.number()) {
         lookUp(parent, taken + 1);
         return;
       }

@@ -385,8 +385,7 @@ final class WriteBackChangePipelineTest {
 
   @Test
   void anUnreachableFileGetsOnlyItsFirstSizeAndOnlyFromItsOwner() {
-    long others =
-        volume.commit(n -> n.makeNode(shared, B, FILE | 0666, 0, Caller.ROOT)).inode();
+    long others = volume.commit(n -> n.makeNode(shared, B, FILE | 0666, 0, Caller.ROOT)).inode();
     restricted(make(shared, A, first, FILE));
     volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(0700)));
 
