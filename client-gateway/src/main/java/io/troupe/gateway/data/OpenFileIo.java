@@ -478,7 +478,9 @@ public record OpenFileIo(
         refreshSizeBestEffort(open)
             .thenRun(
                 () -> {
-                  if (mayMissTruncate(open)) { // the file stays writable while no MRC answers
+                  // The file stays writable while no MRC answers. If the target is not ready, the
+                  // write waits for an answer, and no earlier truncate can discard it.
+                  if (mayMissTruncate(open) && open.content().target().ready()) {
                     open.content().writesUnchecked();
                   }
                   attempt(w);

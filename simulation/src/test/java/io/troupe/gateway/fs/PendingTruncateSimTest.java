@@ -88,6 +88,29 @@ final class PendingTruncateSimTest {
     assertThat(run.await(writer.fsync())).isInstanceOf(Result.Failed.class);
   }
 
+  @Test
+  void aWriteThatWaitsForTheMrcAfterAnOwnFailedTruncateIsNotReportedLost() throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    run.open(run.second);
+    SimMount client = run.cluster.mounts.getLast();
+    ScriptedClusterSim.File file = run.open(client);
+    file.store(1);
+    var truncate = run.start(client, fs -> fs.truncate(run.inode, 0));
+    awaitCommit(run);
+    restartOsdsAfter(run, 3_600);
+    assertThat(run.await(truncate)).isInstanceOf(Result.Failed.class);
+    run.cluster.mrc.kill();
+    restartOsdsAfter(run, 0);
+
+    var write = file.write(2);
+    run.pass(3);
+    run.cluster.mrc.start();
+
+    run.await(write).orThrow();
+    run.await(file.fsync()).orThrow();
+    assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(2);
+  }
+
   private static int writeAfterFailedTruncate(long seed, ClusterSimSafetyRules rules)
       throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(seed, true, rules, ClusterSimSettings.DEFAULT);
