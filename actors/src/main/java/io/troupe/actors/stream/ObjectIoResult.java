@@ -38,7 +38,7 @@ public record ObjectIoResult(int bytes, long incarnation, long end, long sequenc
 
   /**
    * Returns the offset, within a read, of the first zero that stands for a hole or for lost data.
-   * Empty if there is none, or if the OSD does not tell: before release 0.4, and without replay.
+   * Empty if there is none, or if the OSD does not tell, as before release 0.4.
    */
   public OptionalInt firstUnwritten() {
     return sequence < 0 ? OptionalInt.of((int) ~sequence) : OptionalInt.empty();

@@ -312,7 +312,7 @@ final class ReplicaCommitScheduler {
   private DataSyncReply synced() {
     return objects.migrationState() instanceof MigrationState.Migrated g
         ? g.last()
-        : new DataSyncReply(objects.incarnation(), BootId.ID, objects.sequencer().isUnique());
+        : new DataSyncReply(objects.incarnation(), BootId.ID, true);
   }
 
   /**

@@ -432,7 +432,8 @@ final class WriteSequenceTracker {
   /**
    * Records that the given parts were replayed.
    *
-   * @return the new rank of the whole write, or 0 if the ranks of this start are not unique
+   * @return the new rank of the whole write. If the ranks of this start are not unique, the write
+   *     keeps its rank, so that another replay is decided as if this reply had been lost
    */
   long replayed(ObjectRequest.Rewrite w, long object, List<MissingPart> parts) {
     hasReplayed = true;
@@ -447,7 +448,7 @@ final class WriteSequenceTracker {
               begin + p.lengthBytes(), rank, w.appended() ? ChangeKind.APPEND : ChangeKind.WRITE));
     }
     last = writeSequencer.next();
-    return writeSequencer.isUnique() ? last : 0;
+    return writeSequencer.isUnique() ? last : w.applied();
   }
 
   /** Releases the reserved ranges. */

@@ -78,9 +78,6 @@ public record ObjectReadPlan(
   public ObjectIoResult replyMetadata() {
     // Truncates wait for reads.
     ObjectIoResult reply = new ObjectIoResult(length, owner.incarnation(), owner.truncateEpoch());
-    if (!owner.sequencer().isUnique()) {
-      return reply; // any other sequence number than 0 would make clients replay
-    }
     int unwritten = firstUnwritten();
     return unwritten < length
         ? reply.withUnwrittenAt(unwritten)

@@ -46,8 +46,8 @@ public final class WriteSequenceNumberGenerator {
   }
 
   /**
-   * Creates the sequencer of a starting store. A full or failing disk still serves, without write
-   * replay.
+   * Creates the sequencer of a starting store. A full or failing disk still serves, and accepts
+   * replays of earlier writes, but its own writes cannot be replayed.
    *
    * @throws IOException also if a set's log is busy or has lost its master, so that the start is
    *     retried instead of serving without replay until the next failover

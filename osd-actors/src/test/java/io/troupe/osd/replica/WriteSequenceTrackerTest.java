@@ -347,10 +347,11 @@ final class WriteSequenceTrackerTest {
             new WriteSequenceNumberGenerator(5000, false, () -> now));
     file.written(0, 50, 50, false);
     assertThat(checkReplay(old, 0, 100)).isEqualTo(missing(new MissingPart(0, 50)));
-    assertThat(file.replayed(lost(old), 0, List.of(new MissingPart(0, 50)))).isZero();
+    assertThat(file.replayed(lost(old), 0, List.of(new MissingPart(0, 50)))).isEqualTo(old);
     sync();
     WriteSequenceNumberGenerator next = new WriteSequenceNumberGenerator(5001, true, () -> now);
     file = new WriteSequenceTracker(committed, ++incarnation, true, next);
+    assertThat(checkReplay(old, 0, 100)).isEqualTo(missing());
     long later = file.written(0, 0, 100, false);
     file = new WriteSequenceTracker(committed, ++incarnation, true, next);
 

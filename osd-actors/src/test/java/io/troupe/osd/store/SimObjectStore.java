@@ -45,6 +45,7 @@ public final class SimObjectStore {
   private Instant now = Instant.ofEpochSecond(1_000_000);
   private InlineDataPolicy.Limits limits = InlineDataPolicy.Limits.WITHOUT_STAGING;
   private boolean extendsVersions = true;
+  private boolean refusesStartRecords;
   private Optional<SimStoreCoder> coder = Optional.empty();
   private ObjectStore store;
 
@@ -105,6 +106,7 @@ public final class SimObjectStore {
   private ObjectStore open(List<Loss> discarded) throws IOException {
     records.hold(false);
     records.losePowerWith(disk::isDead);
+    disk.refuseStartRecord(refusesStartRecords);
     syncs.clear();
     background.clear();
     Executor syncing = stepwise ? syncs::add : Runnable::run;
@@ -378,6 +380,11 @@ public final class SimObjectStore {
   public void fill() {
     disk.setFreeBytes(0);
     store.space().changed();
+  }
+
+  /** Makes the disk too full to record further starts, whose writes then get no ranks. */
+  public void refuseStartRecords() {
+    refusesStartRecords = true;
   }
 
   /** Injects a bug until the next restart. */

@@ -82,6 +82,7 @@ public final class SimSegmentDisk implements SegmentDisk {
   private long faultAt = -1;
   private Fault fault = Fault.NONE;
   private Optional<IOException> nextNoteRefusal = Optional.empty();
+  private boolean refusesStartRecord;
   private volatile boolean failsReads;
   private boolean dead;
   private volatile Runnable duringForce = () -> {};
@@ -99,6 +100,11 @@ public final class SimSegmentDisk implements SegmentDisk {
   /** Fails the next write of a note as a set's log does: with the cause wrapped. */
   synchronized void refuseNextNote(Exception cause) {
     nextNoteRefusal = Optional.of(new IOException("no note", new CompletionException(cause)));
+  }
+
+  /** Whether the disk has no space for the note of {@link StoreStartCounter}. */
+  synchronized void refuseStartRecord(boolean refuses) {
+    refusesStartRecord = refuses;
   }
 
   /** Sets the free space that the disk reports. */
@@ -305,6 +311,9 @@ public final class SimSegmentDisk implements SegmentDisk {
 
   @Override
   public synchronized void writeNote(String note, byte[] bytes) throws IOException {
+    if (refusesStartRecord && note.equals("starts")) {
+      fail(Fault.NO_SPACE);
+    }
     Optional<IOException> refusal = nextNoteRefusal;
     nextNoteRefusal = Optional.empty();
     if (refusal.isPresent()) {

@@ -232,6 +232,28 @@ final class ClosedFileDataSimTest {
     assertNeedsRule("KEEP_UNTIL_DURABLE", kind, ClosedFileDataSimTest::survivesAPowerFailure);
   }
 
+  private static void survivesAStartOnAFullDisk(Run run) {
+    run.writeAndClose();
+    run.cluster.osds.forEach(SimOsd::refuseStartRecords);
+
+    run.losePowerAtOsds(0);
+    run.cluster.osds.forEach(SimOsd::fill);
+    run.pass(30);
+    run.cluster.osds.forEach(SimOsd::heal);
+
+    run.call(run.writer, VolumeFileSystem::sync).orThrow();
+    run.losePowerAtOsds(0);
+    run.assertContent(bytes(LENGTH, 1));
+  }
+
+  @Test
+  void aClosedFileIsResentToAnOsdThatStartsOnAFullDisk() throws IOException {
+    assertNeedsRule(
+        "KEEP_UNTIL_DURABLE",
+        SimMount.Kind.CLOSE_TO_OPEN,
+        ClosedFileDataSimTest::survivesAStartOnAFullDisk);
+  }
+
   private static void survivesAPowerFailureOfTheMrc(Run run) {
     OpenedFile file = run.create(FILE);
     run.call(run.writer, VolumeFileSystem::sync).orThrow();

@@ -552,6 +552,11 @@ public final class SimOsd {
     store.fill();
   }
 
+  /** See {@link SimObjectStore#refuseStartRecords}; not for a replica set. */
+  public void refuseStartRecords() {
+    ((SimOsdStorage.Unreplicated) store).store().refuseStartRecords();
+  }
+
   /** Restores free space and cancels all injected faults. */
   public void heal() {
     store.heal();
