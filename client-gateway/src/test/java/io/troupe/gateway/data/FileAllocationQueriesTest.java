@@ -1,0 +1,89 @@
+package io.troupe.gateway.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.gateway.fs.SimTimer;
+import io.troupe.gateway.io.RetryExecutor;
+import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.rpc.StubClusterRpcClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** A mount buffers writes to a replica set only if no member is about to refuse them. */
+final class FileAllocationQueriesTest {
+  private static final NodeId MASTER = new NodeId(new UUID(0, 1));
+  private static final NodeId SECOND = new NodeId(new UUID(0, 2));
+  private static final NodeId THIRD = new NodeId(new UUID(0, 3));
+  private static final long CAPACITY_BYTES = 1L << 40;
+
+  private static ServiceStatus osd(NodeId node, long freeBytes, boolean isOnline) {
+    return new ServiceStatus(
+        new ServiceRecord(
+            node, List.of(Role.OSD), "h:1", Optional.empty(), CAPACITY_BYTES, freeBytes),
+        isOnline,
+        0);
+  }
+
+  /** Asks about a set whose master and second member are empty. */
+  private static boolean hasAmpleSpace(ServiceStatus third, List<NodeId> witnesses) {
+    OsdSet set =
+        new OsdSet(1, PartitionRecord.first(List.of(MASTER, SECOND, THIRD)), false, witnesses);
+    DirectoryView view =
+        new DirectoryView(
+            ViewVersion.NONE,
+            List.of(osd(MASTER, CAPACITY_BYTES, true), osd(SECOND, CAPACITY_BYTES, true), third),
+            List.of(),
+            Optional.empty(),
+            ProtocolVersions.NEWEST,
+            List.of(set));
+    StubClusterRpcClient cluster =
+        new StubClusterRpcClient() {
+          @Override
+          public DirectoryView view() {
+            return view;
+          }
+
+          @Override
+          public Optional<NodeId> nodeOf(OsdId id) {
+            return Optional.of(MASTER);
+          }
+        };
+    RetryExecutor retry = new RetryExecutor(new SimTimer(0), Duration.ofSeconds(5));
+    MetadataRpcClient mrc = new MetadataRpcClient(cluster, retry, MetadataDurability.INTERVAL);
+    return new FileAllocationQueries(cluster, mrc).hasAmpleSpace(set.osd());
+  }
+
+  @Test
+  void aSetOfEmptyMembersHasSpace() {
+    assertThat(hasAmpleSpace(osd(THIRD, CAPACITY_BYTES, true), List.of())).isTrue();
+  }
+
+  @Test
+  void oneFullFollowerFillsTheSet() {
+    assertThat(hasAmpleSpace(osd(THIRD, 0, true), List.of())).isFalse();
+  }
+
+  @Test
+  void aFullFollowerThatIsOfflineDoesNotCount() {
+    assertThat(hasAmpleSpace(osd(THIRD, 0, false), List.of())).isTrue();
+  }
+
+  @Test
+  void aFullWitnessDoesNotCount() {
+    assertThat(hasAmpleSpace(osd(THIRD, 0, true), List.of(THIRD))).isTrue();
+  }
+}
