@@ -180,6 +180,22 @@ final class ClosedFileDataSimTest {
   }
 
   @Test
+  void aClosedFileThatWaitsForSpaceOutlastsAnEviction() throws IOException {
+    Run run = new Run(SimMount.Kind.DEFERRING);
+    run.cluster.clusterFaultInjector.countScriptedFault();
+    run.cluster.osds.forEach(SimOsd::fill);
+    run.writeAndClose();
+    run.call(run.other, fs -> fs.readDirectory(run.directory, 0, 10)).orThrow();
+    assertFails(run.call(run.other, fs -> fs.lookup(run.directory, FILE)), Errno.ENOENT);
+    assertFails(run.call(run.writer, VolumeFileSystem::sync), Errno.ENOSPC);
+
+    run.cluster.osds.forEach(SimOsd::heal);
+
+    run.call(run.writer, VolumeFileSystem::sync).orThrow();
+    run.assertContent(bytes(LENGTH, 1));
+  }
+
+  @Test
   void aClosedFileOutlastsTheDiskTimeout() throws IOException {
     Run run = new Run(SimMount.Kind.DEFERRING);
     long outage = run.cluster.settings.slowOsdTimeout().toSeconds() + 60;
