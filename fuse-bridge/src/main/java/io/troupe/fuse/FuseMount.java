@@ -362,15 +362,12 @@ public final class FuseMount implements AutoCloseable {
       onMounted.run();
       supervisor.complete(start.start());
     } catch (IOException e) {
+      fuseOperationDispatcher.beginOwnUnmount();
       if (connection.isMountedOn(directory)) {
         mounter.unmount(directory, true);
       }
       throw e;
     }
-  }
-
-  private void stopSupervisor() {
-    var unused = supervisor.thenAccept(MountSupervisor::close);
   }
 
   private void start() {
@@ -400,7 +397,7 @@ public final class FuseMount implements AutoCloseable {
 
   /** Waits for the requests in flight and frees the resources. Runs on the last reader to exit. */
   private void shutDown() {
-    stopSupervisor();
+    var unused = supervisor.thenAccept(MountSupervisor::close);
     boolean drained = false;
     try {
       drained = pool.awaitAll(settings.unmountTimeout());
@@ -478,11 +475,12 @@ public final class FuseMount implements AutoCloseable {
 
   /** Like {@link #close()}, but the flush counts as failed if it exceeds a time limit. */
   public void close(Duration flushLimit) throws IOException {
-    stopSupervisor(); // a kill during shutdown must not trigger a takeover
-    if (connection.isMountedOn(directory)) {
+    var unused = supervisor.thenAccept(MountSupervisor::cancelTakeover);
+    fuseOperationDispatcher.beginOwnUnmount();
+    // After the disconnection, a new mount on the directory may have the same device number.
+    if (!disconnected.isDone() && connection.isMountedOn(directory)) {
       UnmountHelperRegistration.remove(directory);
     }
-    fuseOperationDispatcher.beginOwnUnmount();
     try {
       if (!unmountedInTime()) {
         LOG.warn(

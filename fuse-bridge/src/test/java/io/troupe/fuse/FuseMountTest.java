@@ -48,6 +48,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests mounting, unmounting and their failures. */
@@ -202,6 +203,38 @@ class FuseMountTest {
       run.get(20, TimeUnit.SECONDS);
     } finally {
       synced.complete(Result.ok(Done.DONE));
+    }
+  }
+
+  /** The caller holds the superblock's lock, for which the unmount would wait. */
+  @ParameterizedTest
+  @CsvSource({"sync -f, Input/output error", "umount, unmounted"})
+  void closeEndsTheKernelsWaitForAFlush(String command, String output) throws Exception {
+    CompletableFuture<Void> asked = new CompletableFuture<>();
+    CompletableFuture<Result<Done>> synced = new CompletableFuture<>();
+    try (FuseMount mount = FuseMount.mount(syncing(asked, synced), directory, settings(""))) {
+      assumeTrue(isOnBlockDevice(), "needs Linux 6.18 and a loop device");
+      Files.writeString(directory.resolve("a"), "x");
+      Future<String> run =
+          executor.submit(
+              () ->
+                  ShellCommandRunner.run(
+                      parent,
+                      "LC_ALL=C " + command + " 'mount point' 2>&1 && echo unmounted || :"));
+
+      try {
+        asked.get(20, TimeUnit.SECONDS);
+        Future<?> close =
+            executor.submit(
+                () ->
+                    assertThatThrownBy(() -> mount.close(Duration.ZERO))
+                        .hasMessageContaining("the flush has not finished"));
+
+        close.get(20, TimeUnit.SECONDS);
+        assertThat(run.get(20, TimeUnit.SECONDS)).contains(output);
+      } finally {
+        synced.complete(Result.ok(Done.DONE));
+      }
     }
   }
 

@@ -7,16 +7,10 @@ import io.troupe.fuse.transport.FuseRequest;
 /** DESTROY: the last request of a mount of type fuseblk. umount(2) waits for the reply. */
 final class FuseDestroyHandler implements FuseOpcodeHandler {
   private final VolumeSyncer syncer;
-  private volatile boolean flushes = true;
   private volatile Result<Done> outcome = Result.ok(Done.DONE);
 
   FuseDestroyHandler(VolumeSyncer syncer) {
     this.syncer = syncer;
-  }
-
-  /** Makes the reply immediate. */
-  void skipFlush() {
-    flushes = false;
   }
 
   /** Returns the result of the flush, which the kernel ignores and a later sync may not repeat. */
@@ -26,11 +20,11 @@ final class FuseDestroyHandler implements FuseOpcodeHandler {
 
   @Override
   public void handle(FuseRequest r) {
-    if (flushes) {
-      r.replyWhenDone(
-          syncer.syncForUnmount().thenApply(result -> outcome = result), FuseReplyWriter.DONE);
-    } else {
+    if (syncer.isUnmounting()) {
       r.replyDone();
+    } else {
+      var flushed = syncer.syncForUnmount().thenApply(result -> outcome = result);
+      r.replyWhenDone(syncer.untilOwnUnmount(flushed), FuseReplyWriter.DONE);
     }
   }
 }

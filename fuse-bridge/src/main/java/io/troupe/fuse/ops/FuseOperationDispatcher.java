@@ -218,11 +218,11 @@ public final class FuseOperationDispatcher implements FuseRequestHandler {
   }
 
   /**
-   * Announces that this process unmounts, and flushes afterwards. A thread that waited in umount(2)
-   * for its own process to flush could never be killed.
+   * Announces that this process unmounts, and flushes afterwards. From now on, SYNCFS and DESTROY
+   * do not wait: a thread that waited in umount(2) for its own process could never be killed.
    */
   public void beginOwnUnmount() {
-    destroy.skipFlush();
+    session.syncer().beginOwnUnmount();
   }
 
   /**

@@ -12,6 +12,7 @@ final class FuseSyncFsHandler implements FuseOpcodeHandler {
 
   @Override
   public void handle(FuseRequest r) {
-    r.replyWhenDone(session.syncer().sync(), FuseReplyWriter.DONE);
+    VolumeSyncer syncer = session.syncer();
+    r.replyWhenDone(syncer.untilOwnUnmount(syncer.sync()), FuseReplyWriter.DONE);
   }
 }

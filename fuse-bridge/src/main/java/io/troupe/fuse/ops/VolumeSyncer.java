@@ -36,6 +36,8 @@ final class VolumeSyncer {
   /** The number of changes that had finished when the latest successful sync began. */
   private final AtomicLong synced = new AtomicLong();
 
+  private final CompletableFuture<Result<Done>> ownUnmount = new CompletableFuture<>();
+
   /**
    * @param afterPatience runs a task after the time for which an unmount waits for the cluster
    *     although this client has nothing left to send
@@ -98,6 +100,23 @@ final class VolumeSyncer {
               }
               return result;
             });
+  }
+
+  /** See {@link FuseOperationDispatcher#beginOwnUnmount}. */
+  void beginOwnUnmount() {
+    ownUnmount.complete(Result.failed(Errno.EIO, "the mount's process is stopping"));
+  }
+
+  boolean isUnmounting() {
+    return ownUnmount.isDone();
+  }
+
+  /**
+   * Ends the wait for a sync when this process begins to unmount. The kernel holds the superblock's
+   * lock during SYNCFS and DESTROY, and umount(2) waits for that lock uninterruptibly.
+   */
+  CompletionStage<Result<Done>> untilOwnUnmount(CompletionStage<Result<Done>> sync) {
+    return sync.applyToEither(ownUnmount, result -> result);
   }
 
   CompletableFuture<Result<Done>> syncForUnmount() {

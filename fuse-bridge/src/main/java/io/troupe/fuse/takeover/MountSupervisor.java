@@ -66,11 +66,11 @@ public final class MountSupervisor implements AutoCloseable {
       }
       [ $# -gt 0 ] || exec >/dev/null 2>&1
       read -r never
-      [ $# -gt 0 ] || { sleep 2; quit; }
+      read -r state standby rest <"$handover"
+      [ $# -gt 0 ] && [ "$state" != stop ] || { sleep 2; quit; }
       trap quit TERM
       read -r crash rest </proc/uptime
       case $TROUPE_INHERITED in *,*) ;; *) sleep 1; cut ;; esac
-      read -r state standby rest <"$handover"
       [ "$state" != go ] || supervise "$standby"
       try=0 failures=0
       while [ $failures -lt 30 ]; do
@@ -108,6 +108,7 @@ public final class MountSupervisor implements AutoCloseable {
       new StandbyMountLauncher(handover, () -> launch(StandbyMountProcess.SPARE));
   private ParentWatchingProcess shell;
   private boolean isRemounting;
+  private boolean isStopping;
 
   private MountSupervisor(
       MountHandoverState.MountParameters mount,
@@ -194,13 +195,13 @@ public final class MountSupervisor implements AutoCloseable {
   private synchronized void keepSpare() {
     // Without FUSE descriptors, the shell must abort the connection before the next process mounts.
     boolean isWanted = mountRestartCommand.keepsSpare() && inherited.size() > 1;
-    if (isWanted && !isRemounting && closed.getCount() > 0 && shell.isAlive()) {
+    if (isWanted && !isRemounting && !isStopping && shell.isAlive()) {
       spare.ensureRunning(shell.pid());
     }
   }
 
   private synchronized boolean isShellDead() {
-    return closed.getCount() > 0 && !shell.isAlive();
+    return !isStopping && !shell.isAlive();
   }
 
   private synchronized boolean restartShell() {
@@ -282,14 +283,31 @@ public final class MountSupervisor implements AutoCloseable {
   }
 
   private void requireOpen() throws MountException {
-    if (closed.getCount() == 0) {
+    if (isStopping) {
       throw new MountException("the volume is being unmounted");
+    }
+  }
+
+  /**
+   * Makes the mount end with this process. The shell stays to abort the connection, in case this
+   * process is killed while one of its threads waits for the mount in umount(2).
+   */
+  public synchronized void cancelTakeover() {
+    if (!isStopping) {
+      isStopping = true;
+      spare.kill();
+      try {
+        handover.writeLine("stop");
+      } catch (IOException e) {
+        close();
+      }
     }
   }
 
   /** Stops the supervisor, so that the mount ends with this process. */
   @Override
   public synchronized void close() {
+    isStopping = true;
     if (closed.getCount() > 0) {
       closed.countDown();
       shell.close();

@@ -16,6 +16,7 @@ import java.util.Optional;
  *   ready PID            from the standby: it has read its settings and is connected
  *   failed MESSAGE       from the standby
  *   go PID SUPERVISOR    from the old process, before it exits
+ *   stop                 from a process that unmounts: nothing takes over
  * </pre>
  *
  * The standby and the supervisor both read the line after the old process has died. So they agree

@@ -56,6 +56,11 @@ final class MountSupervisorTest {
   }
 
   @Test
+  void startsNothingForAProcessThatWasUnmounting() throws Exception {
+    assertThat(supervise(60, "stop", "echo served")).isEmpty();
+  }
+
+  @Test
   void replacesAPromotedStandbyOnlyAfterKillingIt() throws Exception {
     Process standby = new ProcessBuilder("sleep", "600").start();
     try {

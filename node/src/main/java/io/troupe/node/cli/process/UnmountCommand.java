@@ -48,7 +48,7 @@ public final class UnmountCommand implements Callable<Integer> {
       p.destroyForcibly();
       throw new CommandFailedException(
           ("%s of %s took longer than 30 s: the volume is not responding; stop the process"
-                  + " that serves it, or detach it with umount -l %s")
+                  + " that serves it, or detach it with umount -f -l %s")
               .formatted(command[0], directory, directory));
     }
     return p.exitValue() == 0 ? 0 : 1;
