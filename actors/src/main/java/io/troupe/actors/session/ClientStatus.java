@@ -1,6 +1,7 @@
 package io.troupe.actors.session;
 
 import io.troupe.actors.locks.Lock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -31,6 +32,12 @@ public record ClientStatus(
     int lockCount,
     List<HeldLock> locks) {
   public static final int MAX_LISTED = 1_000;
+
+  /**
+   * For how long after its last renewal an evicted client's locks go to no other client. A running
+   * client renews every second, and so learns of the eviction first.
+   */
+  public static final Duration EVICTION_NOTICE = Duration.ofSeconds(5);
 
   /**
    * A lock on a file.

@@ -53,6 +53,9 @@ public final class SessionLeaseRenewer {
    */
   private static final int IDLE_RENEWALS = 30;
 
+  /** Ordinary jitter of the clocks stays below this. */
+  private static final long MAX_SUSPENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   /** The client's opens and locks. */
   public interface State {
     ActorRef<SessionEvent> actor();
@@ -71,7 +74,7 @@ public final class SessionLeaseRenewer {
   }
 
   /** A reply, and when its request was sent. The wall clock also runs while the machine sleeps. */
-  private record Reply(SessionLease lease, long sentNanos, long sentMillis) {}
+  private record Reply(SessionLease lease, long sentNanos, long sentAwakeNanos, long sentMillis) {}
 
   /** Only the one renewal in flight changes the epoch and the lease. */
   private static final class Partition {
@@ -232,6 +235,9 @@ public final class SessionLeaseRenewer {
         Math.max(
             timer.nanos() - r.sentNanos(),
             TimeUnit.MILLISECONDS.toNanos(clock.millis() - r.sentMillis()));
+    if (age - (timer.awakeNanos() - r.sentAwakeNanos()) > MAX_SUSPENDED_NANOS) {
+      return 0; // an administrator may have evicted this client while it could not renew
+    }
     // A tenth is left for clock drift, and for a write that an OSD has just begun.
     return TimeUnit.MILLISECONDS.toNanos(r.lease().lockGraceMillis()) / 10 * 9 - age;
   }
@@ -335,6 +341,7 @@ public final class SessionLeaseRenewer {
       return failed(Errno.EIO, "this client has closed volume " + volume);
     }
     long nanos = timer.nanos();
+    long awakeNanos = timer.awakeNanos();
     Instant sent = clock.instant();
     UUID uuid = UUID.fromString(name());
     CompletionStage<Result<SessionLease>> pendingReply =
@@ -354,7 +361,7 @@ public final class SessionLeaseRenewer {
         pendingReply,
         lease -> {
           mrcSyncedClock.onReply(sent, FileTime.of(lease.incarnation().toldAt()));
-          return ok(new Reply(lease, nanos, sent.toEpochMilli()));
+          return ok(new Reply(lease, nanos, awakeNanos, sent.toEpochMilli()));
         });
   }
 }

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.UUID;
@@ -44,6 +45,9 @@ final class ClientSession {
   long epoch;
   long renewedMillis;
   int writesInFlight;
+
+  /** After an eviction, the time until which the client may not know of it. */
+  OptionalLong noticeEndNanos = OptionalLong.empty();
 
   /** The client has reported all its state since it was attached. */
   boolean hasReported;

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -205,6 +207,13 @@ final class ClientSessionTable implements LockSessionOperations {
   /** Ends the session with that UUID, if there is one. */
   void end(String id) {
     byId.values().stream().filter(s -> s.id.toString().equals(id)).findAny().ifPresent(this::end);
+  }
+
+  /** Ends a session whose client may still rely on its locks. */
+  void evict(ClientSession s) {
+    Duration notice = ClientStatus.EVICTION_NOTICE.minusMillis(silentMillis(s));
+    s.noticeEndNanos = OptionalLong.of(context.nanos() + notice.toNanos());
+    end(s);
   }
 
   private void end(ClientSession s) {
@@ -427,13 +436,23 @@ final class ClientSessionTable implements LockSessionOperations {
             result -> {
               s.writesInFlight--;
               if (result instanceof Result.Ok<Done>) {
-                revoked.forEach(inode -> revocationStored(s, inode));
+                releaseAfterNotice(s, revoked);
               } else {
                 s.dirty.addAll(inodes);
               }
               then.accept(result);
             });
     changes.accept(syncs || !revoked.isEmpty() ? change.synced() : change);
+  }
+
+  private void releaseAfterNotice(ClientSession s, List<Long> revoked) {
+    Runnable release = () -> revoked.forEach(inode -> revocationStored(s, inode));
+    long nanos = s.noticeEndNanos.isEmpty() ? 0 : s.noticeEndNanos.getAsLong() - context.nanos();
+    if (nanos > 0) {
+      context.schedule(Duration.ofNanos(nanos), release);
+    } else {
+      release.run();
+    }
   }
 
   private void revocationStored(ClientSession s, long inode) {

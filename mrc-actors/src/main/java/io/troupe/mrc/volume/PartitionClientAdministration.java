@@ -148,7 +148,7 @@ final class PartitionClientAdministration {
           "partition={} client={} event=client-evicted cause=\"troupe session evict\"",
           partition,
           id);
-      client.sessions.forEach(s -> sessions.end(s.id.toString()));
+      client.sessions.forEach(sessions::evict);
       client.usage.ifPresent(delegations::evict);
     }
   }

@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.SessionLease;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.volume.SimActorRefs;
@@ -13,10 +14,12 @@ import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Durable sessions, with the real client, MRC and OSDs in simulated time. */
 final class SessionSimTest {
@@ -126,6 +129,38 @@ final class SessionSimTest {
     again.tryLock(0).orThrow();
     assertThat(run.await(again.read())).isEqualTo(Result.ok(1));
     again.store(4);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anEvictedClientCannotWriteOnceAnotherHasItsLock(boolean isSuspended) {
+    mine.tryLock(0).orThrow();
+    var waiting = run.open(run.second).lock(0, true);
+    run.pass(2);
+    if (isSuspended) {
+      run.first.suspendUntil(run.in(20));
+    }
+    CompletableFuture<Result<List<ClientStatus>>> listed = new CompletableFuture<>();
+    run.cluster.mrc.ask(
+        new VolumeCommand.ListClients("", false, SimActorRefs.to(listed::complete)));
+    ClientStatus holder =
+        run.await(listed).orThrow().stream().filter(c -> c.lockCount() > 0).findAny().orElseThrow();
+
+    run.cluster.mrc.ask(new VolumeCommand.EvictClient(holder.id(), SimActorRefs.to(r -> {})));
+    run.await(waiting).orThrow();
+
+    assertThat(run.first.isResponsive()).isEqualTo(!isSuspended);
+    assertFails(Errno.EIO, run.await(mine.write(2)));
+  }
+
+  @Test
+  void aSuspendedClientKeepsItsLocks() {
+    mine.tryLock(0).orThrow();
+
+    run.first.suspendUntil(run.in(20));
+
+    mine.store(2);
+    assertFails(Errno.EAGAIN, run.open(run.second).tryLock(0));
   }
 
   @Test

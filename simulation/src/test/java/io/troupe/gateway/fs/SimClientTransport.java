@@ -59,6 +59,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
   private boolean isAlive = true;
   private boolean isConnected = true;
   private long pausedUntilNanos;
+  private long suspendedNanos;
 
   SimClientTransport(ClusterSim cluster, SimNetworkLink link, int mountNumber) {
     this.mountNumber = mountNumber;
@@ -98,6 +99,17 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
 
   void pauseUntil(long nanos) {
     pausedUntilNanos = nanos;
+  }
+
+  /** A pause that the process notices afterwards. */
+  void suspendUntil(long nanos) {
+    suspendedNanos += nanos - nanos();
+    pauseUntil(nanos);
+  }
+
+  @Override
+  public long awakeNanos() {
+    return nanos() - suspendedNanos;
   }
 
   boolean isPaused() {

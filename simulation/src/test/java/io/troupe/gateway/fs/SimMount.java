@@ -392,6 +392,10 @@ final class SimMount implements OuterCache {
     server.ports.pauseUntil(nanos);
   }
 
+  void suspendUntil(long nanos) {
+    server.ports.suspendUntil(nanos);
+  }
+
   /** The kernel invalidates nothing until then. */
   void stallKernelUntil(long nanos) {
     stuckUntilNanos = nanos;

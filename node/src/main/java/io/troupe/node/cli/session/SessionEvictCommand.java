@@ -19,7 +19,7 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "evict",
     description =
-        "Release a client's locks, open files and delegations at once. A client that still runs"
+        "Release a client's locks, open files and delegations. A client that still runs"
             + " starts a new session, and gets EIO on the files that it had locked.",
     mixinStandardHelpOptions = true)
 final class SessionEvictCommand implements Callable<Integer> {
@@ -46,6 +46,10 @@ final class SessionEvictCommand implements Callable<Integer> {
                           "volume %s has no client %s; troupe session list %s shows the ids"
                               .formatted(volume.name(), id, volume.name())));
       troupe.await(troupe.admin().evictClient(volume, id));
+      if (client.lockCount() > 0
+          && client.silentMillis() < ClientStatus.EVICTION_NOTICE.toMillis()) {
+        Thread.sleep(ClientStatus.EVICTION_NOTICE); // until then, the MRC withholds the locks
+      }
       System.out.println(
           options.json
               ? JsonOutput.of(
