@@ -5,7 +5,7 @@
 # and for times (_seconds, _us) less. A step that fails or exceeds its time limit is omitted, and listed under "failed".
 #
 #   BENCH_DIR          a scratch directory on a local disk (required)
-#   BENCH_PARTS        the parts to run (probe,md,fio,work,sql)
+#   BENCH_PARTS        the parts to run (probe,md,fio,work,sql); verify is an additional, untimed part
 #   BENCH_FILES        the number of files in the archive (3000)
 #   BENCH_FIO_MIB      the size of the large file (1024)
 #   BENCH_MD_FILES     the number of files to create (10000)
@@ -126,6 +126,24 @@ if [[ $PARTS == *,fio,* ]]; then
     }
     timed osync_1000_appends_seconds 90 dd if=/dev/zero of="$W/fio/appended" bs=4k count=1000 oflag=sync
     rm -rf "$W/fio"
+fi
+
+# ---- content
+# numbers BYTES: prints data in which no block repeats.
+numbers() { seq 999999999999 2>/dev/null | head -c "$1"; }
+# verify NAME BYTES DD_OPERAND...: writes a file, and compares it with a cold read. This would distort fio's figures.
+verify() {
+    local file=$W/$1 bytes=$2; shift 2
+    if numbers "$bytes" | timeout -k 5 600 "${AS[@]}" dd of="$file" iflag=fullblock status=none "$@" 2>"$TMP/err"; then
+        drop
+        numbers "$bytes" | timeout -k 5 600 cmp - "$file" >"$TMP/err" 2>&1 ||
+            fail "$file differs from what was written: $(tail -c 200 "$TMP/err" | tr '\n' ' ')"
+    else fail "cannot write $file: $(tail -c 200 "$TMP/err" | tr '\n' ' ')"; fi
+    rm -f "$file"
+}
+if [[ $PARTS == *,verify,* ]]; then
+    verify large $((FIO_MIB << 20)) bs=1M conv=fsync
+    verify small $((100 << 12)) bs=4k oflag=sync
 fi
 
 # ---- applications

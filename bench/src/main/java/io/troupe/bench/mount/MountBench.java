@@ -100,7 +100,7 @@ public final class MountBench implements Callable<Integer> {
         .putAll(
             Map.of(
                 "BENCH_DIR", scratch.root().toAbsolutePath().toString(),
-                "BENCH_PARTS", "md,fio,work",
+                "BENCH_PARTS", "md,fio,verify,work",
                 "BENCH_FIO_MIB", Integer.toString(mebibytes),
                 "BENCH_MD_FILES", Integer.toString(files),
                 "BENCH_FILES", Integer.toString(tree),
