@@ -23,17 +23,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Builds the previous release from git, and upgrades its three nodes and a mount while a program
  * uses the mount. {@code -Dtroupe.test.previous=DIR} names a checkout of it that is already built.
+ * The output of each process stays in {@code target/upgrade-logs}.
  */
 @EnabledIfSystemProperty(named = "troupe.test.full", matches = "true")
 @RequiresMount
@@ -53,6 +57,8 @@ final class PreviousReleaseUpgradeTest {
   private final List<Integer> ports = new ArrayList<>();
   private final List<TroupeProcess> running = new CopyOnWriteArrayList<>();
   private final List<TroupeProcess> nodes = new ArrayList<>();
+  private final AtomicInteger starts = new AtomicInteger();
+  private Path logs = Path.of("");
 
   @BeforeAll
   static void buildPreviousRelease(@TempDir Path sources) {
@@ -67,6 +73,12 @@ final class PreviousReleaseUpgradeTest {
       ShellRunner.run(
           sources, "tar -xf all.tar && mvn -q -B -Pquick -pl node -am package", BUILD_SECONDS);
     }
+  }
+
+  @BeforeEach
+  void createLogDirectory(TestInfo test) throws IOException {
+    Path parent = Files.createDirectories(Path.of("target/upgrade-logs").toAbsolutePath());
+    logs = Files.createTempDirectory(parent, test.getTestMethod().orElseThrow().getName() + "-");
   }
 
   @AfterEach
@@ -117,7 +129,9 @@ final class PreviousReleaseUpgradeTest {
       install(Path.of("..").toAbsolutePath(), "'" + TroupeProcess.JAR + "'");
       upgrade.run(load);
     } catch (AssertionError | RuntimeException e) {
-      throw new AssertionError("the upgrade failed; the processes printed:\n" + outputs(), e);
+      throw new AssertionError(
+          "the upgrade failed; the processes printed (also in %s):%n%s".formatted(logs, outputs()),
+          e);
     }
 
     // A new mount has nothing cached, so it shows what the nodes have stored.
@@ -164,7 +178,8 @@ final class PreviousReleaseUpgradeTest {
             .mapToObj(n -> " --seed " + address(n))
             .collect(Collectors.joining());
     return start(
-        "is running",
+        "node" + number,
+        "is running with",
         "node --roles dir,mrc,osd --data %s --host 127.0.0.1 --port %d%s"
                 .formatted(dir.resolve("node" + number), ports.get(number), seeds)
             + " -Dtroupe.directory.replicas=3 -Dtroupe.node.join-timeout=3m");
@@ -172,6 +187,7 @@ final class PreviousReleaseUpgradeTest {
 
   private void mount() {
     start(
+        "mount",
         "Stop with",
         "mount v %s --node %s -Dtroupe.gateway.hard=true -Dtroupe.fuse.spare-process=false"
             .formatted(mountPoint(), address(0)));
@@ -185,9 +201,10 @@ final class PreviousReleaseUpgradeTest {
     }
   }
 
-  private TroupeProcess start(String readyMark, String arguments) {
+  private TroupeProcess start(String name, String readyMark, String arguments) {
+    Path log = logs.resolve(starts.incrementAndGet() + "-" + name + ".log");
     try {
-      TroupeProcess process = TroupeProcess.start(readyMark, commandLine(arguments));
+      TroupeProcess process = TroupeProcess.start(readyMark, commandLine(arguments), log);
       running.add(process);
       return process;
     } catch (IOException e) {

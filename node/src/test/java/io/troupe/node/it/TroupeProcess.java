@@ -8,6 +8,7 @@ import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.io.Writer;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
@@ -45,13 +46,13 @@ final class TroupeProcess implements AutoCloseable {
   private final CompletableFuture<String> ready = new CompletableFuture<>();
   private final Thread collector;
 
-  private TroupeProcess(Process process, String readyMark) {
+  private TroupeProcess(Process process, String readyMark, Writer copy) {
     this.process = process;
     this.collector =
         Thread.ofPlatform()
             .daemon()
             .name("output-of-" + process.pid())
-            .start(() -> collect(readyMark));
+            .start(() -> collect(readyMark, copy));
   }
 
   /**
@@ -179,6 +180,13 @@ final class TroupeProcess implements AutoCloseable {
     return run(readyMark, List.of(command.split(" ", -1)));
   }
 
+  /** Also writes each line of output to a file at once, so that it survives a killed test run. */
+  static TroupeProcess start(String readyMark, String command, Path log) throws IOException {
+    List<String> words = List.of(command.split(" ", -1));
+    Launcher launcher = new ProcessBuilder(words).redirectErrorStream(true)::start;
+    return run(readyMark, words, launcher, Files.newBufferedWriter(log));
+  }
+
   private static TroupeProcess run(String readyMark, List<String> command) throws IOException {
     return run(readyMark, command, new ProcessBuilder(command).redirectErrorStream(true)::start);
   }
@@ -190,7 +198,12 @@ final class TroupeProcess implements AutoCloseable {
 
   private static TroupeProcess run(String readyMark, List<String> command, Launcher launcher)
       throws IOException {
-    TroupeProcess p = new TroupeProcess(launcher.start(), readyMark);
+    return run(readyMark, command, launcher, Writer.nullWriter());
+  }
+
+  private static TroupeProcess run(
+      String readyMark, List<String> command, Launcher launcher, Writer copy) throws IOException {
+    TroupeProcess p = new TroupeProcess(launcher.start(), readyMark, copy);
     try {
       p.ready.get(READY_SECONDS, TimeUnit.SECONDS);
       return p;
@@ -200,12 +213,14 @@ final class TroupeProcess implements AutoCloseable {
     }
   }
 
-  private void collect(String readyMark) {
-    try (BufferedReader r = process.inputReader(StandardCharsets.UTF_8)) {
+  private void collect(String readyMark, Writer copy) {
+    try (copy;
+        BufferedReader r = process.inputReader(StandardCharsets.UTF_8)) {
       for (String line = r.readLine(); line != null; line = r.readLine()) {
         synchronized (output) {
           output.add(line);
         }
+        copy.append(line).append('\n').flush();
         if (line.contains(readyMark)) {
           ready.complete(line);
         }
