@@ -604,6 +604,11 @@
                 junit.jupiter.execution.parallel.config.fixed.max-pool-size = ${test.classes.at.once}
               </configurationParameters>
             </properties>
+            <environmentVariables>
+              <!-- Without credentials or a region, the AWS SDK would ask the EC2 instance metadata service. The
+                   processes that tests start inherit this. -->
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+            </environmentVariables>
             <systemPropertyVariables>
               <!-- jqwik's own database would be written into the source tree. -->
               <jqwik.database>${project.build.directory}/jqwik.database</jqwik.database>

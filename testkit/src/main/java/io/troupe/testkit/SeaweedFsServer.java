@@ -92,6 +92,7 @@ public final class SeaweedFsServer implements AutoCloseable {
     return List.of(
         "AWS_ENDPOINT_URL_S3=" + endpoint,
         "AWS_REGION=us-east-1",
+        "AWS_EC2_METADATA_DISABLED=true",
         "AWS_ACCESS_KEY_ID=" + ACCESS_KEY,
         "AWS_SECRET_ACCESS_KEY=" + SECRET);
   }
