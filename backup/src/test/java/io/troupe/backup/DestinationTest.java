@@ -133,6 +133,19 @@ final class DestinationTest {
   }
 
   @Test
+  void aReplacedFileKeepsItsMode() throws IOException {
+    DirectoryDestination destination = new DirectoryDestination(dir);
+    destination.create("config", new byte[1]);
+    Files.setPosixFilePermissions(
+        dir.resolve("config"), PosixFilePermissions.fromString("r--r-----"));
+
+    destination.replace("config", new byte[2]);
+
+    assertThat(Files.getPosixFilePermissions(dir.resolve("config")))
+        .isEqualTo(PosixFilePermissions.fromString("r--r-----"));
+  }
+
+  @Test
   void refusesAnEndpointWithCredentialsWithoutShowingThem() {
     assertThatThrownBy(
             () -> S3Settings.fromEnvironment(Optional.of("http://name:hunter2@127.0.0.1:9")))

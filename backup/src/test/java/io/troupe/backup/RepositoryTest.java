@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.backup.repository.Repository;
+import io.troupe.backup.repository.RepositoryLock;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 final class RepositoryTest {
@@ -64,6 +67,45 @@ final class RepositoryTest {
     destination.delete("config");
     assertThatThrownBy(() -> Repository.openOrCreate(destination, Optional.empty(), "volume-1"))
         .hasMessageContaining("no file named config");
+  }
+
+  @Test
+  void onlyOneOfTwoSimultaneousPasswordChangesSucceeds() {
+    Optional<String> old = Optional.of("old");
+    Repository.openOrCreate(destination, old, "v");
+    AtomicBoolean isOvertaken = new AtomicBoolean();
+    // The lock reads the clock after the change has read the config.
+    InstantSource overtaking =
+        () -> {
+          if (!isOvertaken.getAndSet(true)) {
+            Repository.changePassword(destination, old, "first", BackupFixture.CLOCK);
+          }
+          return BackupFixture.CLOCK.instant();
+        };
+
+    assertThatThrownBy(() -> Repository.changePassword(destination, old, "second", overtaking))
+        .hasMessageStartingWith("another command has just changed the password");
+    try (var _ =
+        RepositoryLock.acquire(
+            destination, RepositoryLock.Operation.PASSWORD, BackupFixture.CLOCK)) {
+      assertThatThrownBy(
+              () ->
+                  Repository.changePassword(
+                      destination, Optional.of("first"), "third", BackupFixture.CLOCK))
+          .hasMessageStartingWith("DEST is locked by troupe backup password");
+    }
+  }
+
+  @Test
+  void aFailedPasswordChangeAsksToKeepBothPasswords() {
+    Repository.openOrCreate(destination, Optional.of("old"), "v");
+    destination.failAfter(0);
+
+    assertThatThrownBy(
+            () ->
+                Repository.changePassword(
+                    destination, Optional.of("old"), "new", BackupFixture.CLOCK))
+        .hasMessageContaining("keep both passwords");
   }
 
   @Test

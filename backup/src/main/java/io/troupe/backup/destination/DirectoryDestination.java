@@ -104,6 +104,7 @@ public final class DirectoryDestination implements Destination {
         file.force(true);
       }
       if (replaces) {
+        copyAccessRights(target, temporary);
         Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
       } else {
         publish(temporary, target);
@@ -113,6 +114,17 @@ public final class DirectoryDestination implements Destination {
       return false;
     } finally {
       Files.deleteIfExists(temporary);
+    }
+  }
+
+  /** A file that root replaces must stay readable for the user who makes the backups. */
+  private static void copyAccessRights(Path from, Path to) {
+    try {
+      for (String name : List.of("posix:permissions", "unix:uid", "unix:gid")) {
+        Files.setAttribute(to, name, Files.getAttribute(from, name), LinkOption.NOFOLLOW_LINKS);
+      }
+    } catch (IOException e) {
+      // Only root may give a file away, and some file systems have neither owners nor modes.
     }
   }
 

@@ -70,6 +70,7 @@ public final class Repository {
 
   /**
    * Encrypts the master key with another password. After a crash, one of the two passwords works.
+   * Of two simultaneous changes, at most one succeeds.
    */
   public static void changePassword(
       Destination destination, Optional<String> current, String next, InstantSource clock) {
@@ -86,7 +87,17 @@ public final class Repository {
             Optional.of(RepositoryConfig.WrappedKey.of(masterKey, next)));
     // A prune would delete the temporary file.
     try (var _ = RepositoryLock.acquire(destination, RepositoryLock.Operation.PASSWORD, clock)) {
-      destination.replace(RepositoryConfig.FILE, changed.encode());
+      if (!Arrays.equals(readConfig(destination).encode(), config.encode())) {
+        throw new BackupException(
+            "another command has just changed the password of %s; run this one again with that password"
+                .formatted(destination));
+      }
+      try {
+        destination.replace(RepositoryConfig.FILE, changed.encode());
+      } catch (BackupException e) {
+        throw new BackupException(
+            e.getMessage() + "; keep both passwords, because either may be in effect", e);
+      }
     }
   }
 

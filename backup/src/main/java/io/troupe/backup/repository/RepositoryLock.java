@@ -27,7 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a prune from running at the same time as any other operation. Thread-safe.
+ * Keeps a prune from running at the same time as any other operation, and a change of the password
+ * from running at the same time as another one. Thread-safe.
  *
  * <p>A lock is an empty file named {@code locks/OPERATION.EXPIRY.MACHINE.PID.RANDOM}. A process
  * writes its own lock first and then lists the others, so of two conflicting processes at least one
@@ -62,6 +63,12 @@ public final class RepositoryLock implements AutoCloseable {
 
     String label() {
       return name().toLowerCase(Locale.ROOT);
+    }
+
+    boolean conflictsWith(String otherLabel) {
+      return this == PRUNE
+          || otherLabel.equals(PRUNE.label())
+          || (this == PASSWORD && otherLabel.equals(label()));
     }
   }
 
@@ -192,7 +199,7 @@ public final class RepositoryLock implements AutoCloseable {
     Matcher other = FILE.matcher(file);
     if (!other.matches()
         || other.group(5).equals(random)
-        || (operation != Operation.PRUNE && !other.group(1).equals(Operation.PRUNE.label()))) {
+        || !operation.conflictsWith(other.group(1))) {
       return Optional.empty();
     }
     Instant otherExpiry = Instant.ofEpochSecond(Long.parseLong(other.group(2)));
