@@ -11,6 +11,7 @@ import io.troupe.backup.create.BackupCreator;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.destination.DestinationFullException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -132,6 +133,32 @@ final class BackupOfDamageTest {
         assertThat(damaged.tree(outcome.manifest().orElseThrow().name())).isEqualTo(source.tree());
       }
     }
+  }
+
+  @Test
+  void writesNothingIntoTheMountPointOfAnUnmountedDisk() {
+    destination.files.clear();
+
+    assertThatThrownBy(backups::backUp).hasMessageStartingWith("DEST has disappeared");
+    assertThat(destination.files).isEmpty();
+  }
+
+  @Test
+  void failsIfTheConfigIsLostDuringTheBackup() {
+    InstantSource losing =
+        () -> {
+          if (!volume.snapshotNames().isEmpty()) {
+            destination.files.remove("config");
+          }
+          return BackupFixture.CLOCK.instant();
+        };
+
+    assertThatThrownBy(
+            () ->
+                backups.backUp(
+                    BackupFixture.options(Share.WHOLE, Duration.ofHours(1)), losing, _ -> {}))
+        .hasMessageStartingWith("DEST has disappeared");
+    assertThat(destination.list("manifests")).isEmpty();
   }
 
   @Test

@@ -131,6 +131,7 @@ public final class BackupCreator {
       VolumeDescription volume, BackupOptions options, Progress progress, RepositoryLock lock) {
     Instant started = clock.instant();
     Share share = options.share();
+    repository.requireConfig();
     List<ManifestStore.Id> backups = manifests.list();
     long sequence = backups.isEmpty() ? 1 : backups.getLast().sequence() + 1;
     BackupSnapshots.Chosen chosen = snapshots.begin(sequence, share);
@@ -160,6 +161,7 @@ public final class BackupCreator {
             clock,
             progress);
 
+    repository.requireConfig();
     Map<Share, Checkpoint> parts = checkpoints.newest(sequence, allShares(options));
     boolean isOld =
         chosen.isRepeated()

@@ -186,6 +186,18 @@ public final class Repository {
     }
   }
 
+  /**
+   * Throws unless the destination still has this repository's config, without which no backup can
+   * be restored. The mount point of a disk that was unmounted accepts writes, but lacks that file.
+   */
+  public void requireConfig() {
+    checkAvailable();
+    if (!readConfig(destination).id().equals(id())) {
+      throw new BackupException(
+          destination + " now holds another repository; check the disk, and run the command again");
+    }
+  }
+
   /** Reads and checks one blob. */
   public byte[] read(BlobRef blob) {
     return readRange(blob.pack(), blob.offset(), blob.storedBytes()).content(blob);
