@@ -89,6 +89,15 @@ final class BackupOfDamageTest {
   }
 
   @Test
+  void aBackupThatMissesAClientIsNoFullSuccess() {
+    volume.silentClients = List.of("laptop (does not respond)");
+    assertThat(backups.backUp().lacksNothing()).isFalse();
+
+    volume.silentClients = List.of();
+    assertThat(backups.backUp().lacksNothing()).isTrue();
+  }
+
+  @Test
   void readsAFileWhoseObjectsCannotBeListed() {
     long file = volume.addFile(ROOT, "large", randomBytes(1, 6 * MIB));
     volume.unlistable.add(file);

@@ -106,6 +106,9 @@ final class MemoryVolume implements VolumeSnapshots {
   /** Whether a failed read is caused by an outage. */
   volatile boolean isOffline;
 
+  /** The clients that the next snapshots leave out. */
+  volatile List<String> silentClients = List.of();
+
   MemoryVolume() {
     nodes.put(
         ROOT,
@@ -269,7 +272,7 @@ final class MemoryVolume implements VolumeSnapshots {
             FileTime.of(
                 Instant.parse("2030-01-01T12:00:00Z").plus(Duration.ofDays(lastSnapshot - 1))),
             origin,
-            List.of());
+            silentClients);
     snapshots.put(lastSnapshot, new State(info, Map.copyOf(nodes), Map.copyOf(entries)));
     return AsyncResultCombinators.ok(info);
   }

@@ -62,6 +62,11 @@ public final class BackupCreator {
       boolean isIncremental,
       long addedBytes,
       List<String> unreadablePaths) {
+    /** Whether the run has all data, and the snapshot has the changes of all clients. */
+    public boolean lacksNothing() {
+      return unreadablePaths.isEmpty() && snapshot.leftOut().isEmpty();
+    }
+
     private Outcome after(Outcome earlier) {
       return new Outcome(
           manifest,

@@ -7,6 +7,8 @@ import io.troupe.bench.cluster.TimedProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -193,7 +195,13 @@ final class SnapshotBackupChecker implements AutoCloseable {
   }
 
   private String troupe(String... subcommand) throws IOException, InterruptedException {
-    return TimedProcess.run(place, cluster.commandLine(subcommand)).output();
+    List<String> command = new ArrayList<>();
+    if (Arrays.equals(subcommand, backup())) {
+      // A killed mount gives status 3. So does unreadable data, but that also fails the restore.
+      command.addAll(List.of("sh", "-c", "\"$@\" || [ $? = 3 ]", "sh"));
+    }
+    command.addAll(cluster.commandLine(subcommand));
+    return TimedProcess.run(place, command).output();
   }
 
   private Optional<String> attempt(String... subcommand) throws InterruptedException {

@@ -43,11 +43,11 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "create",
     description =
-        "Back up a snapshot of a volume. Only changes since the previous backup are read and stored. If the command is interrupted, running it again finishes that backup, and then backs up the changes since. The exit status is 3 if the backup lacks data that the volume could not read.",
+        "Back up a snapshot of a volume. Only changes since the previous backup are read and stored. If the command is interrupted, running it again finishes that backup, and then backs up the changes since. The exit status is 3 if the backup lacks data that the volume could not read, or may lack the changes of a client that did not respond.",
     mixinStandardHelpOptions = true)
 final class BackupCreateCommand implements Callable<Integer> {
-  /** As in restic: the backup exists, but lacks the data of some files. */
-  private static final int SOME_FILES_UNREADABLE = 3;
+  /** As in restic: the backup exists, but lacks some data. */
+  private static final int SOME_DATA_MISSING = 3;
 
   @ParentCommand private @Nullable BackupCommand parent;
   @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
@@ -106,17 +106,16 @@ final class BackupCreateCommand implements Callable<Integer> {
     if (!outcome.snapshot().leftOut().isEmpty()) {
       System.err.println(
           "troupe: the backup may lack the latest changes of "
-              + String.join(", ", outcome.snapshot().leftOut())
+              + FileNameTextEncoding.escape(String.join(", ", outcome.snapshot().leftOut()))
               + ", which did not respond in time");
     }
     System.out.println(json ? JsonOutput.of(toJson(outcome, progress)) : text(outcome, progress));
-    if (outcome.unreadablePaths().isEmpty()) {
-      return 0;
-    }
+    if (!outcome.unreadablePaths().isEmpty()) {
     DestinationOptions.warn(
         "the backup lacks data of %s; run troupe check %s, and replace or delete damaged files; the next backup reads them again"
             .formatted(Pluralizer.count(outcome.unreadablePaths().size(), "file"), volume));
-    return SOME_FILES_UNREADABLE;
+    }
+    return outcome.lacksNothing() ? 0 : SOME_DATA_MISSING;
   }
 
   private Repository openOrCreate(
@@ -187,9 +186,7 @@ final class BackupCreateCommand implements Callable<Integer> {
                     .formatted(
                         m.name(),
                         volume,
-                        outcome.unreadablePaths().isEmpty()
-                            ? "is complete"
-                            : "was made, but lacks unreadable data",
+                        state(outcome),
                         Pluralizer.count(m.inodes(), "file"),
                         ByteSize.format(m.fileBytes()),
                         work))
@@ -203,6 +200,15 @@ final class BackupCreateCommand implements Callable<Integer> {
                         outcome.missingShares().stream()
                             .map(Share::toString)
                             .collect(Collectors.joining(", "))));
+  }
+
+  private static String state(BackupCreator.Outcome outcome) {
+    if (outcome.lacksNothing()) {
+      return "is complete";
+    }
+    return outcome.unreadablePaths().isEmpty()
+        ? "was made, but may lack the latest changes"
+        : "was made, but lacks unreadable data";
   }
 
   private Map<String, Object> toJson(BackupCreator.Outcome outcome, Progress progress) {
