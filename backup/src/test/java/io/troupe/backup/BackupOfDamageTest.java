@@ -79,6 +79,21 @@ final class BackupOfDamageTest {
   }
 
   @Test
+  void theOldestSnapshotIsThatOfTheLastWholeBackup() {
+    String whole = backups.backUp().snapshot().name();
+    volume.badBytes.put(volume.addFile(ROOT, "bad", randomBytes(1, 100)), 0L);
+    backups.backUp();
+
+    String partial = backups.backUp().snapshot().name();
+    assertThat(volume.snapshotNames()).containsExactly(whole, partial);
+
+    volume.unlink(ROOT, "bad");
+    BackupCreator.Outcome next = backups.backUp();
+    assertThat(next.isIncremental()).isTrue();
+    assertThat(volume.snapshotNames()).containsExactly(next.snapshot().name());
+  }
+
+  @Test
   void theLastShareNamesTheUnreadableFilesOfAllShares() {
     for (int i = 0; i < 6; i++) {
       volume.badBytes.put(volume.addFile(ROOT, "bad" + i, randomBytes(i, 100)), 0L);

@@ -199,7 +199,7 @@ public final class BackupCreator {
                 .unreadableFiles);
     if (manifest.isPresent()) {
       cleanUp(() -> checkpoints.deleteUpTo(sequence));
-      snapshots.removeBefore(snapshot);
+      snapshots.removeBefore(snapshot, /* keepsOldest= */ !unreadable.isEmpty());
     }
     return new ShareResult(
         new Outcome(

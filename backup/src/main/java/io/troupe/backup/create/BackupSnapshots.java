@@ -81,11 +81,17 @@ record BackupSnapshots(Repository repository, VolumeSnapshots snapshots) {
         .findAny();
   }
 
-  /** The backup is complete, so a failure here must not fail it. The next backup tries again. */
-  void removeBefore(SnapshotInfo kept) {
+  /**
+   * The backup is complete, so a failure here must not fail it. The next backup tries again.
+   *
+   * @param keepsOldest whether the oldest snapshot stays too. The cluster reports its age as that
+   *     of the last backup
+   */
+  void removeBefore(SnapshotInfo kept, boolean keepsOldest) {
     if (Futures.join(snapshots.list()) instanceof Result.Ok<SnapshotList>(SnapshotList list)) {
-      for (SnapshotInfo snapshot : list.snapshots()) {
-        if (isOwn(snapshot) && snapshot.number() < kept.number()) {
+      for (SnapshotInfo snapshot :
+          list.snapshots().stream().filter(this::isOwn).skip(keepsOldest ? 1 : 0).toList()) {
+        if (snapshot.number() < kept.number()) {
           var unused = Futures.join(snapshots.remove(snapshot.name()));
         }
       }

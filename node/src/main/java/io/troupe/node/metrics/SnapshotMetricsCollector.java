@@ -45,8 +45,8 @@ record SnapshotMetricsCollector(Supplier<Map<String, SnapshotList>> byVolume, In
   }
 
   /**
-   * A backup removes the older snapshots of its repository only when it is complete. The oldest one
-   * therefore belongs to the last complete backup, or to a first backup that is unfinished.
+   * A backup removes the oldest snapshot of its repository only when it has stored all files. That
+   * snapshot therefore belongs to the last such backup, or else to the first attempt.
    */
   private static Map<String, SnapshotInfo> lastBackups(SnapshotList list) {
     Map<String, SnapshotInfo> oldest = new HashMap<>();
