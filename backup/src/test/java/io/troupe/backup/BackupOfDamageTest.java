@@ -131,6 +131,28 @@ final class BackupOfDamageTest {
   }
 
   @Test
+  void filesOnAnOfflineOsdCanBeSkippedWithoutMissingTheirChanges() {
+    long away = volume.addFile(ROOT, "away", Arrays.copyOf(randomBytes(1, MIB), 4 * MIB));
+    backups.backUp();
+    volume.write(away, 2 * MIB, new byte[] {1, 2, 3});
+    volume.setContent(away, Arrays.copyOf(volume.content(away), 3 * MIB - 1));
+    volume.addFile(ROOT, "new", randomBytes(2, 100));
+    volume.offlineFiles.add(away);
+    assertThatThrownBy(backups::backUp).hasMessageContaining("--skip-offline");
+    volume.readBytes.set(0);
+
+    BackupCreator.Outcome outcome =
+        backups.backUp(
+            BackupFixture.options(Share.WHOLE, Duration.ofHours(1)).withSkipsOffline(true));
+
+    assertThat(outcome.unreadablePaths()).containsExactly("/away");
+    assertThat(volume.readBytes).hasValue(100);
+    volume.offlineFiles.clear();
+    assertThat(backups.backUp().lacksNothing()).isTrue();
+    assertThat(backups.tree("latest")).isEqualTo(volume.tree());
+  }
+
+  @Test
   void aBackupIsWholeWhicheverFileOfThePreviousOneIsMissingOrShort() {
     List<BiConsumer<MemoryDestination, String>> faults =
         List.of(

@@ -106,6 +106,9 @@ final class MemoryVolume implements VolumeSnapshots {
   /** Whether a failed read is caused by an outage. */
   volatile boolean isOffline;
 
+  /** The files on a store that is known to be offline. */
+  final Set<Long> offlineFiles = ConcurrentHashMap.newKeySet();
+
   /** The clients that the next snapshots leave out. */
   volatile List<String> silentClients = List.of();
 
@@ -343,22 +346,37 @@ final class MemoryVolume implements VolumeSnapshots {
     }
 
     @Override
-    public Iterator<ScannedInode> scanInodes(int since, long fromInode) {
+    public Iterator<ScannedInode> scanInodes(int since, long fromInode, boolean allowsOffline) {
+      if (!offlineFiles.isEmpty() && !allowsOffline) {
+        throw new FsException(Errno.EIO, "an OSD is offline");
+      }
       Map<Long, Node> before = since == 0 ? Map.of() : state(since).nodes();
-      List<ScannedInode> all = new ArrayList<>();
+      Map<Long, ScannedInode> all = new TreeMap<>();
       inodes(since, fromInode)
           .forEachRemaining(
               change -> {
                 Node old = before.get(change.inode());
                 Node now = state.nodes().get(change.inode());
-                all.add(
+                all.put(
+                    change.inode(),
                     new ScannedInode(
                         change,
                         old == null
                             || now == null
                             || !Arrays.equals(old.content(), now.content())));
               });
-      return all.iterator();
+      for (long inode : offlineFiles) {
+        if (inode >= fromInode) {
+          all.put(
+              inode, new ScannedInode(new SnapshotInodeChange(inode, inode(inode), false), true));
+        }
+      }
+      return all.values().iterator();
+    }
+
+    @Override
+    public boolean isOffline(SnapshotInode file) {
+      return offlineFiles.contains(file.attributes().inode());
     }
 
     @Override

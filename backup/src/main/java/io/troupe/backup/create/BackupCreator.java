@@ -1,5 +1,6 @@
 package io.troupe.backup.create;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.backup.BackupException;
@@ -126,8 +127,11 @@ public final class BackupCreator {
           e);
     } catch (FsException e) {
       throw new BackupException(
-          "cannot back up volume %s: %s; run the command again to continue"
-              .formatted(volume.name(), e.detail().isEmpty() ? e.errno().words() : e.detail()),
+          "cannot back up volume %s: %s; run the command again to continue%s"
+              .formatted(
+                  volume.name(),
+                  e.detail().isEmpty() ? e.errno().words() : e.detail(),
+                  e.errno() == Errno.EIO ? ", with --skip-offline if an OSD stays offline" : ""),
           e);
     }
   }

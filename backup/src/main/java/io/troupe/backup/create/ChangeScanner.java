@@ -12,6 +12,7 @@ import io.troupe.backup.catalog.CatalogInode;
 import io.troupe.backup.catalog.CatalogItem;
 import io.troupe.backup.catalog.CatalogKey;
 import io.troupe.backup.catalog.Share;
+import io.troupe.backup.repository.BlobRef;
 import io.troupe.gateway.snapshot.SnapshotReader;
 import io.troupe.gateway.snapshot.SnapshotReader.ScannedInode;
 import java.lang.foreign.MemorySegment;
@@ -41,6 +42,7 @@ final class ChangeScanner {
   private final int since;
   private final BackupBase base;
   private final Share share;
+  private final boolean skipsOffline;
   private final CatalogKey start;
   private final ChangePipeline pipeline;
   private final Progress progress;
@@ -57,14 +59,15 @@ final class ChangeScanner {
   ChangeScanner(
       SnapshotReader reader,
       BackupBase base,
-      Share share,
+      BackupOptions options,
       CatalogKey start,
       ChangePipeline pipeline,
       Progress progress) {
     this.reader = reader;
     this.since = base.since();
     this.base = base;
-    this.share = share;
+    this.share = options.share();
+    this.skipsOffline = options.skipsOffline();
     this.start = start;
     this.pipeline = pipeline;
     this.progress = progress;
@@ -75,7 +78,7 @@ final class ChangeScanner {
   }
 
   void scan() {
-    Iterator<ScannedInode> inodes = reader.scanInodes(since, start.inode());
+    Iterator<ScannedInode> inodes = reader.scanInodes(since, start.inode(), skipsOffline);
     Iterator<SnapshotEntryChange> entries = reader.entries(since, start.inode());
     Optional<ScannedInode> inode = next(inodes);
     Optional<SnapshotEntryChange> entry = next(entries);
@@ -152,14 +155,28 @@ final class ChangeScanner {
             : base.catalog().inode(now.inode()).map(CatalogInode::attributes);
     long chunks = Math.ceilDiv(now.sizeBytes(), CHUNK_BYTES);
     // A truncate that a store has not carried out yet shows only in the size or the change time.
-    if (mayBeWritten
-        || old.filter(a -> a.sizeBytes() == now.sizeBytes() && a.ctime().equals(now.ctime()))
-            .isEmpty()) {
+    boolean mayHaveChanged =
+        mayBeWritten
+            || old.filter(a -> a.sizeBytes() == now.sizeBytes() && a.ctime().equals(now.ctime()))
+                .isEmpty();
+    if (skipsOffline && reader.isOffline(file)) {
+      markUnreadable(now, chunks);
+    } else if (mayHaveChanged) {
       readChangedChunks(file, chunks, old.map(Attributes::sizeBytes));
     }
     readLostChunksBefore(file, chunks);
     if (old.isPresent() && old.get().sizeBytes() > now.sizeBytes()) {
       pipeline.delete(CatalogKey.ofChunk(now.inode(), chunks), CatalogKey.ofEntry(now.inode(), 0));
+    }
+  }
+
+  /** Marks holes and stored chunks too, because only the offline store knows what has changed. */
+  private void markUnreadable(Attributes file, long chunks) {
+    for (long chunk = 0; chunk < chunks; chunk++) {
+      CatalogKey key = CatalogKey.ofChunk(file.inode(), chunk);
+      int length = (int) Math.min(CHUNK_BYTES, file.sizeBytes() - chunk * CHUNK_BYTES);
+      lostChunks.remove(key);
+      pipeline.put(new CatalogItem(key, BlobRef.unreadable(length).toBytes()));
     }
   }
 

@@ -121,7 +121,7 @@ final class ShareRun {
       return writer.write(
           start,
           pipeline ->
-              new ChangeScanner(reader, base, options.share(), start.position(), pipeline, progress)
+              new ChangeScanner(reader, base, options, start.position(), pipeline, progress)
                   .scan());
     }
   }

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -53,15 +54,15 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
 
   @Override
   public Iterator<SnapshotInodeChange> inodes(int since, long fromInode) {
-    return stream(scanInodes(since, fromInode)).map(ScannedInode::change).iterator();
+    return stream(scanInodes(since, fromInode, false)).map(ScannedInode::change).iterator();
   }
 
   @Override
-  public Iterator<ScannedInode> scanInodes(int since, long fromInode) {
+  public Iterator<ScannedInode> scanInodes(int since, long fromInode, boolean allowsOffline) {
     Iterator<SnapshotInodeChange> scanned =
         scan(fromInode, (partition, position) -> scanInodes(partition, since, fromInode, position));
     Iterator<Long> written =
-        since == 0 ? Collections.emptyIterator() : writtenFiles(since, fromInode);
+        since == 0 ? Collections.emptyIterator() : writtenFiles(since, fromInode, allowsOffline);
     Iterator<Candidate> candidates =
         new SortedUnionIterator<>(
             List.of(
@@ -88,47 +89,59 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
   public void requireOnline(SnapshotInode file) {
     // The request also shows that this client still reaches the cluster.
     getInode(file.attributes().inode())
-        .flatMap(found -> storeAmong(new ObjectStoreScanner(rpc).offlineStores(), found))
+        .flatMap(SnapshotInodeChange::value)
+        .flatMap(found -> storeAmong(new ObjectStoreScanner(rpc)::isOffline, found))
         .ifPresent(
             store -> {
               throw offline("cannot read inode " + file.attributes().inode(), store);
             });
   }
 
+  @Override
+  public boolean isOffline(SnapshotInode file) {
+    return storeAmong(new ObjectStoreScanner(rpc)::isOffline, file).isPresent();
+  }
+
   /**
    * Asks the stores, which alone know of the writes that a client did not report before it died.
    */
-  private Iterator<Long> writtenFiles(int since, long fromInode) {
+  private Iterator<Long> writtenFiles(int since, long fromInode, boolean allowsOffline) {
     ObjectStoreScanner stores = new ObjectStoreScanner(rpc);
     Set<OsdId> offline = stores.offlineStores();
-    if (!offline.isEmpty()) {
-      requireNoDataOn(offline, fromInode);
-    }
-    return new PrefetchingPageIterator<>(
-        stores.changedFiles(since, info.number(), fromInode, ObjectStoreScanner.FILES_PER_PAGE));
+    List<Long> unknown = offline.isEmpty() ? List.of() : filesOn(offline, fromInode, allowsOffline);
+    Iterator<Long> written =
+        new PrefetchingPageIterator<>(
+            stores.changedFiles(
+                since, info.number(), fromInode, ObjectStoreScanner.FILES_PER_PAGE));
+    return new SortedUnionIterator<>(List.of(written, unknown.iterator()), Long::longValue);
   }
 
   /**
    * Scans all inodes, so that an offline store fails only the volumes that use it. Every OSD is a
    * store of its own, even if it holds only replicated data.
    */
-  private void requireNoDataOn(Set<OsdId> offline, long fromInode) {
+  private List<Long> filesOn(Set<OsdId> offline, long fromInode, boolean allowsOffline) {
+    List<Long> files = new ArrayList<>();
     Iterator<SnapshotInodeChange> all =
         scan(fromInode, (partition, position) -> scanInodes(partition, 0, fromInode, position));
     while (all.hasNext()) {
       SnapshotInodeChange file = all.next();
-      Optional<OsdId> store = storeAmong(offline, file);
+      Optional<OsdId> store = file.value().flatMap(inode -> storeAmong(offline::contains, inode));
       if (store.isPresent()) {
-        throw offline("cannot tell whether inode " + file.inode() + " has changed", store.get());
+        if (!allowsOffline) {
+          throw offline("cannot tell whether inode " + file.inode() + " has changed", store.get());
+        }
+        files.add(file.inode());
       }
     }
+    return files;
   }
 
-  private static Optional<OsdId> storeAmong(Set<OsdId> stores, SnapshotInodeChange file) {
-    return file.value()
+  private static Optional<OsdId> storeAmong(Predicate<OsdId> stores, SnapshotInode file) {
+    return Optional.of(file)
         .filter(inode -> inode.attributes().sizeBytes() > 0)
         .flatMap(inode -> inode.layout().xlocs())
-        .flatMap(xlocs -> xlocs.first().osds().stream().filter(stores::contains).findFirst());
+        .flatMap(xlocs -> xlocs.first().osds().stream().filter(stores).findFirst());
   }
 
   private static FsException offline(String consequence, OsdId store) {

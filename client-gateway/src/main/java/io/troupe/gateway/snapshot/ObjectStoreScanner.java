@@ -44,6 +44,11 @@ record ObjectStoreScanner(SnapshotRpcClient rpc, DirectoryView view) {
         .collect(Collectors.toSet());
   }
 
+  /** Whether the store is among {@link #offlineStores}. Cheap for a store that is online. */
+  boolean isOffline(OsdId store) {
+    return !view.canServe(store) && view.stores().contains(store);
+  }
+
   /**
    * Returns, in ascending order from an inode number on, the files whose data differs between two
    * snapshots.

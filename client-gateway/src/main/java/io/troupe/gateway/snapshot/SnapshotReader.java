@@ -42,8 +42,13 @@ public interface SnapshotReader {
    */
   Iterator<SnapshotInodeChange> inodes(int since, long fromInode);
 
-  /** Like {@link #inodes}, and also tells which files the object stores know to be unchanged. */
-  default Iterator<ScannedInode> scanInodes(int since, long fromInode) {
+  /**
+   * Like {@link #inodes}, and also tells which files the object stores know to be unchanged.
+   *
+   * @param allowsOffline whether the files on an offline store count as written, instead of failing
+   *     the scan
+   */
+  default Iterator<ScannedInode> scanInodes(int since, long fromInode, boolean allowsOffline) {
     return StreamSupport.stream(
             Spliterators.spliteratorUnknownSize(inodes(since, fromInode), Spliterator.ORDERED),
             false)
@@ -56,6 +61,11 @@ public interface SnapshotReader {
    * file means damage, and not an outage.
    */
   default void requireOnline(SnapshotInode file) {}
+
+  /** Whether a store of the file's data is known to be offline. Sends no request. */
+  default boolean isOffline(SnapshotInode file) {
+    return false;
+  }
 
   /**
    * Returns the entries of the directories from the given one on, ordered by directory and cookie.

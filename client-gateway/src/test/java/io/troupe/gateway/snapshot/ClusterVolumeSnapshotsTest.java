@@ -54,7 +54,7 @@ final class ClusterVolumeSnapshotsTest {
         .toIterable()
         .extracting(SnapshotInodeChange::inode)
         .containsExactly(5L, 6L, 8L, 9L, IN_SECOND_PARTITION);
-    assertThat(reader.scanInodes(1, 4))
+    assertThat(reader.scanInodes(1, 4, false))
         .toIterable()
         .filteredOn(SnapshotReader.ScannedInode::mayBeWritten)
         .extracting(scanned -> scanned.change().inode())
@@ -122,6 +122,21 @@ final class ClusterVolumeSnapshotsTest {
             "whether inode 3 has changed, because OSD " + OSDS.get(1) + " is offline");
     assertThatThrownBy(() -> reader.requireOnline(cluster.inode(3)))
         .hasMessageContaining("cannot read inode 3, because OSD " + OSDS.get(1) + " is offline");
+  }
+
+  @Test
+  void theFilesOfAnOfflineStoreCanCountAsWritten() {
+    cluster.changedAtMrc = List.of(3L, 5L);
+    cluster.changedAtOsd.put(OSDS.get(0), List.of(4L, 5L));
+    assertThat(reader.isOffline(cluster.inode(3))).isFalse();
+    cluster.refusals.put(OSDS.get(1), Errno.ETIMEDOUT);
+
+    assertThat(reader.isOffline(cluster.inode(3))).isTrue();
+    assertThat(reader.scanInodes(1, 0, true))
+        .toIterable()
+        .filteredOn(SnapshotReader.ScannedInode::mayBeWritten)
+        .extracting(scanned -> scanned.change().inode())
+        .containsExactly(3L, 4L, 5L);
   }
 
   @Test

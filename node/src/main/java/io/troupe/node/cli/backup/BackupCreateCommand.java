@@ -76,6 +76,12 @@ final class BackupCreateCommand implements Callable<Integer> {
       description = "read and store everything again, without building on earlier backups")
   private boolean full;
 
+  @Option(
+      names = "--skip-offline",
+      description =
+          "record the files on offline OSDs as unreadable, instead of failing; the next backup stores them again")
+  private boolean skipOffline;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     Optional<PasswordFile> password = options.readPasswordFile();
@@ -97,7 +103,10 @@ final class BackupCreateCommand implements Callable<Integer> {
                   fs.snapshots(),
                   InstantSource.system(),
                   DestinationOptions::warn)
-              .run(description, new BackupOptions(share, full), progress);
+              .run(
+                  description,
+                  new BackupOptions(share, full).withSkipsOffline(skipOffline),
+                  progress);
     }
     for (String path : outcome.unreadablePaths()) {
       DestinationOptions.warn(
@@ -111,9 +120,9 @@ final class BackupCreateCommand implements Callable<Integer> {
     }
     System.out.println(json ? JsonOutput.of(toJson(outcome, progress)) : text(outcome, progress));
     if (!outcome.unreadablePaths().isEmpty()) {
-    DestinationOptions.warn(
-        "the backup lacks data of %s; run troupe check %s, and replace or delete damaged files; the next backup reads them again"
-            .formatted(Pluralizer.count(outcome.unreadablePaths().size(), "file"), volume));
+      DestinationOptions.warn(
+          "the backup lacks data of %s; start offline OSDs, run troupe check %s, and restore or delete damaged files; the next backup reads them again"
+              .formatted(Pluralizer.count(outcome.unreadablePaths().size(), "file"), volume));
     }
     return outcome.lacksNothing() ? 0 : SOME_DATA_MISSING;
   }
