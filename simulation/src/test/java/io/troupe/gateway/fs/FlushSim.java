@@ -438,6 +438,24 @@ final class FlushSim {
     recoverAndCheck();
   }
 
+  /** An fsync fails on a hung OSD, which then loses the write, and the client calls fsync again. */
+  void runWithFailedSync() {
+    settle();
+    Client client = clients.getFirst();
+    FileHistoryChecker.Change c = model.write(client.number, 0, 1);
+    MemorySegment bytes = MemorySegment.ofArray(new byte[FileHistoryChecker.UNIT]).fill(c.value);
+    SimOsd osd = cluster.real.getFirst();
+    await(
+        client.fs.write(client.handle, 0, bytes, false),
+        r -> {
+          model.ended(c, r instanceof Result.Ok<Integer>);
+          osd.setHung(true);
+          client.flush();
+sim.after(timeout.multipliedBy(3), () -> { osd.losePower(); osd.setHung(false); client.flush(); });
+}); settle();
+    recoverAndCheck();
+  }
+
   private void recoverAndCheck() {
     cluster.lossPercent = 0;
     cluster.isMrcOffline = false;

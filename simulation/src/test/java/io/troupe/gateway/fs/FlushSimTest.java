@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.osd.replica.SimOsd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.data.FlushSafetyRules;
@@ -87,8 +88,7 @@ final class FlushSimTest {
       mode = EnumSource.Mode.EXCLUDE,
       names = {
         "LOG_UNSYNCED_WRITES",
-        "REPORT_AGAIN",
-        "DETECT_LOST_DATA",
+        "REPORT_AGAIN", "SYNC_AGAIN", "SYNC_FOR_OTHERS", "DETECT_LOST_DATA",
         "ANNOUNCE_HOLES",
         "CHECK_FOR_TRUNCATES"
       })
@@ -103,7 +103,7 @@ final class FlushSimTest {
   @ParameterizedTest
   @CsvSource({
     "COMPARE_INCARNATIONS, 4",
-    "SYNC_AGAIN, 6523",
+    
     "TELL_WRITES_OF_A_LOSS, 376",
     "COUNT_WRITES_OF_THEIR_EPOCH, 2660",
     "WAIT_FOR_TRUNCATE, 3040",
@@ -133,6 +133,46 @@ final class FlushSimTest {
 
     assertThat(SeededSimulationRunner.anyFails(seeds, correct)).as("with all rules").isFalse();
     assertThat(SeededSimulationRunner.anyFails(seeds, faulty)).as("without REPORT_AGAIN").isTrue();
+  }
+
+  /** Fewer than one in a thousand random runs exposes this rule. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void writesStayUnsyncedAfterAFailedSync(boolean isReplicated) {
+    int sets = isReplicated ? ALL_OSDS : 0;
+    int seeds = 20;
+
+    SeededSimulationRunner.Run correct =
+        seed -> new FlushSim(seed, FlushSafetyRules.ALL, false, "", sets).runWithFailedSync();
+    SeededSimulationRunner.Run faulty =
+        seed -> without(FlushSafetyRules.Rule.SYNC_AGAIN, seed, sets).runWithFailedSync();
+
+    assertThat(SeededSimulationRunner.anyFails(seeds, correct)).as("with all rules").isFalse();
+    assertThat(SeededSimulationRunner.anyFails(seeds, faulty)).as("without SYNC_AGAIN").isTrue();
+  }
+
+  /** Only a writer that dies after its close leaves its data to another client's fsync. */
+  @Test
+  void anFsyncCoversWhatADeadClientHasClosed() {
+    int seeds = 20;
+
+    assertThat(SeededSimulationRunner.anyFails(seeds, seed -> syncForDeadWriter(seed, ""))).as("with all rules").isFalse();
+    assertThat(SeededSimulationRunner.anyFails(seeds, seed -> syncForDeadWriter(seed, "SYNC_FOR_OTHERS"))).as("without SYNC_FOR_OTHERS").isTrue();
+  }
+
+  private static void syncForDeadWriter(long seed, String disabledRule) throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(seed, true, new ClusterSimSafetyRules(disabledRule), ClusterSimSettings.DEFAULT);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    writer.store(1);
+    run.await(writer.write(2)).orThrow();
+    run.await(writer.close()).orThrow();
+    writer.mount.losePower(1_000, () -> {});
+
+    ScriptedClusterSim.File other = run.open(run.second);
+    run.await(other.fsync()).orThrow();
+    run.cluster.osds.forEach(SimOsd::losePower);
+
+    assertThat(run.await(other.read()).orThrow()).isEqualTo(2);
   }
 
   private static FlushSim without(FlushSafetyRules.Rule rule, long seed, int sets)
@@ -175,15 +215,15 @@ final class FlushSimTest {
   private static long knownToFail(FlushSafetyRules.Rule rule) {
     return switch (rule) {
       case COMPARE_INCARNATIONS -> 9;
-      case SYNC_AGAIN -> 1380;
+      
       case TELL_WRITES_OF_A_LOSS -> 886;
-      case COUNT_WRITES_OF_THEIR_EPOCH -> 288;
+      case COUNT_WRITES_OF_THEIR_EPOCH -> 481;
       case WAIT_FOR_TRUNCATE -> 3003;
-      case REPORT_AGAIN -> throw new AssertionError("tested with an MRC outage");
+      case REPORT_AGAIN, SYNC_AGAIN, SYNC_FOR_OTHERS -> throw new AssertionError("has a scripted test");
       case FLUSH_IN_TURN -> 7;
-      case SYNC_FOR_OTHERS -> 645;
+      
       case REMEMBER_WHAT_IS_LEFT -> 3748;
-      case SYNC_REWRITES -> 478;
+      case SYNC_REWRITES -> 521;
       case KEEP_UNTIL_DURABLE -> 1;
       case DETECT_LOST_DATA, ANNOUNCE_HOLES, CHECK_FOR_TRUNCATES ->
           throw new AssertionError("needs the real MRC of ClusterSim");
