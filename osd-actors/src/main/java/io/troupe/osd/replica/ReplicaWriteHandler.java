@@ -120,7 +120,16 @@ final class ReplicaWriteHandler {
     } else if (r.kind() == ObjectRequest.Kind.PUNCH) {
       objects.punch(r.object(), offset, (int) bytes.byteSize());
     } else {
+      int end = offset + (int) bytes.byteSize();
+      boolean padsFirstBlock = objects.content().splitsHole(r.object(), offset);
+      boolean padsLastBlock = objects.content().splitsHole(r.object(), end);
       objects.write(r.object(), offset, bytes);
+      if (padsFirstBlock) {
+        writeSequenceTracker.blockAllocated(r.object(), offset);
+      }
+      if (padsLastBlock) {
+        writeSequenceTracker.blockAllocated(r.object(), end);
+      }
     }
   }
 

@@ -72,6 +72,13 @@ final class UnwrittenBytes {
     end = Math.max(end, until);
   }
 
+  /** Records that a block was a hole until a write of only a part of it, which follows. */
+  void blockAllocated(long position) {
+    long block = position / BLOCK * BLOCK;
+    removeGaps(block, block + BLOCK);
+    addGap(block, Math.min(block + BLOCK, end));
+  }
+
   void truncated(long position) {
     removeGaps(position, NONE);
     end = Math.min(end, position);

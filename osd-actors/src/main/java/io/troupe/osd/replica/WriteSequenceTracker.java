@@ -364,6 +364,11 @@ final class WriteSequenceTracker {
     unknownUpTo = last;
   }
 
+  /** See {@link UnwrittenBytes#blockAllocated}. */
+  void blockAllocated(long object, int offset) {
+    unwritten.blockAllocated(PackedFileOffsetCodec.of(object, offset));
+  }
+
   /** Returns a read of live data with the first of its bytes that is known to be unwritten. */
   ObjectReadPlan markUnwritten(ObjectReadPlan read) {
     long begin = PackedFileOffsetCodec.of(read.object(), read.offset());

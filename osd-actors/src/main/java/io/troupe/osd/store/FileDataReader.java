@@ -79,6 +79,11 @@ public final class FileDataReader {
     }
   }
 
+  /** Whether an offset lies inside a block that is a hole, and not at its beginning. */
+  public boolean splitsHole(long object, int offset) throws ObjectStoreException {
+    return offset % BLOCK != 0 && maps.get(object).isHole(offset / BLOCK);
+  }
+
   /** Whether a range has anything but holes and zeros. Unreadable blocks count as data. */
   public boolean hasData(long object, int from, int length) throws ObjectStoreException {
     BlockMap map = maps.get(object);

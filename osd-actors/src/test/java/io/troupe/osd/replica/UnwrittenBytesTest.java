@@ -48,6 +48,18 @@ final class UnwrittenBytesTest {
     assertThat(reloaded(unwritten).first(0)).isEqualTo(3_505);
   }
 
+  @Test
+  void remembersTheRestOfAHoleThatAWriteFillsInPart() {
+    UnwrittenBytes unwritten = UnwrittenBytes.ofNewFile();
+    unwritten.written(8_192, 9_000);
+
+    unwritten.blockAllocated(3_000);
+    unwritten.written(3_000, 4_096);
+
+    assertThat(unwritten.first(0)).isZero();
+    assertThat(unwritten.first(3_000)).isEqualTo(9_000);
+  }
+
   private static UnwrittenBytes reloaded(UnwrittenBytes unwritten) {
     ByteBuffer stored = ByteBuffer.allocate(unwritten.encodedBytes());
     unwritten.encode(stored);

@@ -29,6 +29,12 @@ final class ClosedFileSimTest {
     assertThat(run(2213, ClusterSimSafetyRules.ALL).keptWrites()).isPositive();
   }
 
+  /** In this seed, a replay fills a part of a block whose other bytes another client has lost. */
+  @Test
+  void lostBytesBesideAReplayedWriteAreNoZeros() throws IOException {
+    assertThat(run(5465, ClusterSimSafetyRules.ALL).keptWrites()).isPositive();
+  }
+
   @Test
   void aSeedRepeatsItsRun() throws IOException {
     for (long seed = 1; seed <= 5; seed++) {

@@ -451,8 +451,15 @@ final class FlushSim {
           model.ended(c, r instanceof Result.Ok<Integer>);
           osd.setHung(true);
           client.flush();
-sim.after(timeout.multipliedBy(3), () -> { osd.losePower(); osd.setHung(false); client.flush(); });
-}); settle();
+          sim.after(
+              timeout.multipliedBy(3),
+              () -> {
+                osd.losePower();
+                osd.setHung(false);
+                client.flush();
+              });
+        });
+    settle();
     recoverAndCheck();
   }
 

@@ -1,9 +1,9 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.osd.replica.SimOsd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.data.FlushSafetyRules;
+import io.troupe.osd.replica.SimOsd;
 import io.troupe.osd.store.SimReplicaSet;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
@@ -88,7 +88,10 @@ final class FlushSimTest {
       mode = EnumSource.Mode.EXCLUDE,
       names = {
         "LOG_UNSYNCED_WRITES",
-        "REPORT_AGAIN", "SYNC_AGAIN", "SYNC_FOR_OTHERS", "DETECT_LOST_DATA",
+        "REPORT_AGAIN",
+        "SYNC_AGAIN",
+        "SYNC_FOR_OTHERS",
+        "DETECT_LOST_DATA",
         "ANNOUNCE_HOLES",
         "CHECK_FOR_TRUNCATES"
       })
@@ -103,7 +106,6 @@ final class FlushSimTest {
   @ParameterizedTest
   @CsvSource({
     "COMPARE_INCARNATIONS, 4",
-    
     "TELL_WRITES_OF_A_LOSS, 376",
     "COUNT_WRITES_OF_THEIR_EPOCH, 2660",
     "WAIT_FOR_TRUNCATE, 3040",
@@ -156,12 +158,20 @@ final class FlushSimTest {
   void anFsyncCoversWhatADeadClientHasClosed() {
     int seeds = 20;
 
-    assertThat(SeededSimulationRunner.anyFails(seeds, seed -> syncForDeadWriter(seed, ""))).as("with all rules").isFalse();
-    assertThat(SeededSimulationRunner.anyFails(seeds, seed -> syncForDeadWriter(seed, "SYNC_FOR_OTHERS"))).as("without SYNC_FOR_OTHERS").isTrue();
+    assertThat(SeededSimulationRunner.anyFails(seeds, seed -> syncForDeadWriter(seed, "")))
+        .as("with all rules")
+        .isFalse();
+    assertThat(
+            SeededSimulationRunner.anyFails(
+                seeds, seed -> syncForDeadWriter(seed, "SYNC_FOR_OTHERS")))
+        .as("without SYNC_FOR_OTHERS")
+        .isTrue();
   }
 
   private static void syncForDeadWriter(long seed, String disabledRule) throws IOException {
-    ScriptedClusterSim run = new ScriptedClusterSim(seed, true, new ClusterSimSafetyRules(disabledRule), ClusterSimSettings.DEFAULT);
+    ScriptedClusterSim run =
+        new ScriptedClusterSim(
+            seed, true, new ClusterSimSafetyRules(disabledRule), ClusterSimSettings.DEFAULT);
     ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
     writer.store(1);
     run.await(writer.write(2)).orThrow();
@@ -215,13 +225,14 @@ final class FlushSimTest {
   private static long knownToFail(FlushSafetyRules.Rule rule) {
     return switch (rule) {
       case COMPARE_INCARNATIONS -> 9;
-      
+
       case TELL_WRITES_OF_A_LOSS -> 886;
       case COUNT_WRITES_OF_THEIR_EPOCH -> 481;
       case WAIT_FOR_TRUNCATE -> 3003;
-      case REPORT_AGAIN, SYNC_AGAIN, SYNC_FOR_OTHERS -> throw new AssertionError("has a scripted test");
+      case REPORT_AGAIN, SYNC_AGAIN, SYNC_FOR_OTHERS ->
+          throw new AssertionError("has a scripted test");
       case FLUSH_IN_TURN -> 7;
-      
+
       case REMEMBER_WHAT_IS_LEFT -> 3748;
       case SYNC_REWRITES -> 521;
       case KEEP_UNTIL_DURABLE -> 1;
