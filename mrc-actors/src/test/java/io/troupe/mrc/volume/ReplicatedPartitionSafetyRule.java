@@ -15,7 +15,7 @@ enum ReplicatedPartitionSafetyRule {
   /** The lease holder serves only when its log has all committed entries. */
   RECOVER_BEFORE_SERVING(30),
   /** The lease holder serves only when it has applied all committed entries. */
-  APPLY_BEFORE_SERVING(3997),
+  APPLY_BEFORE_SERVING(11134),
   /** A change is answered when it is committed. */
   COMMIT_BEFORE_ANSWERING(1),
   /** An entry is committed only when a majority has it on disk. */
@@ -37,7 +37,7 @@ enum ReplicatedPartitionSafetyRule {
   /** An outcome that changed nothing is stored too if the client has retried. */
   REMEMBER_WHAT_CHANGED_NOTHING(1017),
   /** A change, which may open a file, is bound to the Volume incarnation that its client knows. */
-  ASK_ONE_VOLUME(53356);
+  ASK_ONE_VOLUME(23204);
 
   /** A seed that has detected the disabled rule. The search for a failing seed starts there. */
   final long knownFailingSeed;
