@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -18,7 +17,7 @@ public record LoadedPolicy(
    */
   public static List<LoadedPolicy> builtIn() {
     List<LoadedPolicy> all = new ArrayList<>();
-    for (Policy policy : ServiceLoader.load(Policy.class, Policy.class.getClassLoader())) {
+    for (Policy policy : BuiltInProviders.create(Policy.class)) {
       for (PolicyKind kind : kindsOf(policy.getClass())) {
         all.add(new LoadedPolicy(kind, policy.name(), policy, PolicyStatus.BUILT_IN, ""));
       }

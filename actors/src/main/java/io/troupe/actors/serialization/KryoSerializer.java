@@ -6,13 +6,13 @@ import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
 import com.esotericsoftware.kryo.kryo5.util.Pool;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.policy.BuiltInProviders;
 import io.troupe.actors.schema.KryoSerializable;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.ServiceLoader;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
@@ -107,8 +107,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
             throw new IllegalStateException(type.getName() + " is neither record nor enum");
           }
         };
-    for (KryoRegistrations r :
-        ServiceLoader.load(KryoRegistrations.class, KryoRegistrations.class.getClassLoader())) {
+    for (KryoRegistrations r : BuiltInProviders.create(KryoRegistrations.class)) {
       r.register(registrar);
     }
     return Map.copyOf(byClass);
