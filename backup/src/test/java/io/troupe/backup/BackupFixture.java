@@ -97,7 +97,7 @@ record BackupFixture(MemoryVolume volume, Repository repository) {
   Set<AffectedPath> restore(String backup, MemoryRestoreTarget target, RestoreOptions options)
       throws InterruptedException {
     Manifest manifest = find(backup);
-    RestoreCheckpoint.Job job = new RestoreCheckpoint.Job(repository.id(), manifest.sequence(), "");
+    RestoreCheckpoint.Job job = new RestoreCheckpoint.Job(repository, manifest, "");
     RestoreCheckpoint checkpoint =
         RestoreCheckpoint.read(target.fileSystem())
             .or(() -> RestoreCheckpoint.begin(target.fileSystem(), job))

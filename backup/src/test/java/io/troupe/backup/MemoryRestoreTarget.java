@@ -78,6 +78,10 @@ final class MemoryRestoreTarget implements RestoreTarget {
         .forEach(node -> node.content = Arrays.copyOf(node.synced, node.content.length));
   }
 
+  synchronized void chmodRoot(int permissions) {
+    node(MemoryVolume.ROOT).mode = FileType.DIRECTORY.bits() | permissions;
+  }
+
   synchronized long calls() {
     return calls;
   }
@@ -138,7 +142,8 @@ final class MemoryRestoreTarget implements RestoreTarget {
             existing != null && !(boolean) args[4]
                 ? attributes(existing)
                 : add(node, (Name) args[1], FileType.REGULAR.bits() | (int) args[2]);
-        yield new OpenedFile(file.inode(), file);
+        // Each handle is another lock owner, and has the inode number in its lower half.
+        yield new OpenedFile(calls << 32 | file.inode(), file);
       }
       case "link" -> link(inode, node((long) args[1]), (Name) args[2]);
       case "unlink", "removeDirectory" -> {

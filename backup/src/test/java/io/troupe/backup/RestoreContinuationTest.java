@@ -174,7 +174,62 @@ final class RestoreContinuationTest {
     backups.restore("1", target, RestoreOptions.DEFAULT);
 
     assertThat(RestoreCheckpoint.read(target.fileSystem())).isEmpty();
-    assertThat(RestoreCheckpoint.begin(target.fileSystem(), new RestoreCheckpoint.Job("", 1, "")))
+    assertThat(RestoreCheckpoint.begin(target.fileSystem(), new RestoreCheckpoint.Job("", 1, 1, "")))
         .isEmpty();
+  }
+
+  @Test
+  void doesNotContinueFromAnotherBackupWithTheSameNumber() throws InterruptedException {
+    long file = volume.addFile(ROOT, "image", randomBytes(1, 4 * MIB));
+    BackupFixture otherDisk = new BackupFixture(volume, destination.copy());
+    backups.backUp();
+    Map<String, String> expected = volume.tree();
+    volume.write(file, 0, randomBytes(2, 4 * MIB));
+    otherDisk.backUp();
+    MemoryRestoreTarget target = new MemoryRestoreTarget();
+    assertThat(interrupt(backups, target, 25, checkpointEvery(1))).isTrue();
+
+    assertThatThrownBy(() -> otherDisk.restore("1", target, checkpointEvery(1)))
+        .hasMessageContaining("started from another copy of DEST");
+
+    backups.restore("1", target, checkpointEvery(1));
+    assertThat(target.tree()).isEqualTo(expected);
+  }
+
+  @Test
+  void doesNotContinueInAVolumeThatWasOpenedToUsers() throws InterruptedException {
+    backUpLinkedTree();
+    MemoryRestoreTarget target = new MemoryRestoreTarget();
+    assertThat(interrupt(backups, target, 100, checkpointEvery(1000))).isTrue();
+    target.chmodRoot(0755);
+    Map<String, String> inUse = target.tree();
+
+    assertThatThrownBy(() -> backups.restore("1", target, checkpointEvery(1)))
+        .hasMessageContaining("is open to users");
+    assertThat(target.tree()).isEqualTo(inUse);
+
+    target.crash();
+    target.chmodRoot(0);
+    backups.restore("1", target, checkpointEvery(1));
+    assertThat(target.tree()).isEqualTo(volume.tree());
+  }
+
+  @Test
+  void refusesASecondRestoreWhileTheFirstHasTheLock() throws InterruptedException {
+    backUpLinkedTree();
+    MemoryRestoreTarget target = new MemoryRestoreTarget();
+    target.failAfter(100);
+    assertThatThrownBy(() -> backups.restore("1", target, checkpointEvery(1)))
+        .isInstanceOf(FsException.class);
+    target.failAfter(Long.MAX_VALUE);
+    Map<String, String> ofFirst = target.tree();
+
+    assertThatThrownBy(() -> backups.restore("1", target, checkpointEvery(1)))
+        .hasMessageStartingWith("another restore is writing to this volume");
+    assertThat(target.tree()).isEqualTo(ofFirst);
+
+    target.crash();
+    backups.restore("1", target, checkpointEvery(1));
+    assertThat(target.tree()).isEqualTo(volume.tree());
   }
 }

@@ -7,8 +7,10 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.backup.BackupException;
 import io.troupe.backup.Futures;
+import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.repository.Decoder;
 import io.troupe.backup.repository.Encoder;
+import io.troupe.backup.repository.Repository;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.util.Optional;
 
@@ -17,7 +19,7 @@ import java.util.Optional;
  * attribute of the root directory, so any machine can continue.
  *
  * <pre>
- *   | format (1) | repository id | sequence | options | entry | digest | chunk |
+ *   | format (1) | repository id | sequence | snapshot | options | entry | digest | chunk |
  * </pre>
  */
 public final class RestoreCheckpoint {
@@ -30,9 +32,15 @@ public final class RestoreCheckpoint {
   /**
    * What is being restored.
    *
+   * @param snapshotNumber tells apart the backups that copies of a repository have made under the
+   *     same sequence number
    * @param options the settings of the new volume that replace the saved ones, in any fixed form
    */
-  public record Job(String repositoryId, long sequence, String options) {}
+  public record Job(String repositoryId, long sequence, int snapshotNumber, String options) {
+    public Job(Repository repository, Manifest backup, String options) {
+      this(repository.id(), backup.sequence(), backup.snapshotNumber(), options);
+    }
+  }
 
   private final InodeFileSystem fs;
   private final Job job;
@@ -58,7 +66,7 @@ public final class RestoreCheckpoint {
     return Optional.of(
         new RestoreCheckpoint(
             fs,
-            new Job(in.text(), in.number(), in.text()),
+            new Job(in.text(), in.number(), in.unsigned(), in.text()),
             new RestorePosition(in.number(), in.number(), in.number())));
   }
 
@@ -67,14 +75,17 @@ public final class RestoreCheckpoint {
    * the volume. Returns empty for any other volume.
    */
   public static Optional<RestoreCheckpoint> begin(InodeFileSystem fs, Job job) {
-    if ((Futures.await(fs.getAttributes(fs.root())).mode() & FileType.PERMISSION_MASK)
-            != INCOMPLETE_ROOT_MODE
-        || !Futures.await(fs.readDirectory(fs.root(), 0, 1)).entries().isEmpty()) {
+    if (isOpenToUsers(fs) || !Futures.await(fs.readDirectory(fs.root(), 0, 1)).entries().isEmpty()) {
       return Optional.empty();
     }
     RestoreCheckpoint checkpoint = new RestoreCheckpoint(fs, job, RestorePosition.START);
     checkpoint.write(XattrMode.CREATE);
     return Optional.of(checkpoint);
+  }
+
+  static boolean isOpenToUsers(InodeFileSystem fs) {
+    return (Futures.await(fs.getAttributes(fs.root())).mode() & FileType.PERMISSION_MASK)
+        != INCOMPLETE_ROOT_MODE;
   }
 
   public Job job() {
@@ -106,6 +117,7 @@ public final class RestoreCheckpoint {
             .unsigned(FORMAT)
             .text(job.repositoryId())
             .number(job.sequence())
+            .unsigned(job.snapshotNumber())
             .text(job.options())
             .number(position.entry())
             .number(position.digest())

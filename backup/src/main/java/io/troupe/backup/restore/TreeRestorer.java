@@ -8,6 +8,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Quota;
+import io.troupe.backup.BackupException;
 import io.troupe.backup.Futures;
 import io.troupe.backup.Progress;
 import io.troupe.backup.catalog.AffectedPath;
@@ -87,6 +88,11 @@ public final class TreeRestorer {
   public Outcome run(
       RestoreCheckpoint checkpoint, RestoreOptions options, Consumer<AffectedPath> onAffected)
       throws InterruptedException {
+    if (checkpoint.job().snapshotNumber() != manifest.snapshotNumber()) {
+      throw new BackupException(
+          "this restore was started from another copy of %s, which has a different backup %d; give that copy as the destination"
+              .formatted(repository, manifest.sequence()));
+    }
     progress.expectBytes(manifest.fileBytes());
     manifest.volume().quotas().stream()
         .map(Quota::account)
@@ -96,7 +102,12 @@ public final class TreeRestorer {
     CatalogInode root = walker.root();
     WorkDirectory work = new WorkDirectory(fs, repository.id());
     checkpoint.reload();
-    if (!isInWalk(checkpoint.position())) {
+    boolean isSameWalk = isInWalk(checkpoint.position());
+    if (!(isSameWalk && checkpoint.position().isEnd()) && RestoreCheckpoint.isOpenToUsers(fs)) {
+      throw new BackupException(
+          "the volume's root directory is open to users, and the restore would overwrite their changes; if you want that, run chmod 0 on the root directory first");
+    }
+    if (!isSameWalk) {
       checkpoint.save(RestorePosition.START);
     }
     try (ChunkLoader loader = new ChunkLoader(repository)) {

@@ -258,7 +258,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       VolumeRestoreTarget target = new VolumeRestoreTarget(fs, keepsRedundancy());
       target.enableWriteBack(troupe.client(), config);
       RestoreCheckpoint.Job job =
-          new RestoreCheckpoint.Job(repository.id(), wanted.sequence(), volumeOptions());
+          new RestoreCheckpoint.Job(repository, wanted, volumeOptions());
       Optional<RestoreCheckpoint> earlier = RestoreCheckpoint.read(fs);
       Manifest manifest =
           earlier.map(found -> continuedBackup(repository, found.job(), job)).orElse(wanted);
