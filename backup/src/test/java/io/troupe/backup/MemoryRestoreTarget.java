@@ -55,6 +55,7 @@ final class MemoryRestoreTarget implements RestoreTarget {
   private final List<Node> nodes = new ArrayList<>(List.of(new Node(), new Node()));
 
   private ClientLocks locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, BackupFixture.NO_TIMER);
+  private Name snapshotDirectory = SnapshotInodeNumbers.DIRECTORY_NAME;
   private long callsLeft = Long.MAX_VALUE;
   private long calls;
   private long writtenBytes;
@@ -205,7 +206,7 @@ final class MemoryRestoreTarget implements RestoreTarget {
   }
 
   private Attributes link(long inode, Node parent, Name name) {
-    if (name.equals(SnapshotInodeNumbers.DIRECTORY_NAME)
+    if (name.equals(snapshotDirectory)
         || parent.entries.putIfAbsent(name, inode) != null) {
       throw new FsException(Errno.EEXIST, "");
     }
@@ -250,6 +251,15 @@ final class MemoryRestoreTarget implements RestoreTarget {
 
   @Override
   public void setNewFileReplicas(long directory, int replicas) {}
+
+  synchronized Name snapshotDirectory() {
+    return snapshotDirectory;
+  }
+
+  @Override
+  public synchronized void setSnapshotDirectory(String name) {
+    snapshotDirectory = Name.of(name);
+  }
 
   @Override
   public void setQuota(Account account, Amount limit) {}

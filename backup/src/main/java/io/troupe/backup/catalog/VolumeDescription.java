@@ -5,6 +5,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.snapshot.SnapshotDirectoryNames;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
@@ -19,6 +20,7 @@ import java.util.Set;
  * @param quotas the accounts that have a limit; a directory's account has its inode number in the
  *     backup
  * @param policies without the erasure code, which the root directory records
+ * @param snapshotDirectory one of the {@link SnapshotDirectoryNames}
  */
 public record VolumeDescription(
     String name,
@@ -26,20 +28,25 @@ public record VolumeDescription(
     int partitions,
     int metadataReplicas,
     List<Quota> quotas,
-    VolumePolicyNames policies) {
+    VolumePolicyNames policies,
+    String snapshotDirectory) {
   public VolumeDescription {
     policies =
         new VolumePolicyNames(
             policies.placement(), policies.replicaSelection(), policies.authorization());
   }
 
-  /** Describes a volume with the default policies. */
+  /** Describes a volume with the default policies and snapshot directory. */
   public VolumeDescription(
       String name, VolumePolicy policy, int partitions, int metadataReplicas, List<Quota> quotas) {
-    this(name, policy, partitions, metadataReplicas, quotas, VolumePolicyNames.DEFAULT);
+    this(name, policy, partitions, metadataReplicas, quotas, VolumePolicyNames.DEFAULT, SnapshotDirectoryNames.DEFAULT);
   }
 
-  /** Must end the document, because the policies are optional trailing fields. */
+  public boolean hasDefaultSnapshotDirectory() {
+    return snapshotDirectory.equals(SnapshotDirectoryNames.DEFAULT);
+  }
+
+  /** Must end the document, because its last fields are optional. */
   void encode(Encoder out) {
     out.text(name)
         .unsigned(policy.striping().objectSizeBytes())
@@ -59,10 +66,13 @@ public record VolumeDescription(
                     .number(quota.account().id())
                     .number(quota.limit().bytes())
                     .number(quota.limit().files()));
-    if (!policies.equals(VolumePolicyNames.DEFAULT)) {
+    if (!policies.equals(VolumePolicyNames.DEFAULT) || !hasDefaultSnapshotDirectory()) {
       out.text(policies.placement())
           .text(policies.replicaSelection())
           .text(policies.authorization());
+    }
+    if (!hasDefaultSnapshotDirectory()) {
+      out.text(snapshotDirectory);
     }
   }
 
@@ -87,6 +97,7 @@ public record VolumeDescription(
                     Amount.NONE)),
         in.hasRemaining()
             ? new VolumePolicyNames(in.text(), in.text(), in.text())
-            : VolumePolicyNames.DEFAULT);
+            : VolumePolicyNames.DEFAULT,
+        in.hasRemaining() ? in.text() : SnapshotDirectoryNames.DEFAULT);
   }
 }

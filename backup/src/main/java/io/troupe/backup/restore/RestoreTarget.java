@@ -11,5 +11,8 @@ public interface RestoreTarget {
   /** Sets the replica count of a directory's new files, which its new subdirectories inherit. */
   void setNewFileReplicas(long directory, int replicas);
 
+  /** Renames or disables {@code .snapshots}, with immediate effect on {@link #fileSystem}. */
+  void setSnapshotDirectory(String name);
+
   void setQuota(Account account, Amount limit) throws InterruptedException;
 }

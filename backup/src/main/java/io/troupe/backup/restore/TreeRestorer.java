@@ -8,6 +8,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.snapshot.SnapshotDirectoryNames;
 import io.troupe.backup.BackupException;
 import io.troupe.backup.Futures;
 import io.troupe.backup.Progress;
@@ -33,8 +34,8 @@ import java.util.function.Consumer;
  */
 public final class TreeRestorer {
   /**
-   * Replaces the name {@code .snapshots}, which old volumes may contain but no client can create. A
-   * number follows if the directory has this name too.
+   * Replaces the name {@code .snapshots} in a volume that reserves it. A number follows if the
+   * directory has this name too.
    */
   public static final String SUBSTITUTE_NAME = ".snapshots.restored";
 
@@ -110,6 +111,11 @@ public final class TreeRestorer {
     if (!isSameWalk) {
       checkpoint.save(RestorePosition.START);
     }
+    boolean reservesDefaultName = manifest.volume().hasDefaultSnapshotDirectory();
+    if (!reservesDefaultName) {
+      // The backup may have entries named .snapshots, and older ones with the volume's own name.
+      target.setSnapshotDirectory(SnapshotDirectoryNames.OFF);
+    }
     try (ChunkLoader loader = new ChunkLoader(repository)) {
       work.removeLinks(loader);
       Catalog catalog = new Catalog(manifest.shares(), cache);
@@ -123,6 +129,9 @@ public final class TreeRestorer {
       writer.finishListed();
       work.removeLinks(loader);
       checkpoint.save(writer.position.end());
+    }
+    if (!reservesDefaultName) {
+      target.setSnapshotDirectory(manifest.volume().snapshotDirectory());
     }
     restoreQuotas();
     work.remove();
@@ -188,7 +197,8 @@ public final class TreeRestorer {
     }
 
     private Name restoredName(TreeWalker.Entry entry) {
-      if (!entry.name().equals(SnapshotInodeNumbers.DIRECTORY_NAME)) {
+      if (!entry.name().equals(SnapshotInodeNumbers.DIRECTORY_NAME)
+          || !manifest.volume().hasDefaultSnapshotDirectory()) {
         return entry.name();
       }
       renamedEntries++;

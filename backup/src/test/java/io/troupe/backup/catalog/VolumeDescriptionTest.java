@@ -24,7 +24,8 @@ final class VolumeDescriptionTest {
           2,
           3,
           List.of(),
-          new VolumePolicyNames("label:disk=ssd", "", "no-delete"));
+          new VolumePolicyNames("label:disk=ssd", "", "no-delete"),
+          ".snapshots");
 
   private static byte[] encode(VolumeDescription volume) {
     Encoder out = new Encoder();
@@ -44,5 +45,14 @@ final class VolumeDescriptionTest {
     byte[] old = HexFormat.of().parseHex("04686f6d65" + "802001ed030102" + "000300" + "020300");
 
     assertThat(VolumeDescription.decode(new Decoder(old))).isEqualTo(PLAIN);
+  }
+
+  @Test
+  void recordsTheSnapshotDirectoryAfterThePolicies() {
+    VolumeDescription hidden =
+        new VolumeDescription("home", POLICY, 2, 3, List.of(), WITH_POLICIES.policies(), "");
+
+    assertThat(VolumeDescription.decode(new Decoder(encode(hidden)))).isEqualTo(hidden);
+    assertThat(encode(hidden)).startsWith(encode(WITH_POLICIES));
   }
 }

@@ -42,11 +42,17 @@ public final class SnapshotDirectorySetting {
   }
 
   /**
-   * Changes the name, which needs an unrestricted key. Clients apply it after {@link #VALIDITY}.
+   * Changes the name, which needs an unrestricted key. This client applies it at once, and others
+   * after {@link #VALIDITY}.
    */
   public CompletionStage<Result<Done>> set(String name) {
     return rpc.supportsSettings()
-        ? rpc.askCoordinator(r -> new SnapshotRequest.SetDirectoryName(name, r))
+        ? AsyncResultCombinators.map(
+            rpc.<Done>askCoordinator(r -> new SnapshotRequest.SetDirectoryName(name, r)),
+            done -> {
+              cached = Name.of(name);
+              return done;
+            })
         : UpgradeRequired.refusal();
   }
 

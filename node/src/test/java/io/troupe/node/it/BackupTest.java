@@ -4,6 +4,8 @@ import static io.troupe.node.it.ClientCalls.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.VolumePolicyNames;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeFeature;
@@ -174,6 +176,10 @@ exec 3>$pack; kill -9 $!; wait; mv saved-pack $pack
         get(data.makeDirectory("/single"));
         get(data.setNewFileReplicas("/single", 1));
         MultiTenantClusterFixture.write(data, "/single/file", "text".repeat(500_000));
+        try (VolumeFileSystem fs = get(client.openFileSystem("data"))) {
+          get(fs.snapshotDirectory().set(".snap")).orThrow();
+          get(fs.makeDirectory(fs.root(), Name.of(".snapshots"), 0755, Caller.ROOT)).orThrow();
+        }
         cluster.runCommand("audit log", "chvol", "data", "--durability", "always", "--audit", "on");
         troupe("backup create data dest" + node);
 
@@ -193,6 +199,7 @@ exec 3>$pack; kill -9 $!; wait; mv saved-pack $pack
             VolumeFileSystem fs = get(client.openFileSystem("copy"))) {
           assertThat(get(fs.describe(get(copy.stat("/single/file")).inode())).orThrow())
               .contains("of OSDs");
+          assertThat(get(fs.snapshotDirectory().get()).orThrow()).isEqualTo(".snap");
         }
         assertThat(get(client.status()).sets())
             .isNotEmpty()

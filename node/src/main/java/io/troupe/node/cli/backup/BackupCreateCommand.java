@@ -175,7 +175,8 @@ final class BackupCreateCommand implements Callable<Integer> {
         found.partitions().size(),
         found.partitions().getFirst().members().size(),
         quotas,
-        troupe.awaitWithRetry(troupe.admin()::policies).volume(fs.volume()));
+        troupe.awaitWithRetry(troupe.admin()::policies).volume(fs.volume()),
+        troupe.await(fs.snapshotDirectory().get()).orThrow());
   }
 
   private String text(BackupCreator.Outcome outcome, Progress progress) {

@@ -73,6 +73,11 @@ record VolumeRestoreTarget(VolumeFileSystem fileSystem, boolean keepsReplicaCoun
   }
 
   @Override
+  public void setSnapshotDirectory(String name) {
+    Futures.await(fileSystem.snapshotDirectory().set(name));
+  }
+
+  @Override
   public void setQuota(Account account, Amount limit) throws InterruptedException {
     fileSystem.quotas().set(account, limit);
   }
