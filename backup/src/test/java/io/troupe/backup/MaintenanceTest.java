@@ -11,6 +11,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.snapshot.RetentionPolicy;
 import io.troupe.backup.catalog.Leaf;
 import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.destination.Destination;
@@ -177,8 +178,12 @@ final class MaintenanceTest {
     volume.addFile(ROOT, "new", randomBytes(1, MIB));
     backups.backUp();
     destination.delete(destination.largestPack());
+    BackupPruner dryRun = new BackupPruner(backups.repository(), new Progress());
 
     assertThatThrownBy(() -> backups.prune("1")).hasMessageContaining("which is missing");
+    assertThatThrownBy(() -> dryRun.expiredNames(RetentionPolicy.parse("1"), false))
+        .hasMessageContaining("which is missing");
+    assertThat(dryRun.expiredNames(RetentionPolicy.parse("1"), true)).hasSize(1);
 
     assertThat(backups.tree("1")).isEqualTo(first);
     assertThat(backups.prune("1", true).removed()).hasSize(1);

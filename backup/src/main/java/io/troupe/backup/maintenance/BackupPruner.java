@@ -56,6 +56,19 @@ public final class BackupPruner {
 
   private record Dated(ManifestStore.Id id, String name, Instant time) {}
 
+  /**
+   * What a prune does, once its checks have passed.
+   *
+   * @param newest the sequence number of the newest backup, or 0
+   * @param unfinished the packs of the checkpoints
+   */
+  private record Plan(
+      List<Dated> expired,
+      List<ManifestStore.Id> kept,
+      long newest,
+      Map<PackId, Usage> usage,
+      Set<PackId> unfinished) {}
+
   private static final class Usage {
     long bytes;
     long blobs;
@@ -77,9 +90,16 @@ public final class BackupPruner {
     this.progress = progress;
   }
 
-  /** Returns the names of the backups that a prune would remove. */
-  public List<String> expiredNames(RetentionPolicy policy) {
-    return expired(backups(), policy).stream().map(Dated::name).toList();
+  /**
+   * Returns the names of the backups that a prune would remove, and fails where its checks would.
+   * It takes no lock, so it works on a read-only destination and during a backup.
+   */
+  public List<String> expiredNames(RetentionPolicy policy, boolean isForced) {
+    try {
+      return plan(policy, isForced).expired().stream().map(Dated::name).toList();
+    } catch (DamagedFileException e) {
+      throw stoppedBy(e);
+    }
   }
 
   private List<Dated> expired(List<Dated> all, RetentionPolicy policy) {
@@ -111,16 +131,20 @@ public final class BackupPruner {
   public Outcome run(RetentionPolicy policy, boolean isForced, InstantSource clock) {
     try (RepositoryLock lock =
         RepositoryLock.acquire(destination, RepositoryLock.Operation.PRUNE, clock)) {
-      return prune(policy, isForced, lock);
+      return prune(plan(policy, isForced), isForced, lock);
     } catch (DamagedFileException e) {
-      throw new BackupException(
-          "the prune has stopped, because %s in %s is %s; run troupe backup verify, and remove the affected backups by deleting their files in manifests/"
-              .formatted(e.file(), repository, e.isMissing() ? "missing" : "damaged"),
-          e);
+      throw stoppedBy(e);
     }
   }
 
-  private Outcome prune(RetentionPolicy policy, boolean isForced, RepositoryLock lock) {
+  private BackupException stoppedBy(DamagedFileException e) {
+    return new BackupException(
+          "the prune has stopped, because %s in %s is %s; run troupe backup verify, and remove the affected backups by deleting their files in manifests/"
+              .formatted(e.file(), repository, e.isMissing() ? "missing" : "damaged"),
+          e);
+  }
+
+  private Plan plan(RetentionPolicy policy, boolean isForced) {
     List<Dated> all = backups();
     List<Dated> expired = expired(all, policy);
     Set<Dated> removed = Set.copyOf(expired);
@@ -129,10 +153,9 @@ public final class BackupPruner {
     long newest = all.isEmpty() ? 0 : all.getLast().id().sequence();
     // Nothing is deleted unless the catalogs of the remaining backups are readable.
     Map<PackId, Usage> usage = usageOf(kept);
-    CheckpointStore checkpoints = new CheckpointStore(repository);
     Set<PackId> unfinished;
     try {
-      unfinished = packsOf(checkpoints.after(newest));
+      unfinished = packsOf(new CheckpointStore(repository).after(newest));
     } catch (DamagedFileException e) {
       throw new BackupException(
           "the prune has stopped, because an unfinished backup needs %s in %s, which is %s; delete the files in checkpoints/, so that this backup starts again"
@@ -148,9 +171,17 @@ public final class BackupPruner {
       checkPacksExist(usage);
       checkSuccessors(all, removed);
     }
+    return new Plan(expired, kept, newest, usage, unfinished);
+  }
+
+  private Outcome prune(Plan plan, boolean isForced, RepositoryLock lock) {
+    List<ManifestStore.Id> kept = plan.kept();
+    Map<PackId, Usage> usage = plan.usage();
+    Set<PackId> unfinished = plan.unfinished();
+    CheckpointStore checkpoints = new CheckpointStore(repository);
     long bytesBefore = totalBytes();
     deleteManifestsExcept(kept, lock);
-    checkpoints.deleteUpTo(newest);
+    checkpoints.deleteUpTo(plan.newest());
     checkpoints.deleteDamaged();
     destination.deleteIncompleteFiles();
     int repacked = 0;
@@ -183,7 +214,7 @@ public final class BackupPruner {
       deleteManifestsExcept(kept, lock);
     }
     return new Outcome(
-        expired.stream().map(Dated::name).toList(),
+        plan.expired().stream().map(Dated::name).toList(),
         kept.size(),
         repacked,
         bytesBefore - totalBytes(),

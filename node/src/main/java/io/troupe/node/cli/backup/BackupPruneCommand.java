@@ -46,7 +46,7 @@ final class BackupPruneCommand implements Callable<Integer> {
           "backups to keep: 24h,7d,4w keeps the newest one of each of the last 24 hours, 7 days and 4 weeks that have one; other units are min, m and y, and a plain number keeps that many of the newest")
   private @Nullable RetentionPolicy keep;
 
-  @Option(names = "--dry-run", description = "only list the backups that would be removed")
+  @Option(names = "--dry-run", description = "only run the checks, and list the backups that would be removed")
   private boolean dryRun;
 
   @Option(
@@ -64,7 +64,7 @@ final class BackupPruneCommand implements Callable<Integer> {
       BackupPruner pruner =
           new BackupPruner(Repository.open(destination, options.password()), bar.progress());
       if (dryRun) {
-        List<String> names = pruner.expiredNames(policy);
+        List<String> names = pruner.expiredNames(policy, force);
         if (json) {
           System.out.println(JsonOutput.of(Map.of("wouldRemove", names)));
         } else {
