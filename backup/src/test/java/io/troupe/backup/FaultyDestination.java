@@ -8,11 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Gives a destination in memory the faults of a disk: a capacity, and bad sectors. */
 final class FaultyDestination implements Destination {
   /** The offset of an unreadable byte, by file. */
   final Map<String, Integer> badSectors = new ConcurrentHashMap<>();
+
+  /** Bad sectors become readable after this many failed reads. */
+  final AtomicLong failedReadsLeft = new AtomicLong(Long.MAX_VALUE);
 
   private final MemoryDestination disk;
   private long capacityBytes = Long.MAX_VALUE;
@@ -50,7 +54,7 @@ final class FaultyDestination implements Destination {
   @Override
   public Optional<byte[]> read(String name, long offset, int length) {
     int bad = badSectors.getOrDefault(name, -1);
-    if (bad >= offset && bad < offset + length) {
+    if (bad >= offset && bad < offset + length && failedReadsLeft.getAndDecrement() > 0) {
       throw new UnreadableFileException("cannot read " + name, new IOException("bad sector"));
     }
     return disk.read(name, offset, length);

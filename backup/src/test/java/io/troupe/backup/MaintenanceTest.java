@@ -154,6 +154,18 @@ final class MaintenanceTest {
   }
 
   @Test
+  void verifyFailsIfALeafWasUnreadableOnlyAtFirst() {
+    BlobRef leaf = backups.backUp().manifest().orElseThrow().leaves().getFirst().blob();
+    FaultyDestination disk = new FaultyDestination(destination);
+    disk.badSectors.put(leaf.pack().file(), leaf.offset());
+    disk.failedReadsLeft.set(2); // the range, and then the leaf alone
+
+    assertThat(new BackupFixture(volume, disk).verify().problems())
+        .extracting(BackupVerifier.Problem::file)
+        .containsExactly(leaf.pack().file());
+  }
+
+  @Test
   void pruneDeletesNothingIfARemainingCatalogIsDamaged() {
     backups.backUp();
     volume.unlink(ROOT, "hard");

@@ -250,7 +250,7 @@ public final class BackupPruner {
    */
   private void checkSuccessors(List<Dated> all, Set<Dated> removed) {
     try (BlobChecker checker = new BlobChecker(repository, progress)) {
-      BlobWalker walker = new BlobWalker(cache, _ -> {});
+      BlobWalker walker = new BlobWalker(cache);
       boolean followsRemoved = false;
       for (Dated backup : all) {
         boolean isRemoved = removed.contains(backup);
@@ -298,12 +298,7 @@ public final class BackupPruner {
 
   private Map<PackId, Usage> usageOf(List<ManifestStore.Id> backups) {
     Map<PackId, Usage> usage = new HashMap<>();
-    BlobWalker walker =
-        new BlobWalker(
-            cache,
-            e -> {
-              throw e;
-            });
+    BlobWalker walker = new BlobWalker(cache);
     for (ManifestStore.Id id : backups) {
       walker.visitNew(
           manifests.read(id),

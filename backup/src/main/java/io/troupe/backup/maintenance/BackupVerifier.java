@@ -80,7 +80,8 @@ public final class BackupVerifier {
                 + " holds no complete backup; if it is a copy, copy manifests/ too, and otherwise run troupe backup create");
       }
       List<Problem> problems = new ArrayList<>();
-      BlobWalker walker = new BlobWalker(cache, _ -> {});
+      // The checker may be able to read a leaf whose chunks the walker had to skip.
+      BlobWalker walker = new BlobWalker(cache, (leaf, _) -> checker.markDamaged(leaf));
       for (ManifestStore.Id id : ids) {
         manifests
             .readIfIntact(id)

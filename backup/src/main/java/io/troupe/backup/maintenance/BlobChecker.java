@@ -52,6 +52,14 @@ final class BlobChecker implements AutoCloseable {
     return Stream.concat(missingPacks.stream(), damagedBlobs.stream().map(BlobRef::pack)).findAny();
   }
 
+  void markDamaged(BlobRef blob) {
+    if (damagedBlobs.size() < MAX_DAMAGED_BLOBS) {
+      damagedBlobs.add(blob);
+    } else {
+      damagedPacks.add(blob.pack());
+    }
+  }
+
   boolean isFaulty(BlobRef blob) {
     return missingPacks.contains(blob.pack())
         || damagedPacks.contains(blob.pack())
@@ -79,11 +87,7 @@ final class BlobChecker implements AutoCloseable {
       try {
         var unused = range.content(blob);
       } catch (DamagedFileException e) {
-        if (damagedBlobs.size() < MAX_DAMAGED_BLOBS) {
-          damagedBlobs.add(blob);
-        } else {
-          damagedPacks.add(blob.pack());
-        }
+        markDamaged(blob);
       }
       progress.addBytes(blob.storedBytes());
     }

@@ -10,6 +10,7 @@ import io.troupe.backup.repository.DamagedFileException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -20,16 +21,25 @@ import java.util.stream.Collectors;
  */
 final class BlobWalker {
   private final LeafCache cache;
-  private final Consumer<DamagedFileException> onDamagedLeaf;
+  private final BiConsumer<BlobRef, DamagedFileException> onDamagedLeaf;
   private Set<BlobRef> previousLeaves = Set.of();
   private Catalog previous;
+
+  /** Creates a walker that throws at a damaged leaf. */
+  BlobWalker(LeafCache cache) {
+    this(
+        cache,
+        (_, e) -> {
+          throw e;
+        });
+  }
 
   /**
    * Creates a walker.
    *
    * @param onDamagedLeaf throws, or returns to skip the leaf's chunks
    */
-  BlobWalker(LeafCache cache, Consumer<DamagedFileException> onDamagedLeaf) {
+  BlobWalker(LeafCache cache, BiConsumer<BlobRef, DamagedFileException> onDamagedLeaf) {
     this.cache = cache;
     this.onDamagedLeaf = onDamagedLeaf;
     this.previous = Catalog.empty(cache);
@@ -61,7 +71,7 @@ final class BlobWalker {
     try {
       return cache.items(leaf);
     } catch (DamagedFileException e) {
-      onDamagedLeaf.accept(e);
+      onDamagedLeaf.accept(leaf.blob(), e);
       return List.of();
     }
   }

@@ -91,12 +91,7 @@ final class Repacker {
 
   private void copyBlobs(List<ManifestStore.Id> backups, Set<PackId> packs) {
     Set<BlobRef> used = new LinkedHashSet<>();
-    BlobWalker walker =
-        new BlobWalker(
-            cache,
-            e -> {
-              throw e;
-            });
+    BlobWalker walker = new BlobWalker(cache);
     backups.forEach(
         id ->
             walker.visitNew(
