@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * A POSIX access control list, see acl(5). It is stored in one of two extended attributes, in the
@@ -221,6 +222,14 @@ public record Acl(List<Entry> entries) {
     return isInAnyGroup
         ? grants(permissions, other -> false, groups, inode.gid())
         : (inode.mode() & permissions) == permissions;
+  }
+
+  /** Whether {@link #permits} holds, whatever further groups the user has besides the given one. */
+  public boolean permitsWithAnyGroups(int permissions, int user, int group, Attributes inode) {
+    return IntStream.concat(
+            IntStream.of(group, inode.gid()),
+            entries.stream().filter(e -> e.tag() == NAMED_GROUP).mapToInt(Entry::id))
+        .allMatch(further -> permits(permissions, user, g -> g == group || g == further, inode));
   }
 
   /** Returns a copy with the ids of named users and groups translated. */

@@ -6,6 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The user and groups of a request's caller. FUSE does not send the supplementary groups, so they
@@ -23,17 +27,21 @@ record CallerCredentials(int uid, int gid, int thread) {
   }
 
   boolean isInGroup(int group) {
-    if (gid == group) {
-      return true;
-    }
+    return gid == group || groups().map(all -> all.contains(group)).orElse(false);
+  }
+
+  /** Returns all groups; empty if they are unknown, as for a caller in another container. */
+  Optional<Set<Integer>> groups() {
     try {
-      return Files.readAllLines(Path.of("/proc/" + thread + "/status"), StandardCharsets.ISO_8859_1)
+      Stream<Integer> supplementary = Files.readAllLines(Path.of("/proc/" + thread + "/status"), StandardCharsets.ISO_8859_1)
           .stream()
           .filter(line -> line.startsWith("Groups:"))
           .flatMap(line -> Arrays.stream(line.substring("Groups:".length()).trim().split(" ")))
-          .anyMatch(Integer.toUnsignedString(group)::equals);
+          .filter(id -> !id.isEmpty())
+          .map(Integer::parseUnsignedInt);
+      return Optional.of(Stream.concat(Stream.of(gid), supplementary).collect(Collectors.toSet()));
     } catch (IOException e) {
-      return false; // the groups of a caller in another container are unknown
+      return Optional.empty();
     }
   }
 }

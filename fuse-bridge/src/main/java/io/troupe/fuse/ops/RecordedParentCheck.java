@@ -30,9 +30,14 @@ final class RecordedParentCheck {
   private record Child(long inode, long generation) {}
 
   private record Parent(Attributes attributes, Acl permissions) {
+    /** A group can also take a right away, so unknown groups do not count as no groups. */
     boolean isSearchableBy(CallerCredentials caller) {
-      return permissions.permits(
-          PermissionBits.SEARCH, caller.uid(), caller::isInGroup, attributes);
+      int search = PermissionBits.SEARCH;
+      return permissions.permitsWithAnyGroups(search, caller.uid(), caller.gid(), attributes)
+          || caller
+              .groups()
+              .filter(all -> permissions.permits(search, caller.uid(), all::contains, attributes))
+              .isPresent();
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that access control lists follow acl(5). */
@@ -53,6 +54,26 @@ class AclTest {
 
   private void assertAcl(long inode, Name name, String text) {
     assertThat(volume.namespace().xattr(inode, name).orThrow()).isEqualTo(acl(text));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "u::7 g::5 o::5, true",
+    "u::7 g::0 o::5, false",
+    "u::7 g::5 o::0, false",
+    "u::7 g::5 g:77:0 m::5 o::5, false",
+    "u::7 g::0 g:77:0 g:60:1 m::5 o::0, true",
+    "u::7 u:50:1 g::0 m::5 o::0, true"
+  })
+  void aUserWithUnknownGroupsGetsOnlyWhatNoGroupDenies(String text, boolean isPermitted) {
+    long file = volume.file("f");
+    set(file, Acl.ACCESS, text);
+
+    assertThat(
+            Acl.decode(acl(text))
+                .orElseThrow()
+                .permitsWithAnyGroups(1, 50, 60, volume.namespace().attributes(file).orThrow()))
+        .isEqualTo(isPermitted);
   }
 
   @Test
