@@ -5,7 +5,6 @@ import static io.troupe.backup.BackupFixture.MIB;
 import static io.troupe.backup.BackupFixture.randomBytes;
 import static io.troupe.backup.MemoryVolume.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.backup.catalog.AffectedPath;
 import io.troupe.backup.catalog.AffectedPath.Loss;
@@ -132,12 +131,8 @@ final class RepositoryDamageTest {
       case TRUNCATED -> disk.files.put(file, Arrays.copyOf(bytes, offset));
       case REMOVED -> disk.delete(file);
     }
-    if (file.equals("config")) {
-      assertThatThrownBy(() -> Repository.open(destination, Optional.empty()))
-          .isInstanceOf(BackupException.class);
-      return;
-    }
-    BackupFixture backups = new BackupFixture(new MemoryVolume(), destination);
+    BackupFixture backups =
+        new BackupFixture(new MemoryVolume(), Repository.open(destination, Optional.empty()));
 
     Map<String, Set<AffectedPath>> named = new HashMap<>();
     BackupVerifier.Report report =
@@ -146,7 +141,14 @@ final class RepositoryDamageTest {
                 CLOCK,
                 (backup, path) -> named.computeIfAbsent(backup, _ -> new HashSet<>()).add(path));
     assertThat(report.problems()).allMatch(problem -> problem.file().equals(file));
-    assertThat(report.problems().isEmpty()).isEqualTo(named.isEmpty());
+    if (file.contains("config")) {
+      assertThat(named).isEmpty();
+      // A repository of release 0.3 has no copy either.
+      assertThat(report.problems())
+          .hasSize(fault == Fault.REMOVED && !file.equals("config") ? 0 : 1);
+    } else {
+      assertThat(report.problems().isEmpty()).isEqualTo(named.isEmpty());
+    }
 
     Map<Long, Restored> before = restoreAll(backups);
     if (file.startsWith("manifests/")) {

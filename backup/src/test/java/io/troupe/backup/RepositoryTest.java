@@ -9,6 +9,7 @@ import io.troupe.backup.repository.Repository;
 import io.troupe.backup.repository.RepositoryLock;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,35 @@ final class RepositoryTest {
     assertThatThrownBy(() -> Repository.openOrCreate(destination, Optional.empty(), "v"))
         .hasMessage(
             "DEST has backup format 2, but this version of Troupe reads only format 1; upgrade Troupe");
+  }
+
+  @Test
+  void theCopyOfTheConfigHasOnlyTheCurrentPassword() {
+    Repository.openOrCreate(destination, Optional.of("old"), "v");
+    Repository.changePassword(destination, Optional.of("old"), "new", BackupFixture.CLOCK);
+    assertThat(destination.files.get("troupe-config-copy"))
+        .isEqualTo(destination.files.get("config"));
+
+    destination.flipBit("config");
+
+    assertThat(Repository.open(destination, Optional.of("new")).configFaults()).hasSize(1);
+  }
+
+  @Test
+  void aBackupRenewsAMissingDamagedOrOutdatedCopyOfTheConfig() {
+    Repository.openOrCreate(destination, Optional.empty(), "v");
+
+    for (Runnable fault :
+        List.<Runnable>of(
+            () -> destination.delete("troupe-config-copy"),
+            () -> destination.flipBit("troupe-config-copy"),
+            () -> destination.delete("config"))) {
+      fault.run();
+      Repository.openOrCreate(destination, Optional.empty(), "v");
+
+      assertThat(destination.files.get("troupe-config-copy"))
+          .isEqualTo(destination.files.get("config"));
+    }
   }
 
   @Test

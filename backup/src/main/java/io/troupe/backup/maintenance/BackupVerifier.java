@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 
 /** Reads, decodes and checks every blob that a backup uses, and names the affected paths. */
 public final class BackupVerifier {
-  /** A damaged or missing file, and the names of the backups that it affects. */
+  /** A damaged or missing file, and the names of the backups that it affects, if any. */
   public record Problem(String file, boolean isMissing, List<String> backups) {
     /** Whether this stands for the data that the volume could not read, and for no real file. */
     public boolean isUnreadableData() {
@@ -80,6 +80,9 @@ public final class BackupVerifier {
                 + " holds no complete backup; if it is a copy, copy manifests/ too, and otherwise run troupe backup create");
       }
       List<Problem> problems = new ArrayList<>();
+      repository
+          .configFaults()
+          .forEach(fault -> problems.add(new Problem(fault.file(), fault.isMissing(), List.of())));
       // The checker may be able to read a leaf whose chunks the walker had to skip.
       BlobWalker walker = new BlobWalker(cache, (leaf, _) -> checker.markDamaged(leaf));
       for (ManifestStore.Id id : ids) {

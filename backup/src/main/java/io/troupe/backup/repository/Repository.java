@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -20,30 +21,40 @@ import java.util.Optional;
 public final class Repository {
   private final Destination destination;
   private final RepositoryConfig config;
+  private final String configFile;
   private final BlobCodec codec;
 
-  private Repository(Destination destination, RepositoryConfig config, Optional<byte[]> masterKey) {
+  private Repository(
+      Destination destination, RepositoryConfig config, String configFile, Optional<byte[]> masterKey) {
+    this.configFile = configFile;
     this.destination = destination;
     this.config = config;
     this.codec = new BlobCodec(masterKey.map(AesGcm::new));
   }
 
-  /** Opens an existing repository. The caller remains the owner of the destination. */
+  /**
+   * Opens an existing repository, if necessary with the copy of its config. The caller remains the
+   * owner of the destination.
+   */
   public static Repository open(Destination destination, Optional<String> password) {
+    for (String file : ConfigStore.FILES) {
+      Optional<RepositoryConfig> config = new ConfigStore(destination).readIfIntact(file);
+      if (config.isPresent()) {
+        return new Repository(
+            destination, config.get(), file, masterKey(destination, config.get(), password));
+      }
+    }
+    return openWithoutCopy(destination, password);
+  }
+
+  private static Repository openWithoutCopy(Destination destination, Optional<String> password) {
     RepositoryConfig config = readConfig(destination);
-    return new Repository(destination, config, masterKey(destination, config, password));
+    return new Repository(
+        destination, config, RepositoryConfig.FILE, masterKey(destination, config, password));
   }
 
   private static RepositoryConfig readConfig(Destination destination) {
-    return RepositoryConfig.decode(
-        destination
-            .read(RepositoryConfig.FILE)
-            .orElseThrow(
-                () ->
-                    new BackupException(
-                        destination
-                            + " holds no backups: it has no file named config; check the location")),
-        destination);
+    return new ConfigStore(destination).read();
   }
 
   private static Optional<byte[]> masterKey(
@@ -93,7 +104,7 @@ public final class Repository {
                 .formatted(destination));
       }
       try {
-        destination.replace(RepositoryConfig.FILE, changed.encode());
+        new ConfigStore(destination).replace(changed);
       } catch (BackupException e) {
         throw new BackupException(
             e.getMessage() + "; keep both passwords, because either may be in effect", e);
@@ -119,16 +130,24 @@ public final class Repository {
               volumeId,
               masterKey.map(key -> RepositoryConfig.WrappedKey.of(key, password.orElseThrow())));
       if (destination.create(RepositoryConfig.FILE, config.encode())) {
-        return new Repository(destination, config, masterKey);
+        new ConfigStore(destination).ensureCopy(config);
+        return new Repository(destination, config, RepositoryConfig.FILE, masterKey);
       }
     }
-    Repository existing = open(destination, password);
+    Repository existing = openWithoutCopy(destination, password);
     if (!existing.config.volumeId().equals(volumeId)) {
       throw new BackupException(
           destination
               + " holds the backups of another volume; give each volume its own directory or prefix, even a volume that was restored from there");
     }
+    new ConfigStore(destination).ensureCopy(existing.config);
     return existing;
+  }
+
+  /** Checks the config and its copy. */
+  public List<DamagedFileException> configFaults() {
+    ConfigStore store = new ConfigStore(destination);
+    return ConfigStore.FILES.stream().flatMap(file -> store.faultOf(file).stream()).toList();
   }
 
   public String id() {
@@ -180,7 +199,7 @@ public final class Repository {
 
   /** A disk that was unplugged must fail the operation, and not count as damage of every file. */
   private void checkAvailable() {
-    if (destination.read(RepositoryConfig.FILE).isEmpty()) {
+    if (destination.read(configFile).isEmpty()) {
       throw new BackupException(
           destination + " has disappeared; connect it, and run the command again");
     }

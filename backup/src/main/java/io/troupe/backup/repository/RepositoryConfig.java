@@ -99,7 +99,8 @@ record RepositoryConfig(String id, String volumeId, Optional<WrappedKey> key) {
     return CHECKSUM + ContentHash.of(body.getBytes(UTF_8)) + "\n";
   }
 
-  static RepositoryConfig decode(byte[] bytes, Destination destination) {
+  /** Returns empty if the file is damaged, and throws if it has a newer format. */
+  static Optional<RepositoryConfig> decode(byte[] bytes, Destination destination) {
     String text = new String(bytes, UTF_8);
     Matcher format = FORMAT_LINE.matcher(text);
     if (format.lookingAt() && Integer.parseInt(format.group(1)) > FORMAT) {
@@ -109,16 +110,14 @@ record RepositoryConfig(String id, String volumeId, Optional<WrappedKey> key) {
     }
     String body = text.substring(0, Math.max(0, text.lastIndexOf(CHECKSUM)));
     if (!format.lookingAt() || !text.equals(body + checksumLine(body))) {
-      throw new BackupException(
-          "the file config in %s is damaged, or does not belong to a Troupe backup; restore it from a copy, or use another destination"
-              .formatted(destination));
+      return Optional.empty();
     }
     Map<String, String> values =
         body.lines()
             .map(line -> line.split("=", 2))
             .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
     UnaryOperator<String> value = name -> Objects.requireNonNull(values.get(name), name);
-    return new RepositoryConfig(
+    return Optional.of(new RepositoryConfig(
         value.apply("id"),
         value.apply("volume"),
         value.apply("encryption").equals("none")
@@ -127,6 +126,6 @@ record RepositoryConfig(String id, String volumeId, Optional<WrappedKey> key) {
                 new WrappedKey(
                     Integer.parseInt(value.apply("iterations")),
                     HexFormat.of().parseHex(value.apply("salt")),
-                    HexFormat.of().parseHex(value.apply("key")))));
+                    HexFormat.of().parseHex(value.apply("key"))))));
   }
 }

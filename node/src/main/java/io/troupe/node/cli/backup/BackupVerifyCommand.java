@@ -66,9 +66,14 @@ final class BackupVerifyCommand implements Callable<Integer> {
                       "%s is %s; it affects %s%n",
                       p.isUnreadableData() ? "some data of the volume" : p.file(),
                       state(p),
-                      String.join(", ", p.backups())));
+                      p.backups().isEmpty() ? "no backup" : String.join(", ", p.backups())));
     }
     if (!report.problems().isEmpty()) {
+      if (report.problems().stream().allMatch(p -> p.backups().isEmpty())) {
+        throw new CommandFailedException(
+            "%s has only one intact copy of its config; copy that file over %s"
+                .formatted(location, report.problems().getFirst().file()));
+      }
       throw new CommandFailedException(
           "%d of %s in %s cannot be restored completely; %s"
               .formatted(
