@@ -206,8 +206,7 @@ final class MemoryRestoreTarget implements RestoreTarget {
   }
 
   private Attributes link(long inode, Node parent, Name name) {
-    if (name.equals(snapshotDirectory)
-        || parent.entries.putIfAbsent(name, inode) != null) {
+    if (name.equals(snapshotDirectory) || parent.entries.putIfAbsent(name, inode) != null) {
       throw new FsException(Errno.EEXIST, "");
     }
     parent.mtime = FileTime.EPOCH;

@@ -174,7 +174,8 @@ final class RestoreContinuationTest {
     backups.restore("1", target, RestoreOptions.DEFAULT);
 
     assertThat(RestoreCheckpoint.read(target.fileSystem())).isEmpty();
-    assertThat(RestoreCheckpoint.begin(target.fileSystem(), new RestoreCheckpoint.Job("", 1, 1, "")))
+    assertThat(
+            RestoreCheckpoint.begin(target.fileSystem(), new RestoreCheckpoint.Job("", 1, 1, "")))
         .isEmpty();
   }
 

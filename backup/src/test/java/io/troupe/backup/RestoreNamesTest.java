@@ -29,7 +29,8 @@ final class RestoreNamesTest {
     Manifest manifest = backups.backUp().manifest().orElseThrow();
     MemoryRestoreTarget target = new MemoryRestoreTarget();
     RestoreCheckpoint checkpoint =
-        RestoreCheckpoint.begin(target.fileSystem(), new RestoreCheckpoint.Job(backups.repository(), manifest, ""))
+        RestoreCheckpoint.begin(
+                target.fileSystem(), new RestoreCheckpoint.Job(backups.repository(), manifest, ""))
             .orElseThrow();
 
     TreeRestorer.Outcome outcome =

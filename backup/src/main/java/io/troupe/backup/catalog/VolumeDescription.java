@@ -39,7 +39,14 @@ public record VolumeDescription(
   /** Describes a volume with the default policies and snapshot directory. */
   public VolumeDescription(
       String name, VolumePolicy policy, int partitions, int metadataReplicas, List<Quota> quotas) {
-    this(name, policy, partitions, metadataReplicas, quotas, VolumePolicyNames.DEFAULT, SnapshotDirectoryNames.DEFAULT);
+    this(
+        name,
+        policy,
+        partitions,
+        metadataReplicas,
+        quotas,
+        VolumePolicyNames.DEFAULT,
+        SnapshotDirectoryNames.DEFAULT);
   }
 
   public boolean hasDefaultSnapshotDirectory() {

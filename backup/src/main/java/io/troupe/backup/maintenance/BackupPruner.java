@@ -139,9 +139,9 @@ public final class BackupPruner {
 
   private BackupException stoppedBy(DamagedFileException e) {
     return new BackupException(
-          "the prune has stopped, because %s in %s is %s; run troupe backup verify, and remove the affected backups by deleting their files in manifests/"
-              .formatted(e.file(), repository, e.isMissing() ? "missing" : "damaged"),
-          e);
+        "the prune has stopped, because %s in %s is %s; run troupe backup verify, and remove the affected backups by deleting their files in manifests/"
+            .formatted(e.file(), repository, e.isMissing() ? "missing" : "damaged"),
+        e);
   }
 
   private Plan plan(RetentionPolicy policy, boolean isForced) {

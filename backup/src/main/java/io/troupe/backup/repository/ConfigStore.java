@@ -74,7 +74,8 @@ record ConfigStore(Destination destination) {
 
   /**
    * Writes the copy, unless this repository has an intact one. That one stays even if it differs,
-   * because a change of the password may be under way. After a failure, the next backup tries again.
+   * because a change of the password may be under way. After a failure, the next backup tries
+   * again.
    */
   void ensureCopy(RepositoryConfig config) {
     try {

@@ -25,7 +25,10 @@ public final class Repository {
   private final BlobCodec codec;
 
   private Repository(
-      Destination destination, RepositoryConfig config, String configFile, Optional<byte[]> masterKey) {
+      Destination destination,
+      RepositoryConfig config,
+      String configFile,
+      Optional<byte[]> masterKey) {
     this.configFile = configFile;
     this.destination = destination;
     this.config = config;

@@ -117,15 +117,16 @@ record RepositoryConfig(String id, String volumeId, Optional<WrappedKey> key) {
             .map(line -> line.split("=", 2))
             .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
     UnaryOperator<String> value = name -> Objects.requireNonNull(values.get(name), name);
-    return Optional.of(new RepositoryConfig(
-        value.apply("id"),
-        value.apply("volume"),
-        value.apply("encryption").equals("none")
-            ? Optional.empty()
-            : Optional.of(
-                new WrappedKey(
-                    Integer.parseInt(value.apply("iterations")),
-                    HexFormat.of().parseHex(value.apply("salt")),
-                    HexFormat.of().parseHex(value.apply("key"))))));
+    return Optional.of(
+        new RepositoryConfig(
+            value.apply("id"),
+            value.apply("volume"),
+            value.apply("encryption").equals("none")
+                ? Optional.empty()
+                : Optional.of(
+                    new WrappedKey(
+                        Integer.parseInt(value.apply("iterations")),
+                        HexFormat.of().parseHex(value.apply("salt")),
+                        HexFormat.of().parseHex(value.apply("key"))))));
   }
 }

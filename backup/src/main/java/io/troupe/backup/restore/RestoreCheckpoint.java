@@ -75,7 +75,8 @@ public final class RestoreCheckpoint {
    * the volume. Returns empty for any other volume.
    */
   public static Optional<RestoreCheckpoint> begin(InodeFileSystem fs, Job job) {
-    if (isOpenToUsers(fs) || !Futures.await(fs.readDirectory(fs.root(), 0, 1)).entries().isEmpty()) {
+    if (isOpenToUsers(fs)
+        || !Futures.await(fs.readDirectory(fs.root(), 0, 1)).entries().isEmpty()) {
       return Optional.empty();
     }
     RestoreCheckpoint checkpoint = new RestoreCheckpoint(fs, job, RestorePosition.START);

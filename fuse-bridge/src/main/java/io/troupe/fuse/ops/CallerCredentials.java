@@ -33,12 +33,13 @@ record CallerCredentials(int uid, int gid, int thread) {
   /** Returns all groups; empty if they are unknown, as for a caller in another container. */
   Optional<Set<Integer>> groups() {
     try {
-      Stream<Integer> supplementary = Files.readAllLines(Path.of("/proc/" + thread + "/status"), StandardCharsets.ISO_8859_1)
-          .stream()
-          .filter(line -> line.startsWith("Groups:"))
-          .flatMap(line -> Arrays.stream(line.substring("Groups:".length()).trim().split(" ")))
-          .filter(id -> !id.isEmpty())
-          .map(Integer::parseUnsignedInt);
+      Stream<Integer> supplementary =
+          Files.readAllLines(Path.of("/proc/" + thread + "/status"), StandardCharsets.ISO_8859_1)
+              .stream()
+              .filter(line -> line.startsWith("Groups:"))
+              .flatMap(line -> Arrays.stream(line.substring("Groups:".length()).trim().split(" ")))
+              .filter(id -> !id.isEmpty())
+              .map(Integer::parseUnsignedInt);
       return Optional.of(Stream.concat(Stream.of(gid), supplementary).collect(Collectors.toSet()));
     } catch (IOException e) {
       return Optional.empty();

@@ -46,7 +46,9 @@ final class BackupPruneCommand implements Callable<Integer> {
           "backups to keep: 24h,7d,4w keeps the newest one of each of the last 24 hours, 7 days and 4 weeks that have one; other units are min, m and y, and a plain number keeps that many of the newest")
   private @Nullable RetentionPolicy keep;
 
-  @Option(names = "--dry-run", description = "only run the checks, and list the backups that would be removed")
+  @Option(
+      names = "--dry-run",
+      description = "only run the checks, and list the backups that would be removed")
   private boolean dryRun;
 
   @Option(

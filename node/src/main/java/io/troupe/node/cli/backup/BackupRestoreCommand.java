@@ -257,8 +257,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     try (VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume))) {
       VolumeRestoreTarget target = new VolumeRestoreTarget(fs, keepsRedundancy());
       target.enableWriteBack(troupe.client(), config);
-      RestoreCheckpoint.Job job =
-          new RestoreCheckpoint.Job(repository, wanted, volumeOptions());
+      RestoreCheckpoint.Job job = new RestoreCheckpoint.Job(repository, wanted, volumeOptions());
       Optional<RestoreCheckpoint> earlier = RestoreCheckpoint.read(fs);
       Manifest manifest =
           earlier.map(found -> continuedBackup(repository, found.job(), job)).orElse(wanted);
