@@ -18,12 +18,14 @@ import io.troupe.actors.volume.SnapshotInode;
 import io.troupe.backup.restore.RestoreTarget;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
+import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.locks.FileLockBackend;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -51,10 +53,24 @@ final class MemoryRestoreTarget implements RestoreTarget {
     byte[] synced = content;
   }
 
+  /** Ends the grace period of a conflicting lock at once. */
+  private static final Timer NO_DELAY =
+      new Timer() {
+        @Override
+        public long nanos() {
+          return 0;
+        }
+
+        @Override
+        public void after(Duration delay, Runnable action) {
+          action.run();
+        }
+      };
+
   /** The index is the inode number. */
   private final List<Node> nodes = new ArrayList<>(List.of(new Node(), new Node()));
 
-  private ClientLocks locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, BackupFixture.NO_TIMER);
+  private ClientLocks locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, NO_DELAY);
   private Name snapshotDirectory = SnapshotInodeNumbers.DIRECTORY_NAME;
   private long callsLeft = Long.MAX_VALUE;
   private long calls;
@@ -73,7 +89,7 @@ final class MemoryRestoreTarget implements RestoreTarget {
   /** Replaces a failed client by a new one. */
   synchronized void crash() {
     callsLeft = Long.MAX_VALUE;
-    locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, BackupFixture.NO_TIMER);
+    locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, NO_DELAY);
     nodes.stream()
         .filter(node -> (node.mode & ~FileType.PERMISSION_MASK) == FileType.REGULAR.bits())
         .forEach(node -> node.content = Arrays.copyOf(node.synced, node.content.length));
