@@ -126,7 +126,8 @@ final class ReleasedDataTest {
         "5c46062e/one",
         "5c46062e/killed",
         "protocol-18/killed",
-        "fc4fa70c/killed"
+        "fc4fa70c/killed",
+        "protocol-22/killed"
       })
   void singleNodeServesAllData(String archive) throws Exception {
     unpack(archive, dir);
