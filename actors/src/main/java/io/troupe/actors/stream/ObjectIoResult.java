@@ -44,6 +44,11 @@ public record ObjectIoResult(int bytes, long incarnation, long end, long sequenc
     return sequence < 0 ? OptionalInt.of((int) ~sequence) : OptionalInt.empty();
   }
 
+  /** Whether the sender accepts replayed writes. A cache does not, and has no incarnation. */
+  public boolean acceptsReplays() {
+    return sequence != 0 && incarnation != 0;
+  }
+
   /** Creates the result of an OSD without write replay. */
   public ObjectIoResult(int bytes, long incarnation, long end) {
     this(bytes, incarnation, end, 0);

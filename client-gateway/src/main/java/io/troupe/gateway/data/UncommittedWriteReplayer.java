@@ -191,7 +191,7 @@ public final class UncommittedWriteReplayer {
           truncateEpoch = Math.max(truncateEpoch, (int) t.end());
           unwritten.onReply(request, t);
           UncommittedWrites uncommitted = open.content().uncommitted();
-          if (t.sequence() != 0
+          if (t.acceptsReplays()
               && !uncommitted.isEmpty()
               && uncommitted.needsReplay(osd, t.incarnation())) {
             staleOsds.put(osd, t.incarnation());

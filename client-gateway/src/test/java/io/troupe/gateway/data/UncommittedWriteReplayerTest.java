@@ -160,4 +160,23 @@ final class UncommittedWriteReplayerTest {
 
     assertThatCode(() -> writeReplayer.replay(next, OSD, 8)).doesNotThrowAnyException();
   }
+
+  @Test
+  void aHoleFromACacheIsNoSignOfARestartedOsd() {
+    write(1);
+
+    assertThat(isCurrentAfterAHoleFrom(0)).as("a cache").isTrue();
+    assertThat(isCurrentAfterAHoleFrom(7)).as("the OSD").isTrue();
+    assertThat(isCurrentAfterAHoleFrom(8)).as("the restarted OSD").isFalse();
+  }
+
+  private boolean isCurrentAfterAHoleFrom(long incarnation) {
+    UncommittedWriteReplayer.ReadObserver read = writeReplayer.readObserver(open);
+    read.onSent(
+            OSD,
+            new ObjectRequest(ObjectRequest.Kind.READ, FILE, 1, 0, LENGTH, 0, 1),
+            MemorySegment.NULL)
+        .accept(Result.ok(new ObjectIoResult(LENGTH, incarnation).withUnwrittenAt(0)));
+    return read.isCurrent();
+  }
 }
