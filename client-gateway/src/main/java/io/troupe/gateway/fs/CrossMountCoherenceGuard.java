@@ -67,6 +67,21 @@ record CrossMountCoherenceGuard(
         done ->
             done instanceof Result.Failed<T> || holder.writesAlone(open.file().inode())
                 ? CompletableFuture.completedFuture(done)
-                : flusher.flush(open, FlushDurabilityLevel.REPORT).thenApply(reported -> done));
+                : report(open, done));
+  }
+
+  /**
+   * Fails the call if writes are lost meanwhile. A concurrent fsync may consume the error, so that
+   * the fsync after this call would succeed.
+   */
+  private <T> CompletionStage<Result<T>> report(OpenInode open, Result<T> done) {
+    int losses = open.losses();
+    return flusher
+        .flush(open, FlushDurabilityLevel.REPORT)
+        .thenApply(
+            reported ->
+                open.losses() == losses
+                    ? done
+                    : Result.failed(Errno.EIO, "an OSD has lost writes to file " + open.file()));
   }
 }

@@ -1,6 +1,7 @@
 package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.troupe.actors.cache.CacheSafetyRule;
 import io.troupe.gateway.cache.ReplicaCompleteness;
@@ -61,6 +62,12 @@ final class CacheSimTest {
   })
   void detectsADisabledRule(CacheSafetyRule rule, int firstSeed) throws IOException {
     ClusterSimSafetyRules.assertDetected(rule.name(), firstSeed, CacheSimTest::run);
+  }
+
+  /** In this seed, an fsync reports the loss of a write that still waits for its size report. */
+  @Test
+  void aWriteThatIsLostBeforeItReturnsFails() {
+    assertThatCode(() -> run(1789, ClusterSimSafetyRules.ALL)).doesNotThrowAnyException();
   }
 
   @Test
