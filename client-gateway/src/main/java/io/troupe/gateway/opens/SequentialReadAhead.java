@@ -64,6 +64,7 @@ public final class SequentialReadAhead {
 
     long endOffset;
     long readBytes;
+    long timedBytesInFlight;
     int slowReads;
     boolean isNear;
 
@@ -161,12 +162,17 @@ public final class SequentialReadAhead {
   private CompletionStage<Result<Integer>> readTimed(
       Run run, long handle, long offset, MemorySegment destination) {
     long start = timer.nanos();
+    // On root's mounts the kernel asks for several MiB at once, and those reads wait for each
+    // other.
+    run.timedBytesInFlight += destination.byteSize();
+    long slowNanos = SLOW_NANOS * Math.ceilDiv(run.timedBytesInFlight, CHUNK_BYTES);
     return files
         .read(handle, offset, destination)
         .thenApply(
             result -> {
+              run.timedBytesInFlight -= destination.byteSize();
               run.slowReads++;
-              run.isNear |= run.chunks.isEmpty() && timer.nanos() - start < SLOW_NANOS;
+              run.isNear |= run.chunks.isEmpty() && timer.nanos() - start < slowNanos;
               return result;
             });
   }

@@ -114,6 +114,20 @@ class SequentialReadAheadTest {
   }
 
   @Test
+  void largeReadsThatWaitForEachOtherDoNotMakeAFileDistant() {
+    file.latency = Duration.ofMillis(20);
+    int chunk = SequentialReadAhead.CHUNK_BYTES;
+    for (int offset = 0; offset < 4 * chunk; offset += chunk) {
+      var unused = readAhead.read(1, offset, MemorySegment.ofArray(new byte[chunk]));
+    }
+    file.deliver();
+
+    assertReads(4 * chunk, 5 * chunk);
+
+    assertThat(file.fetchedBytes).isEqualTo(5L * chunk);
+  }
+
+  @Test
   void aNearFileIsNotReadAhead() {
     file.latency = Duration.ofMillis(1);
 
