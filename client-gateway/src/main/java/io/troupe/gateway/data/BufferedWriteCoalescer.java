@@ -178,8 +178,8 @@ final class BufferedWriteCoalescer {
     for (WriteMemoryBudget.Copy copy : copies) {
       WriteJournalEntry entry = copy.entry();
       ObjectRequest request = entry.request(open.file().volume());
-      long offset =
-          request.object() * xlocs.first().striping().objectSizeBytes() + request.offsetInObject();
+      long offset = open.offsetOf(request);
+      open.recovered(request);
       OsdDirtyDataLimit window = writeBack.window(osdOf(xlocs, offset));
       Extent extent = new Extent(copy, window, entry.sequence(), offset, entry.sizeBeforeBytes());
       truncateEpoch = request.truncateEpoch();

@@ -47,6 +47,11 @@ final class DirtyFileSizeFlag {
     return confirmed.isPresent();
   }
 
+  /** Whether the MRC has the mark, and would recover at least that size. */
+  boolean isConfirmedUpTo(long sizeBytes) {
+    return isConfirmed() && sizeBytes <= durableBytes;
+  }
+
   boolean isValid(Optional<Lease> current) {
     return isConfirmed() && confirmed.equals(current);
   }

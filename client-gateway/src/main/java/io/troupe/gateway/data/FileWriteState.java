@@ -631,7 +631,8 @@ public final class FileWriteState {
 
   /** The size and modification time after all writes so far, whether reported or not. */
   public synchronized Succession.Written written() {
-    return new Succession.Written(truncateEpoch, sizeBytes, mtime);
+    return new Succession.Written(
+        truncateEpoch, sizeBytes, mtime, Optional.of(writtenRuns.gaplessFrom(sizeBytes)));
   }
 
   synchronized boolean hasUnsynced(OsdId osd) {
@@ -753,9 +754,14 @@ public final class FileWriteState {
     return mark.isInUse(lease);
   }
 
-  /** The modification time for a write that carries its sync, if the file has a size mark. */
+  /**
+   * The modification time for a write that carries its sync, if the file has a size mark. The MRC
+   * takes a size that it recovers from the OSDs as gapless, so a new gap needs a report.
+   */
   synchronized Optional<FileTime> mtimeForOsd() {
-    return mark.isConfirmed() ? Optional.of(mtime) : Optional.empty();
+    return mark.isConfirmedUpTo(writtenRuns.gaplessFrom(sizeBytes))
+        ? Optional.of(mtime)
+        : Optional.empty();
   }
 
   /** Records that an OSD has synced a write that carried its sync and modification time. */

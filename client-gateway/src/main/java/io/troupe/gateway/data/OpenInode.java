@@ -8,6 +8,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.gateway.succession.UnsyncedLog;
 import java.time.Duration;
@@ -167,6 +168,20 @@ public final class OpenInode {
           bypassJournal();
           return change.get();
         });
+  }
+
+  /** Returns the offset in the file at which a request begins. */
+  long offsetOf(ObjectRequest request) {
+    return request.object() * content.target().xlocs().first().striping().objectSizeBytes()
+        + request.offsetInObject();
+  }
+
+  /** Counts a write from a dead process's journal as written, so that it leaves no gap. */
+  void recovered(ObjectRequest request) {
+    if (request.kind() == ObjectRequest.Kind.WRITE) {
+      long offset = offsetOf(request);
+      content.filled(request.truncateEpoch(), offset, offset + request.lengthBytes());
+    }
   }
 
   /** Discards the writes that no OSD has yet. The next close or fsync reports the cause. */

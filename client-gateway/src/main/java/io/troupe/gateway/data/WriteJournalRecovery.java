@@ -233,8 +233,7 @@ public final class WriteJournalRecovery {
   private boolean isAheadOfItsData(OpenInode open, WriteJournalEntry entry) {
     ObjectRequest request = entry.request(volume);
     ReplicaLocation replica = open.content().target().xlocs().first();
-    long offset =
-        request.object() * replica.striping().objectSizeBytes() + request.offsetInObject();
+    long offset = open.offsetOf(request);
     return request.truncateEpoch() == 0
         && entry.osd().equals(replica.osdOf(request.object()))
         && offset >= entry.sizeBeforeBytes()
@@ -254,6 +253,7 @@ public final class WriteJournalRecovery {
     sender.bypassed();
     for (WriteJournalEntry entry : entries.others()) {
       if (entry.state() == State.ACKNOWLEDGED) {
+        open.recovered(entry.request(volume));
         open.content().acknowledged(entry.osd(), entry.incarnation(), true);
         open.content()
             .uncommitted()

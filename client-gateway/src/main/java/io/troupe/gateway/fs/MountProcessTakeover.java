@@ -459,10 +459,11 @@ record MountProcessTakeover(
     if (a.truncateEpoch() != b.truncateEpoch()) {
       return a.truncateEpoch() > b.truncateEpoch() ? a : b;
     }
-    return new Written(
-        a.truncateEpoch(),
-        Math.max(a.sizeBytes(), b.sizeBytes()),
-        a.mtime().compareTo(b.mtime()) > 0 ? a.mtime() : b.mtime());
+    Written later = a.mtime().compareTo(b.mtime()) > 0 ? a : b;
+    Written larger = a.sizeBytes() > b.sizeBytes() ? a : b;
+    return later.sizeBytes() == larger.sizeBytes()
+        ? later
+        : new Written(a.truncateEpoch(), larger.sizeBytes(), later.mtime(), larger.gaplessFrom());
   }
 
   private CompletionStage<?> report(long inode, Written w, Identity dead) {
@@ -482,7 +483,7 @@ record MountProcessTakeover(
                         Optional.empty(),
                         Optional.empty(),
                         dead.holder(),
-                        Optional.of(Long.MAX_VALUE))));
+                        w.gaplessFrom().filter(offset -> mrc.recordsGaplessBytes()))));
   }
 
   /**

@@ -24,8 +24,13 @@ public interface Succession {
    */
   record Identity(long holder, String session) {}
 
-  /** A file's size and modification time after a client's writes. */
-  record Written(int truncateEpoch, long sizeBytes, FileTime mtime) {
+  /**
+   * A file's size and modification time after a client's writes.
+   *
+   * @param gaplessFrom the client has written every byte from this offset up to the size. Empty for
+   *     a process of release 0.3 or older
+   */
+  record Written(int truncateEpoch, long sizeBytes, FileTime mtime, Optional<Long> gaplessFrom) {
     /** Limits the size and the time to those of {@code current}, within one truncate epoch. */
     public Written atMost(Written current) {
       return truncateEpoch != current.truncateEpoch
@@ -33,7 +38,8 @@ public interface Succession {
           : new Written(
               truncateEpoch,
               Math.min(sizeBytes, current.sizeBytes),
-              mtime.compareTo(current.mtime) < 0 ? mtime : current.mtime);
+              mtime.compareTo(current.mtime) < 0 ? mtime : current.mtime,
+              gaplessFrom);
     }
   }
 

@@ -16,11 +16,15 @@ import java.util.function.Supplier;
  * The handles that the kernel has, and how far each has written. Thread-safe.
  *
  * <pre>
- *   | 1 | handle | inode | for reading and writing | request | truncate epoch + 1 | size | mtime, ns |
+ *   | 1 | handle | inode | flags | request | truncate epoch + 1 | size | mtime, ns |
  * </pre>
+ *
+ * <p>Bit 0 of the flags means "for reading and writing". The other bits hold {@link
+ * Succession.Written#gaplessFrom} + 1, or 0 if it is unknown.
  */
 public final class HandoverHandleTable {
   private static final long KIND = 1;
+  private static final int FLAGS = 2;
   private static final int REQUEST = 3;
   private static final int EPOCH = 4;
   private static final int SIZE = 5;
@@ -72,6 +76,10 @@ public final class HandoverHandleTable {
         sharedMemorySlotTable.set(
             slot, EPOCH, 0); // a crash must not pair a size with the wrong epoch
       }
+      // Stored before the size, so that a crash cannot make a new gap count as written.
+      long gapless = w.gaplessFrom().orElse(-1L) + 1;
+      sharedMemorySlotTable.set(
+          slot, FLAGS, (gapless << 1) | (sharedMemorySlotTable.word(slot, FLAGS) & 1));
       sharedMemorySlotTable.set(slot, MTIME, SharedMemorySlotTable.nanos(w.mtime()));
       sharedMemorySlotTable.set(slot, SIZE, w.sizeBytes());
       sharedMemorySlotTable.set(slot, EPOCH, w.truncateEpoch() + 1L);
@@ -128,16 +136,18 @@ public final class HandoverHandleTable {
   private Handle handle(int slot) {
     long epoch = sharedMemorySlotTable.word(slot, EPOCH);
     FileTime mtime = sharedMemorySlotTable.time(slot, MTIME);
+    long flags = sharedMemorySlotTable.word(slot, FLAGS);
+    Optional<Long> gaplessFrom = Optional.of((flags >>> 1) - 1).filter(offset -> offset >= 0);
     Optional<Succession.Written> written =
         epoch == 0
             ? Optional.empty()
             : Optional.of(
                 new Succession.Written(
-                    (int) (epoch - 1), sharedMemorySlotTable.word(slot, SIZE), mtime));
+                    (int) (epoch - 1), sharedMemorySlotTable.word(slot, SIZE), mtime, gaplessFrom));
     return new Handle(
         new Succession.Inherited(
             sharedMemorySlotTable.word(slot, 0), sharedMemorySlotTable.word(slot, 1), written),
-        sharedMemorySlotTable.word(slot, 2) != 0,
+        (flags & 1) != 0,
         sharedMemorySlotTable.word(slot, REQUEST));
   }
 }

@@ -91,10 +91,14 @@ final class MountHandoverStateTest {
 
   @Test
   void hasHandlesThatAreOpenWithTheirLastWrites() {
-    Succession.Written truncated = new Succession.Written(1, 5, new FileTime(1_800_000_000, 7));
+    Succession.Written truncated =
+        new Succession.Written(1, 5, new FileTime(1_800_000_000, 7), Optional.of(3L));
     first.handles().opened(1, 100, false, 2);
     first.handles().opened(2, 200, true, 4);
-    first.handles().written(2, () -> Optional.of(new Succession.Written(0, 900, FileTime.EPOCH)));
+    first
+        .handles()
+        .written(
+            2, () -> Optional.of(new Succession.Written(0, 900, FileTime.EPOCH, Optional.of(0L))));
     first.handles().written(2, () -> Optional.of(truncated));
     first.handles().released(1);
     first.handles().opened(3, 300, false, 6);
@@ -110,9 +114,9 @@ final class MountHandoverStateTest {
   @Test
   void anUnreportedSizeOutlivesItsHandleInTheOtherWritersOfTheFile() {
     Optional<Succession.Written> little =
-        Optional.of(new Succession.Written(0, 100, FileTime.EPOCH));
+        Optional.of(new Succession.Written(0, 100, FileTime.EPOCH, Optional.empty()));
     Optional<Succession.Written> much =
-        Optional.of(new Succession.Written(0, 9000, FileTime.EPOCH));
+        Optional.of(new Succession.Written(0, 9000, FileTime.EPOCH, Optional.of(8000L)));
     first.handles().opened(1, 100, true, 2);
     first.handles().opened(2, 100, true, 4);
     first.handles().opened(3, 200, true, 6);
@@ -132,8 +136,8 @@ final class MountHandoverStateTest {
   @Test
   void aRollbackLimitsEveryWriterOfTheFile() {
     Optional<Succession.Written> before =
-        Optional.of(new Succession.Written(0, 9000, new FileTime(50, 0)));
-    Succession.Written after = new Succession.Written(0, 100, new FileTime(20, 0));
+        Optional.of(new Succession.Written(0, 9000, new FileTime(50, 0), Optional.of(0L)));
+    Succession.Written after = new Succession.Written(0, 100, new FileTime(20, 0), Optional.of(0L));
     for (long handle = 1; handle <= 3; handle++) {
       first.handles().opened(handle, handle < 3 ? 100 : 200, true, 2 * handle);
       first.handles().written(handle, () -> before);

@@ -220,7 +220,10 @@ final class FileSizeRecovery {
     int objectSizeBytes = file.xlocs().orElseThrow().first().striping().objectSizeBytes();
     long sizeBytes = PackedFileOffsetCodec.offset(end.position(), objectSizeBytes);
     Optional<FileTime> mtime = Optional.of(end.mtime()).filter(t -> !touched.wasSetSince(inode, t));
-    return n.reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false, Optional.of(sizeBytes))
+    // A writer leaves no gap under its mark. One of release 0.3 may, but its files have no gapless
+    // start.
+    Optional<Long> gaplessFrom = Optional.of(file.gaplessBytes()).filter(bytes -> bytes > 0);
+    return n.reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false, gaplessFrom)
         instanceof Result.Ok<?>;
   }
 }

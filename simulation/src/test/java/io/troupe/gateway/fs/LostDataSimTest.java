@@ -126,6 +126,24 @@ final class LostDataSimTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 0", "0, 1", "4096, 0", "4096, 1"})
+  void aTakeoverKnowsWhetherTheDeadProcessLeftAGap(int gap, int mount) throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.get(mount));
+    write(run, writer, 0, BLOCK);
+    run.await(writer.fsync()).orThrow();
+    write(run, writer, BLOCK + gap, BLOCK + 100);
+    writer.mount.written(writer.handle);
+
+    writer.mount.killFor(Duration.ofMillis(10));
+    run.await(writer.fsync()).orThrow();
+
+    var file = run.cluster.mrc.describe(run.inode);
+    assertThat(file.attributes().sizeBytes()).isEqualTo(2 * BLOCK + gap + 100);
+    assertThat(file.gaplessBytes()).isEqualTo(gap == 0 ? 2 * BLOCK + 100 : BLOCK);
+  }
+
   @Test
   void holesReadAsZeros() throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);

@@ -25,6 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Fsyncs of a growing file that bypass the MRC, on the parts of a {@link ClusterSim}. */
 final class SizeMarkSimTest {
@@ -247,5 +249,21 @@ final class SizeMarkSimTest {
     run.appendAndSync(14);
 
     assertThat(run.sizeAtMrc()).isEqualTo(run.sizeBytes);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRecoveredSizeIsGaplessOnlyIfTheWriterLeftNoGap(boolean leavesGap) throws IOException {
+    Run run = marked();
+    long beforeGap = run.sizeBytes;
+    run.sizeBytes += leavesGap ? RECORD_BYTES : 0;
+    run.appendAndSync(1);
+
+    run.allLosePower(Duration.ofMillis(1));
+    run.pass(Duration.ofSeconds(30));
+
+    assertThat(run.lookup(run.reader, LOG).orThrow().sizeBytes()).isEqualTo(run.sizeBytes);
+    assertThat(run.cluster.mrc.describe(run.inode).gaplessBytes())
+        .isBetween(leavesGap ? 1 : run.sizeBytes, leavesGap ? beforeGap : run.sizeBytes);
   }
 }
