@@ -18,6 +18,9 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 public final class DirServiceEntity {
   static final String PERSISTENCE_ID = DirServiceStorageKeys.PERSISTENCE_ID;
 
+  /** A single failed write restarts the entity too, and is no reason to change the master. */
+  static final int RESTARTS_BEFORE_HANDOVER = 3;
+
   /** Tells the entity to stop. */
   public record Stop() implements DirServiceCommand.Local {}
 
@@ -30,6 +33,9 @@ public final class DirServiceEntity {
    * Creates the behavior of one member of the DIR. It loads its state only when the node is master,
    * since only then does the store have all acknowledged changes.
    *
+   * <p>Use the same behavior for every start of a node's entity: if the entity keeps crashing, the
+   * behavior hands the mastership to another member.
+   *
    * @param volumes sends a command to a volume's partition
    */
   public static Behavior<DirServiceCommand> create(
@@ -37,7 +43,17 @@ public final class DirServiceEntity {
       DirServiceSettings limits,
       Supplier<ReplicationGroup> group,
       Clock clock) {
-    GroupLeadershipTerm leadership = new GroupLeadershipTerm(group, clock);
+    DirServiceRestartCounter restartCounter = new DirServiceRestartCounter();
+    return Behaviors.setup(
+        _ -> start(volumes, limits, new GroupLeadershipTerm(group, clock), restartCounter, clock));
+  }
+
+  private static Behavior<DirServiceCommand> start(
+      BiConsumer<PartitionId, VolumeCommand> volumes,
+      DirServiceSettings limits,
+      GroupLeadershipTerm leadership,
+      DirServiceRestartCounter restartCounter,
+      Clock clock) {
     Behavior<DirServiceCommand> catalog =
         Behaviors.setup(
             context ->
@@ -56,6 +72,16 @@ public final class DirServiceEntity {
           if (!leadership.tryBegin()) {
             refuse(command);
             return Behaviors.same();
+          }
+          long restarts = restartCounter.recordStart(leadership.epoch());
+          // The entity starts even then, because no other member may be able to take over.
+          if (restarts >= RESTARTS_BEFORE_HANDOVER && leadership.group().tryHandOver()) {
+            context
+                .getLog()
+                .warn(
+                    "epoch={} event=directory-hands-over restarts={}",
+                    leadership.epoch().number(),
+                    restarts);
           }
           context.getLog().info("epoch={} event=directory-serves", leadership.epoch().number());
           context.getSelf().tell(command);

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
 import org.jspecify.annotations.Nullable;
 
 /** The node role {@code dir}: hosts the DIR entity, either alone or as one replica of the DIR. */
@@ -51,23 +52,19 @@ public final class DirServiceRole {
    */
   public HostedEntitySpec<DirServiceCommand> hosting(NodeId self) {
     DuplicateDirServiceGuard.check(system, self);
+    BiConsumer<PartitionId, VolumeCommand> volumes =
+        (partition, command) -> {
+          Entities e = entities.get();
+          if (e != null) {
+            e.tell(partition, command);
+          }
+        };
+    DirServiceSettings limits =
+        DirServiceSettings.of(system.settings().config().getConfig("troupe"));
+    Behavior<DirServiceCommand> entity =
+        DirServiceEntity.create(volumes, limits, group::current, Clock.systemUTC());
     return new HostedEntitySpec<>(
-        ShardedEntityTypes.DIRECTORY,
-        context -> {
-          BiConsumer<PartitionId, VolumeCommand> volumes =
-              (partition, command) -> {
-                Entities e = entities.get();
-                if (e != null) {
-                  e.tell(partition, command);
-                }
-              };
-          DirServiceSettings limits =
-              DirServiceSettings.of(system.settings().config().getConfig("troupe"));
-          return DirServiceEntity.create(volumes, limits, group::current, Clock.systemUTC());
-        },
-        new DirServiceEntity.Stop(),
-        1,
-        "");
+        ShardedEntityTypes.DIRECTORY, _ -> entity, new DirServiceEntity.Stop(), 1, "");
   }
 
   /** Lets the DIR entity send messages to other entities. */

@@ -41,6 +41,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
@@ -297,17 +298,64 @@ final class DirServiceEntityTest {
   }
 
   private ActorRef<DirServiceCommand> member(ReplicationGroup group) {
-    return kit.spawn(
-        DirServiceEntity.create(
-            (partition, command) -> volumes.ref().tell(command),
-            new DirServiceSettings(
-                Duration.ofMinutes(1),
-                Duration.ofDays(1),
-                100,
-                Duration.ZERO,
-                Duration.ofMinutes(10)),
-            () -> group,
-            Clock.systemUTC()));
+    return kit.spawn(behavior(group));
+  }
+
+  private Behavior<DirServiceCommand> behavior(ReplicationGroup group) {
+    return DirServiceEntity.create(
+        (partition, command) -> volumes.ref().tell(command),
+        new DirServiceSettings(
+            Duration.ofMinutes(1), Duration.ofDays(1), 100, Duration.ZERO, Duration.ofMinutes(10)),
+        () -> group,
+        Clock.systemUTC());
+  }
+
+  /** A master on which each request for a new volume crashes the entity. */
+  private static final class CrashingGroup implements ReplicationGroup {
+    final LongAdder handovers = new LongAdder();
+    volatile int epoch = 7;
+
+    @Override
+    public GroupMasterLease mastership() {
+      return mastershipOf(epoch);
+    }
+
+    @Override
+    public boolean hasSpace() {
+      throw new IllegalStateException("injected failure");
+    }
+
+    @Override
+    public boolean tryHandOver() {
+      handovers.increment();
+      return true;
+    }
+  }
+
+  private void startAndCrash(Behavior<DirServiceCommand> entity) {
+    directory = kit.spawn(entity);
+    register();
+    create("v");
+    kit.createTestProbe().expectTerminated(directory, LIMIT);
+  }
+
+  @Test
+  void masterHandsOverAfterRepeatedCrashesInOneEpoch() {
+    kit.stop(directory, LIMIT);
+    CrashingGroup group = new CrashingGroup();
+    Behavior<DirServiceCommand> entity = behavior(group);
+
+    for (int i = 0; i < DirServiceEntity.RESTARTS_BEFORE_HANDOVER; i++) {
+      startAndCrash(entity);
+    }
+    assertThat(group.handovers.sum()).isZero();
+
+    startAndCrash(entity);
+    assertThat(group.handovers.sum()).isOne();
+
+    group.epoch = 8;
+    startAndCrash(entity);
+    assertThat(group.handovers.sum()).isOne();
   }
 
   /** The master of a replicated DIR whose disks are nearly full. */
