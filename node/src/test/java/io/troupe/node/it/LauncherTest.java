@@ -219,6 +219,8 @@ final class LauncherTest {
     "true, old",
     "touch node/src/test/ATest.java bench/src/main/C.java README.md, old",
     "touch node/src/main/java/A.java, new",
+    "touch -d tomorrow node/src/main/java/A.java, new",
+    "touch -d tomorrow node/src/main/java, new",
     "rm node/src/main/java/A.java, new",
     "touch a/b/src/main/B.java, new",
     "touch node/pom.xml, new",
