@@ -203,6 +203,10 @@ final class MultiNodeMembershipChangeTest {
       join(i, ReplicationGroupSpec.StartMode.ADOPTING, node(0), node(1), node(2));
     }
     write("a");
+    // The shard coordinator is on the node that crashes, which this test never evicts.
+    eventually(
+        "the lease shards of all nodes",
+        () -> nodes.stream().allMatch(n -> n.hosts(ShardedEntityTypes.LEASE)));
 
     nodes.getFirst().crash();
     write("b");
