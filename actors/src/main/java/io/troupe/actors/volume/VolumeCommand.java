@@ -366,43 +366,6 @@ public sealed interface VolumeCommand {
       heard = List.copyOf(heard);
       done = List.copyOf(done);
     }
-
-    /** Creates a renewal without a label. */
-    public RenewTerm(
-        long holder,
-        long number,
-        ActorRef<SessionEvent> session,
-        int maxDelegations,
-        List<Long> acknowledged,
-        List<Long> done,
-        boolean isFlushing,
-        ActorRef<Result<DelegationLease>> replyTo,
-        long releasedClaims) {
-      this(
-          holder,
-          number,
-          session,
-          maxDelegations,
-          acknowledged,
-          done,
-          isFlushing,
-          replyTo,
-          releasedClaims,
-          "");
-    }
-
-    /** Creates a renewal that releases no exclusive delegations. */
-    public RenewTerm(
-        long holder,
-        long number,
-        ActorRef<SessionEvent> session,
-        int maxDelegations,
-        List<Long> acknowledged,
-        List<Long> done,
-        boolean isFlushing,
-        ActorRef<Result<DelegationLease>> replyTo) {
-      this(holder, number, session, maxDelegations, acknowledged, done, isFlushing, replyTo, 0);
-    }
   }
 
   /**

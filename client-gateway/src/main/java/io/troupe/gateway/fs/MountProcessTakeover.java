@@ -144,7 +144,9 @@ record MountProcessTakeover(
                     : Optional.empty());
   }
 
-  /** The lowest request number leaves the holder's session unchanged. */
+  /**
+   * The lowest request number and an empty label leave the holder's session and label unchanged.
+   */
   private CompletionStage<Result<WriteJournalRecovery.PredecessorLease>> requestLease(
       long dead, int partition) {
     long beginNanos = timer.nanos() - LEASE_MARGIN.toNanos();
@@ -160,7 +162,9 @@ record MountProcessTakeover(
                     List.of(),
                     List.of(),
                     false,
-                    r));
+                    r,
+                    0,
+                    ""));
     return renewed.thenApply(
         answer ->
             answer.map(

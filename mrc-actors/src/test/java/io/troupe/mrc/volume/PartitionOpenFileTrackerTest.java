@@ -154,7 +154,7 @@ final class PartitionOpenFileTrackerTest {
     volume.<DelegationLease>askOk(
         r ->
             new VolumeCommand.RenewTerm(
-                HOLDER, 1, session.ref(), 100, List.of(), List.of(), false, r));
+                HOLDER, 1, session.ref(), 100, List.of(), List.of(), false, r, 0, ""));
   }
 
   private AttributesAndLayout describedToHolder(long inode) {

@@ -138,7 +138,9 @@ final class DelegationHolderDurabilitySimTest {
             List.of(),
             List.of(),
             false,
-            SimActorRefs.to(term::complete)));
+            SimActorRefs.to(term::complete),
+            0,
+            ""));
     await(events, term::isDone, Duration.ofSeconds(5));
     return term.join().orThrow();
   }

@@ -221,7 +221,8 @@ public final class SimMrc {
             c.done(),
             c.handsOver(),
             c.replyTo(),
-            c.releasedClaims())
+            c.releasedClaims(),
+            c.label())
         : command;
   }
 
