@@ -4,8 +4,10 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
@@ -15,6 +17,7 @@ import io.troupe.actors.quota.Amount;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.SnapshotInode;
+import io.troupe.actors.volume.XattrMode;
 import io.troupe.backup.restore.RestoreTarget;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
@@ -24,7 +27,6 @@ import io.troupe.gateway.locks.FileLockBackend;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,13 +35,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A new volume in memory, with the calls that a restore makes. Its client can crash: names and
  * attributes then survive, but data that was not synced reads as zeros.
  */
-final class MemoryRestoreTarget implements RestoreTarget {
+final class MemoryRestoreTarget implements RestoreTarget, RestoreOnlyFileSystem {
   private static final class Node {
     final Map<Name, Long> entries = new TreeMap<>();
     final Map<Name, byte[]> xattrs = new TreeMap<>();
@@ -109,99 +113,171 @@ final class MemoryRestoreTarget implements RestoreTarget {
 
   @Override
   public InodeFileSystem fileSystem() {
-    return (InodeFileSystem)
-        Proxy.newProxyInstance(
-            getClass().getClassLoader(),
-            new Class<?>[] {InodeFileSystem.class},
-            (_, method, args) -> {
-              try {
-                return switch (method.getName()) {
-                  case "root" -> MemoryVolume.ROOT;
-                  case "locks" -> locks;
-                  default -> AsyncResultCombinators.ok(call(method.getName(), args));
-                };
-              } catch (FsException e) {
-                return AsyncResultCombinators.failed(e.errno());
-              }
-            });
+    return this;
   }
 
-  private synchronized Object call(String method, Object[] args) {
+  @Override
+  public synchronized ClientLocks locks() {
+    return locks;
+  }
+
+  private synchronized <T> CompletionStage<Result<T>> call(Supplier<T> operation) {
     calls++;
     if (callsLeft-- <= 0) {
-      throw new FsException(Errno.EIO, "");
+      return AsyncResultCombinators.failed(Errno.EIO);
     }
-    if (method.equals("sync")) {
-      nodes.forEach(node -> node.synced = node.content);
-      return Done.DONE;
+    try {
+      return AsyncResultCombinators.ok(operation.get());
+    } catch (FsException e) {
+      return AsyncResultCombinators.failed(e.errno());
     }
-    long inode = (long) args[0];
-    Node node = node(inode);
-    return switch (method) {
-      case "getAttributes" -> attributes(inode);
-      case "lookup" -> attributes(found(node.entries.get((Name) args[1]), Errno.ENOENT));
-      case "readDirectory" ->
-          new DirectoryPage(
-              node.entries.entrySet().stream()
-                  .map(e -> new DirectoryEntry(e.getKey(), 1, attributes(e.getValue())))
-                  .toList(),
-              inode,
-              true);
-      case "makeDirectory" -> add(node, (Name) args[1], FileType.DIRECTORY.bits() | (int) args[2]);
-      case "makeSymlink" -> {
-        Attributes link = add(node, (Name) args[1], FileType.SYMLINK.bits() | 0777);
-        node(link.inode()).content = (byte[]) args[2];
-        yield link;
-      }
-      case "create" -> {
-        Long existing = node.entries.get((Name) args[1]);
-        Attributes file =
-            existing != null && !(boolean) args[4]
-                ? attributes(existing)
-                : add(node, (Name) args[1], FileType.REGULAR.bits() | (int) args[2]);
-        // Each handle is another lock owner, and has the inode number in its lower half.
-        yield new OpenedFile(calls << 32 | file.inode(), file);
-      }
-      case "link" -> link(inode, node((long) args[1]), (Name) args[2]);
-      case "unlink", "removeDirectory" -> {
-        node(found(node.entries.remove((Name) args[1]), Errno.ENOENT)).links--;
-        node.mtime = FileTime.EPOCH;
-        yield Done.DONE;
-      }
-      case "write" -> {
-        int offset = (int) (long) args[1];
-        byte[] data = ((MemorySegment) args[2]).toArray(ValueLayout.JAVA_BYTE);
-        node.content =
-            Arrays.copyOf(node.content, Math.max(node.content.length, offset + data.length));
-        System.arraycopy(data, 0, node.content, offset, data.length);
-        writtenBytes += data.length;
-        yield data.length;
-      }
-      case "truncate" -> {
-        node.content = Arrays.copyOf(node.content, (int) (long) args[1]);
-        yield attributes(inode);
-      }
-      case "setAttributes" -> {
-        AttributeChange change = (AttributeChange) args[1];
-        change.mode().ifPresent(m -> node.mode = (node.mode & ~FileType.PERMISSION_MASK) | m);
-        node.uid = change.uid().orElseThrow();
-        node.gid = change.gid().orElseThrow();
-        node.atime = change.atime().orElseThrow();
-        node.mtime = change.mtime().orElseThrow();
-        yield attributes(inode);
-      }
-      case "getXattr" -> found(node.xattrs.get((Name) args[1]), Errno.ENODATA);
-      case "removeXattr" -> {
-        var unused = found(node.xattrs.remove((Name) args[1]), Errno.ENODATA);
-        yield Done.DONE;
-      }
-      case "setXattr" -> {
-        node.xattrs.put((Name) args[1], (byte[]) args[2]);
-        yield Done.DONE;
-      }
-      case "release" -> Done.DONE;
-      default -> throw new UnsupportedOperationException(method);
-    };
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> sync() {
+    return call(
+        () -> {
+          nodes.forEach(node -> node.synced = node.content);
+          return Done.DONE;
+        });
+  }
+
+  @Override
+  public CompletionStage<Result<Attributes>> getAttributes(long inode) {
+    return call(() -> attributes(inode));
+  }
+
+  @Override
+  public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
+    return call(() -> attributes(found(node(parent).entries.get(name), Errno.ENOENT)));
+  }
+
+  @Override
+  public CompletionStage<Result<DirectoryPage>> readDirectory(
+      long inode, long afterCookie, int maxEntries) {
+    return call(
+        () ->
+            new DirectoryPage(
+                node(inode).entries.entrySet().stream()
+                    .map(e -> new DirectoryEntry(e.getKey(), 1, attributes(e.getValue())))
+                    .toList(),
+                inode,
+                true));
+  }
+
+  @Override
+  public CompletionStage<Result<Attributes>> makeDirectory(
+      long parent, Name name, int mode, Caller caller) {
+    return call(() -> add(node(parent), name, FileType.DIRECTORY.bits() | mode));
+  }
+
+  @Override
+  public CompletionStage<Result<Attributes>> makeSymlink(
+      long parent, Name name, byte[] target, Caller caller) {
+    return call(
+        () -> {
+          Attributes link = add(node(parent), name, FileType.SYMLINK.bits() | 0777);
+          node(link.inode()).content = target;
+          return link;
+        });
+  }
+
+  @Override
+  public CompletionStage<Result<OpenedFile>> create(
+      long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate) {
+    return call(
+        () -> {
+          Long existing = node(parent).entries.get(name);
+          Attributes file =
+              existing != null && !exclusive
+                  ? attributes(existing)
+                  : add(node(parent), name, FileType.REGULAR.bits() | mode);
+          // Each handle is another lock owner, and has the inode number in its lower half.
+          return new OpenedFile(calls << 32 | file.inode(), file);
+        });
+  }
+
+  @Override
+  public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
+    return call(() -> addEntry(inode, node(newParent), newName));
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> unlink(long parent, Name name) {
+    return call(() -> removeEntry(node(parent), name));
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
+    return call(() -> removeEntry(node(parent), name));
+  }
+
+  @Override
+  public CompletionStage<Result<Integer>> write(
+      long handle, long offset, MemorySegment source, boolean clearPrivileges) {
+    return call(
+        () -> {
+          Node node = node(handle);
+          byte[] data = source.toArray(ValueLayout.JAVA_BYTE);
+          node.content =
+              Arrays.copyOf(
+                  node.content, Math.max(node.content.length, (int) offset + data.length));
+          System.arraycopy(data, 0, node.content, (int) offset, data.length);
+          writtenBytes += data.length;
+          return data.length;
+        });
+  }
+
+  @Override
+  public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
+    return call(
+        () -> {
+          node(inode).content = Arrays.copyOf(node(inode).content, (int) sizeBytes);
+          return attributes(inode);
+        });
+  }
+
+  @Override
+  public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
+    return call(
+        () -> {
+          Node node = node(inode);
+          change.mode().ifPresent(m -> node.mode = (node.mode & ~FileType.PERMISSION_MASK) | m);
+          node.uid = change.uid().orElseThrow();
+          node.gid = change.gid().orElseThrow();
+          node.atime = change.atime().orElseThrow();
+          node.mtime = change.mtime().orElseThrow();
+          return attributes(inode);
+        });
+  }
+
+  @Override
+  public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
+    return call(() -> found(node(inode).xattrs.get(name), Errno.ENODATA));
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {
+    return call(
+        () -> {
+          var unused = found(node(inode).xattrs.remove(name), Errno.ENODATA);
+          return Done.DONE;
+        });
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> setXattr(
+      long inode, Name name, byte[] value, XattrMode mode) {
+    return call(
+        () -> {
+          node(inode).xattrs.put(name, value);
+          return Done.DONE;
+        });
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> release(long handle) {
+    return call(() -> Done.DONE);
   }
 
   private static <T> T found(@Nullable T value, Errno otherwise) {
@@ -218,10 +294,16 @@ final class MemoryRestoreTarget implements RestoreTarget {
     Optional.ofNullable(parent.xattrs.get(Acl.DEFAULT))
         .ifPresent(acl -> node.xattrs.put(Acl.ACCESS, acl));
     nodes.add(node);
-    return link(nodes.size() - 1, parent, name);
+    return addEntry(nodes.size() - 1, parent, name);
   }
 
-  private Attributes link(long inode, Node parent, Name name) {
+  private Done removeEntry(Node parent, Name name) {
+    node(found(parent.entries.remove(name), Errno.ENOENT)).links--;
+    parent.mtime = FileTime.EPOCH;
+    return Done.DONE;
+  }
+
+  private Attributes addEntry(long inode, Node parent, Name name) {
     if (name.equals(snapshotDirectory) || parent.entries.putIfAbsent(name, inode) != null) {
       throw new FsException(Errno.EEXIST, "");
     }
