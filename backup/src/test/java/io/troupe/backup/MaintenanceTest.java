@@ -21,6 +21,7 @@ import io.troupe.backup.maintenance.BackupPruner;
 import io.troupe.backup.maintenance.BackupVerifier;
 import io.troupe.backup.mount.BackupFileSystem;
 import io.troupe.backup.repository.BlobRef;
+import io.troupe.backup.repository.FileFault;
 import io.troupe.backup.repository.RepositoryLock;
 import java.time.Instant;
 import java.util.List;
@@ -116,7 +117,9 @@ final class MaintenanceTest {
     assertThat(backups.verify().problems())
         .containsExactly(
             new BackupVerifier.Problem(
-                pack, false, List.of(backups.find("1").name(), backups.find("2").name())));
+                pack,
+                FileFault.DAMAGED,
+                List.of(backups.find("1").name(), backups.find("2").name())));
     assertThatThrownBy(() -> backups.tree("1"))
         .hasMessage(
             "EIO: "
@@ -148,7 +151,8 @@ final class MaintenanceTest {
         copy.delete(file.name());
         assertThat(damaged.verify().problems())
             .containsExactly(
-                new BackupVerifier.Problem(file.name(), true, List.of(backups.find("1").name())));
+                new BackupVerifier.Problem(
+                    file.name(), FileFault.MISSING, List.of(backups.find("1").name())));
       }
     }
   }

@@ -5,23 +5,20 @@ import static io.troupe.backup.BackupFixture.randomBytes;
 import static io.troupe.backup.FaultyS3Server.cutAfter;
 import static io.troupe.backup.FaultyS3Server.error;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.backup.catalog.Share;
 import io.troupe.backup.destination.S3Destination;
 import io.troupe.backup.destination.S3RetryPolicy;
-import io.troupe.backup.destination.S3Settings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 
 @Timeout(120)
 final class S3FaultsTest {
@@ -31,17 +28,7 @@ final class S3FaultsTest {
 
   S3FaultsTest() throws IOException {
     server = new FaultyS3Server();
-    destination = connect(new S3RetryPolicy(S3RetryPolicy.JOB_LIMIT, notices::add));
-  }
-
-  private S3Destination connect(S3RetryPolicy retries) {
-    return new S3Destination(
-        "s3://bucket/home",
-        new S3Settings(
-            Optional.of(server.endpoint()),
-            "us-east-1",
-            StaticCredentialsProvider.create(AwsBasicCredentials.create("dummy", "dummy"))),
-        retries);
+    destination = server.connect(new S3RetryPolicy(S3RetryPolicy.JOB_LIMIT, notices::add));
   }
 
   @Test
@@ -61,7 +48,8 @@ final class S3FaultsTest {
   void givesUpAtTheLimit() {
     server.faults.addAll(Collections.nCopies(1000, error(500, "InternalError")));
 
-    try (S3Destination impatient = connect(new S3RetryPolicy(Duration.ofMillis(300), _ -> {}))) {
+    try (S3Destination impatient =
+        server.connect(new S3RetryPolicy(Duration.ofMillis(300), _ -> {}))) {
       assertThatThrownBy(() -> impatient.read("a/b")).hasMessageContaining("InternalError");
     }
   }
@@ -78,9 +66,9 @@ final class S3FaultsTest {
     byte[] content = randomBytes(1, 1000);
     destination.create("a/b", content);
 
-    server.faults.add(cutAfter(500));
+    server.faults.add(cutAfter(200, 500));
     assertThat(destination.read("a/b", 0, 1000).orElseThrow()).isEqualTo(content);
-    server.faults.add(cutAfter(0));
+    server.faults.add(cutAfter(200, 0));
     assertThat(destination.list("a")).hasSize(1);
   }
 
@@ -90,11 +78,24 @@ final class S3FaultsTest {
     server.faults.add(_ -> {});
 
     try (S3Destination watched =
-        connect(new S3RetryPolicy(S3RetryPolicy.JOB_LIMIT, Duration.ofSeconds(2), _ -> {}))) {
+        server.connect(
+            new S3RetryPolicy(
+                S3RetryPolicy.JOB_LIMIT,
+                Duration.ofSeconds(2),
+                _ -> {},
+                System::nanoTime,
+                Futures::pause))) {
       watched.create("a/b", content);
     }
 
     assertThat(destination.read("a/b").orElseThrow()).isEqualTo(content);
+  }
+
+  @Test
+  void aDeletionSucceedsIfTheObjectIsGone() {
+    server.faults.add(error(404, "NoSuchKey"));
+
+    assertThatCode(() -> destination.delete("a/b")).doesNotThrowAnyException();
   }
 
   @Test

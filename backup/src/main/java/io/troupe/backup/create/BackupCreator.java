@@ -12,6 +12,7 @@ import io.troupe.backup.catalog.ManifestStore;
 import io.troupe.backup.catalog.Share;
 import io.troupe.backup.catalog.VolumeDescription;
 import io.troupe.backup.repository.DamagedFileException;
+import io.troupe.backup.repository.FileFault;
 import io.troupe.backup.repository.Repository;
 import io.troupe.backup.repository.RepositoryLock;
 import io.troupe.gateway.history.SnapshotPathResolver;
@@ -123,7 +124,8 @@ public final class BackupCreator {
     } catch (DamagedFileException e) {
       throw new BackupException(
           "%s in %s became %s during the backup; check the destination, and run the command again"
-              .formatted(e.file(), repository, e.isMissing() ? "unavailable" : "damaged"),
+              .formatted(
+                  e.file(), repository, e.fault() == FileFault.DAMAGED ? "damaged" : "unavailable"),
           e);
     } catch (FsException e) {
       throw new BackupException(

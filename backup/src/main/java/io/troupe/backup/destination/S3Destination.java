@@ -16,6 +16,10 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
 import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
@@ -42,6 +46,13 @@ public final class S3Destination implements Destination {
   private final Duration stallTimeout;
   private final S3RequestRetrier retrier;
   private final S3Client client;
+  private final Consumer<String> notices;
+  private final AtomicBoolean isArchiveReported = new AtomicBoolean();
+
+  /**
+   * The objects whose reads have failed up to the limit. Their other blobs get one attempt each.
+   */
+  private final Set<String> failingObjects = ConcurrentHashMap.newKeySet();
 
   /** False once the server has rejected {@code If-None-Match}. */
   private volatile boolean hasConditionalWrites = true;
@@ -57,6 +68,7 @@ public final class S3Destination implements Destination {
     this.bucket = parts[0];
     this.prefix = parts.length == 1 ? "" : parts[1] + "/";
     this.stallTimeout = retries.stallTimeout();
+    this.notices = retries.notices();
     String server =
         settings.endpoint().map(URI::toString).orElse("Amazon S3 in " + settings.region());
     this.retrier =
@@ -133,7 +145,11 @@ public final class S3Destination implements Destination {
   }
 
   private boolean exists(String name) {
-    return read(name, 0, 1).isPresent();
+    try {
+      return read(name, 0, 1).isPresent();
+    } catch (ArchivedFileException e) {
+      return true;
+    }
   }
 
   private static String md5(byte[] content, int length) {
@@ -158,10 +174,24 @@ public final class S3Destination implements Destination {
   }
 
   private Optional<byte[]> get(String name, GetObjectRequest.Builder request) {
-    return retrier.run(() -> tryGet(request.bucket(bucket).key(prefix + name).build()));
+    try {
+      Optional<byte[]> bytes =
+          retrier.run(
+              () -> tryGet(name, request.bucket(bucket).key(prefix + name).build()),
+              e -> failingObjects.contains(name) && S3FailureClassifier.isServerError(e));
+      failingObjects.remove(name);
+      return bytes;
+    } catch (BackupException e) {
+      if (!S3FailureClassifier.isServerError(e.getCause())) {
+        throw e;
+      }
+      // The repository tells one lost object from an outage, by reading its config.
+      failingObjects.add(name);
+      throw new UnreadableFileException(String.valueOf(e.getMessage()), e);
+    }
   }
 
-  private Optional<byte[]> tryGet(GetObjectRequest request) {
+  private Optional<byte[]> tryGet(String name, GetObjectRequest request) {
     try {
       ResponseBytes<GetObjectResponse> reply = client.getObjectAsBytes(request);
       byte[] bytes = reply.asByteArrayUnsafe();
@@ -176,6 +206,13 @@ public final class S3Destination implements Destination {
     } catch (S3Exception e) {
       if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
         return Optional.of(new byte[0]);
+      }
+      if (S3FailureClassifier.isArchived(e)) {
+        ArchivedFileException archived = new ArchivedFileException(this, name, e);
+        if (isArchiveReported.compareAndSet(false, true)) {
+          notices.accept(String.valueOf(archived.getMessage()));
+        }
+        throw archived;
       }
       throw e;
     }
@@ -211,9 +248,17 @@ public final class S3Destination implements Destination {
 
   @Override
   public void delete(String name) {
-    var unused =
-        retrier.run(
-            () -> client.deleteObject(request -> request.bucket(bucket).key(prefix + name)));
+    var unused = retrier.run(() -> tryDelete(name));
+  }
+
+  private Done tryDelete(String name) {
+    try {
+      client.deleteObject(request -> request.bucket(bucket).key(prefix + name));
+    } catch (NoSuchKeyException e) {
+      // Some servers answer so if an earlier attempt has deleted the object, and its reply was
+      // lost.
+    }
+    return Done.DONE;
   }
 
   @Override

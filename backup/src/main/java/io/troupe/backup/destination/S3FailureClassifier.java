@@ -18,7 +18,9 @@ record S3FailureClassifier(Destination destination, String server, String bucket
   static final int PRECONDITION_FAILED = 412;
   static final int RANGE_NOT_SATISFIABLE = 416;
   static final int NOT_IMPLEMENTED = 501;
+  private static final int BAD_REQUEST = 400;
   private static final int FORBIDDEN = 403;
+  private static final int NOT_FOUND = 404;
   private static final int REQUEST_TIMEOUT = 408;
   private static final int TOO_MANY_REQUESTS = 429;
   private static final int FIRST_SERVER_ERROR = 500;
@@ -42,12 +44,29 @@ record S3FailureClassifier(Destination destination, String server, String bucket
                   c -> c instanceof UnknownHostException || c instanceof CertificateException);
     }
     int status = reply.statusCode();
+    // The reply has lost its body, or comes from a proxy whose server is restarting.
+    if ((status == BAD_REQUEST || status == NOT_FOUND)
+        && detail(reply, AwsErrorDetails::errorCode).isEmpty()) {
+      return isServerKnown;
+    }
     return !isFull(reply)
         && (status == REQUEST_TIMEOUT
             || status == CONFLICT
             || status == TOO_MANY_REQUESTS
             || (status >= FIRST_SERVER_ERROR && status != NOT_IMPLEMENTED)
             || BROKEN_UPLOAD_CODES.contains(codeOf(reply)));
+  }
+
+  static boolean isArchived(S3Exception reply) {
+    return codeOf(reply).equals("InvalidObjectState");
+  }
+
+  /** Whether the server has failed a request as it does for an object that it has lost. */
+  static boolean isServerError(@Nullable Throwable e) {
+    return e instanceof S3Exception reply
+        && reply.statusCode() >= FIRST_SERVER_ERROR
+        && isTransient(reply, true)
+        && !reply.isThrottlingException();
   }
 
   /** Describes what has happened, without a remedy. */
@@ -96,8 +115,7 @@ record S3FailureClassifier(Destination destination, String server, String bucket
     }
     return switch (codeOf(reply)) {
       case "RequestTimeTooSkewed" -> "set the clock of this machine";
-      case "InvalidObjectState" ->
-          "the object is archived, so restore the objects of the backups to a storage class that can be read";
+
       default ->
           reply.statusCode() == FORBIDDEN
               ? "check the credentials and the bucket's policy"

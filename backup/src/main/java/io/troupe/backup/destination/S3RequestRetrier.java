@@ -2,10 +2,10 @@ package io.troupe.backup.destination;
 
 import io.troupe.actors.time.Backoff;
 import io.troupe.actors.time.Deadline;
-import io.troupe.backup.Futures;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import software.amazon.awssdk.core.exception.SdkException;
 
@@ -31,7 +31,12 @@ final class S3RequestRetrier {
 
   /** Runs an idempotent request until it succeeds, fails for good, or the time is up. */
   <T> T run(Supplier<T> attempt) {
-    Deadline deadline = Deadline.after(policy.limit());
+    return run(attempt, _ -> false);
+  }
+
+  /** Like {@link #run(Supplier)}, with further failures that the caller knows to be lasting. */
+  <T> T run(Supplier<T> attempt, Predicate<RuntimeException> isLasting) {
+    Deadline deadline = Deadline.after(policy.limit(), policy.nanoClock());
     for (int failed = 0; ; failed++) {
       try {
         T result = attempt.get();
@@ -42,7 +47,7 @@ final class S3RequestRetrier {
         }
         return result;
       } catch (SdkException | UncheckedIOException e) {
-        if (!S3FailureClassifier.isTransient(e, hasSucceeded)) {
+        if (isLasting.test(e) || !S3FailureClassifier.isTransient(e, hasSucceeded)) {
           throw failures.failure(e);
         }
         if (hasGivenUp || deadline.hasExpired()) {
@@ -54,7 +59,7 @@ final class S3RequestRetrier {
               .notices()
               .accept(failures.cause(e) + "; retrying for up to " + words(policy.limit()));
         }
-        Futures.pause(BACKOFF.delayAfter(failed));
+        policy.pause().accept(BACKOFF.delayAfter(failed));
       }
     }
   }

@@ -45,7 +45,8 @@ public final class BackupPruner {
    *
    * @param removed the names of the removed backups
    * @param freedBytes by how much the packs have shrunk
-   * @param damagedPacks the files that could not be repacked, because a used blob is damaged
+   * @param damagedPacks the files that could not be repacked, because a used blob is damaged or
+   *     archived
    */
   public record Outcome(
       List<String> removed,
@@ -139,8 +140,14 @@ public final class BackupPruner {
 
   private BackupException stoppedBy(DamagedFileException e) {
     return new BackupException(
-        "the prune has stopped, because %s in %s is %s; run troupe backup verify, and remove the affected backups by deleting their files in manifests/"
-            .formatted(e.file(), repository, e.isMissing() ? "missing" : "damaged"),
+        "the prune has stopped, because %s in %s is %s; %s"
+            .formatted(
+                e.file(),
+                repository,
+                e.fault().label(),
+                e.fault()
+                    .remedy(
+                        "run troupe backup verify, and remove the affected backups by deleting their files in manifests/")),
         e);
   }
 
@@ -159,7 +166,7 @@ public final class BackupPruner {
     } catch (DamagedFileException e) {
       throw new BackupException(
           "the prune has stopped, because an unfinished backup needs %s in %s, which is %s; delete the files in checkpoints/, so that this backup starts again"
-              .formatted(e.file(), repository, e.isMissing() ? "missing" : "damaged"),
+              .formatted(e.file(), repository, e.fault().label()),
           e);
     }
     if (!isForced) {
@@ -269,7 +276,7 @@ public final class BackupPruner {
       }
       Optional<PackId> faulty = checker.awaitFaultyPack();
       if (faulty.isPresent()) {
-        throw neededPackIs("damaged", faulty.get());
+        throw neededPackIs(checker.faultOf(faulty.get()).label(), faulty.get());
       }
     }
   }

@@ -12,6 +12,8 @@ import io.troupe.backup.catalog.ManifestStore;
 import io.troupe.backup.catalog.TreeWalker;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.repository.BlobRef;
+import io.troupe.backup.repository.DamagedFileException;
+import io.troupe.backup.repository.FileFault;
 import io.troupe.backup.repository.PackId;
 import io.troupe.backup.repository.Repository;
 import io.troupe.backup.repository.RepositoryLock;
@@ -31,8 +33,8 @@ import java.util.stream.Collectors;
 
 /** Reads, decodes and checks every blob that a backup uses, and names the affected paths. */
 public final class BackupVerifier {
-  /** A damaged or missing file, and the names of the backups that it affects, if any. */
-  public record Problem(String file, boolean isMissing, List<String> backups) {
+  /** A file that cannot be used, and the names of the backups that it affects, if any. */
+  public record Problem(String file, FileFault fault, List<String> backups) {
     /** Whether this stands for the data that the volume could not read, and for no real file. */
     public boolean isUnreadableData() {
       return file.equals(PackId.NONE.file());
@@ -82,17 +84,15 @@ public final class BackupVerifier {
       List<Problem> problems = new ArrayList<>();
       repository
           .configFaults()
-          .forEach(fault -> problems.add(new Problem(fault.file(), fault.isMissing(), List.of())));
+          .forEach(e -> problems.add(new Problem(e.file(), e.fault(), List.of())));
       // The checker may be able to read a leaf whose chunks the walker had to skip.
       BlobWalker walker = new BlobWalker(cache, (leaf, _) -> checker.markDamaged(leaf));
       for (ManifestStore.Id id : ids) {
-        manifests
-            .readIfIntact(id)
-            .ifPresentOrElse(
-                manifest -> walker.visitNew(manifest, checker::add),
-                () ->
-                    problems.add(
-                        new Problem(id.file(), false, List.of(Long.toString(id.sequence())))));
+        try {
+          walker.visitNew(manifests.read(id), checker::add);
+        } catch (DamagedFileException e) {
+          problems.add(new Problem(e.file(), e.fault(), List.of(Long.toString(id.sequence()))));
+        }
       }
       if (checker.awaitFaultyPack().isPresent()) {
         problems.addAll(findAffectedBackups(ids, checker));
@@ -161,8 +161,7 @@ public final class BackupVerifier {
     return affected.entrySet().stream()
         .map(
             pack ->
-                new Problem(
-                    pack.getKey().file(), checker.isMissing(pack.getKey()), pack.getValue()))
+                new Problem(pack.getKey().file(), checker.faultOf(pack.getKey()), pack.getValue()))
         .toList();
   }
 

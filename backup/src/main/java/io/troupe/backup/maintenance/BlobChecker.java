@@ -4,11 +4,13 @@ import io.troupe.backup.Progress;
 import io.troupe.backup.TaskGroup;
 import io.troupe.backup.repository.BlobRef;
 import io.troupe.backup.repository.DamagedFileException;
+import io.troupe.backup.repository.FileFault;
 import io.troupe.backup.repository.PackId;
 import io.troupe.backup.repository.PackRange;
 import io.troupe.backup.repository.Repository;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,7 +33,7 @@ final class BlobChecker implements AutoCloseable {
   private final List<BlobRef> batch = new ArrayList<>();
   private final Set<BlobRef> damagedBlobs = ConcurrentHashMap.newKeySet();
   private final Set<PackId> damagedPacks = ConcurrentHashMap.newKeySet();
-  private final Set<PackId> missingPacks = ConcurrentHashMap.newKeySet();
+  private final Map<PackId, FileFault> unavailablePacks = new ConcurrentHashMap<>();
 
   BlobChecker(Repository repository, Progress progress) {
     this.repository = repository;
@@ -49,7 +51,9 @@ final class BlobChecker implements AutoCloseable {
   Optional<PackId> awaitFaultyPack() {
     startBatch();
     checks.awaitAll();
-    return Stream.concat(missingPacks.stream(), damagedBlobs.stream().map(BlobRef::pack)).findAny();
+    return Stream.concat(
+            unavailablePacks.keySet().stream(), damagedBlobs.stream().map(BlobRef::pack))
+        .findAny();
   }
 
   void markDamaged(BlobRef blob) {
@@ -61,13 +65,14 @@ final class BlobChecker implements AutoCloseable {
   }
 
   boolean isFaulty(BlobRef blob) {
-    return missingPacks.contains(blob.pack())
+    return unavailablePacks.containsKey(blob.pack())
         || damagedPacks.contains(blob.pack())
         || damagedBlobs.contains(blob);
   }
 
-  boolean isMissing(PackId pack) {
-    return missingPacks.contains(pack);
+  /** Returns what is wrong with a pack that has a faulty blob. */
+  FileFault faultOf(PackId pack) {
+    return unavailablePacks.getOrDefault(pack, FileFault.DAMAGED);
   }
 
   private void startBatch() {
@@ -80,7 +85,7 @@ final class BlobChecker implements AutoCloseable {
     try {
       range = group.read(repository);
     } catch (DamagedFileException e) {
-      missingPacks.add(group.pack());
+      unavailablePacks.put(group.pack(), e.fault());
       return;
     }
     for (BlobRef blob : group.items()) {

@@ -103,7 +103,13 @@ final class Repacker {
                 }));
     try (PackWriter writer = new PackWriter(repository, PackWriter.PACK_BYTES)) {
       for (PackRange.Group<BlobRef> group : PackRange.group(used, blob -> blob)) {
-        PackRange range = group.read(repository);
+        PackRange range;
+        try {
+          range = group.read(repository);
+        } catch (DamagedFileException e) {
+          onDamaged.accept(group.pack());
+          continue;
+        }
         for (BlobRef blob : group.items()) {
           try {
             copies.put(

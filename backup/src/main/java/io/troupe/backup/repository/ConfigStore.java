@@ -61,9 +61,11 @@ record ConfigStore(Destination destination) {
               .orElse(file.equals(COPY));
       return isFine
           ? Optional.empty()
-          : Optional.of(new DamagedFileException(destination, file, bytes.isEmpty()));
+          : Optional.of(
+              new DamagedFileException(
+                  destination, file, bytes.isEmpty() ? FileFault.MISSING : FileFault.DAMAGED));
     } catch (UnreadableFileException e) {
-      return Optional.of(new DamagedFileException(destination, file, false));
+      return Optional.of(new DamagedFileException(destination, file, FileFault.of(e)));
     }
   }
 

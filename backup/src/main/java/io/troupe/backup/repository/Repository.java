@@ -1,6 +1,7 @@
 package io.troupe.backup.repository;
 
 import io.troupe.backup.BackupException;
+import io.troupe.backup.destination.ArchivedFileException;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.destination.UnreadableFileException;
 import java.nio.ByteBuffer;
@@ -172,6 +173,8 @@ public final class Repository {
   public PackRange readRange(PackId pack, int offset, int length) {
     try {
       return new PackRange(this, pack, offset, Optional.of(readPack(pack, offset, length)));
+    } catch (ArchivedFileException e) {
+      throw unreadable(pack.file(), e);
     } catch (UnreadableFileException e) {
       checkAvailable();
       return new PackRange(this, pack, offset, Optional.empty());
@@ -187,7 +190,7 @@ public final class Repository {
           blob.offset(),
           Optional.of(readPack(blob.pack(), blob.offset(), blob.storedBytes())));
     } catch (UnreadableFileException e) {
-      throw damaged(blob.pack().file());
+      throw unreadable(blob.pack().file(), e);
     }
   }
 
@@ -195,16 +198,26 @@ public final class Repository {
     Optional<byte[]> bytes = destination.read(pack.file(), offset, length);
     if (bytes.isEmpty()) {
       checkAvailable();
-      throw new DamagedFileException(destination, pack.file(), true);
+      throw new DamagedFileException(destination, pack.file(), FileFault.MISSING);
     }
     return bytes.get();
   }
 
+  private DamagedFileException unreadable(String file, UnreadableFileException e) {
+    checkAvailable();
+    return new DamagedFileException(destination, file, FileFault.of(e));
+  }
+
   /** A disk that was unplugged must fail the operation, and not count as damage of every file. */
   private void checkAvailable() {
-    if (destination.read(configFile).isEmpty()) {
-      throw new BackupException(
-          destination + " has disappeared; connect it, and run the command again");
+    try {
+      if (destination.read(configFile).isEmpty()) {
+        throw new BackupException(
+            destination + " has disappeared; connect it, and run the command again");
+      }
+    } catch (UnreadableFileException e) {
+      // Callers would take this type for a fault of the file that they are reading.
+      throw new BackupException(String.valueOf(e.getMessage()), e);
     }
   }
 
@@ -245,8 +258,7 @@ public final class Repository {
           .read(name)
           .map(file -> decodeDocument(file).orElseThrow(() -> damaged(name)));
     } catch (UnreadableFileException e) {
-      checkAvailable();
-      throw damaged(name);
+      throw unreadable(name, e);
     }
   }
 
@@ -261,7 +273,7 @@ public final class Repository {
 
   /** Returns the failure to throw for a file whose content is wrong. */
   public DamagedFileException damaged(String file) {
-    return new DamagedFileException(destination, file, false);
+    return new DamagedFileException(destination, file, FileFault.DAMAGED);
   }
 
   @Override

@@ -125,7 +125,7 @@ public final class RepositoryLock implements AutoCloseable {
       Consumer<String> notices) {
     RepositoryLock lock = new RepositoryLock(destination, operation, clock);
     try {
-      lock.write();
+      lock.renew();
     } catch (BackupException e) {
       if (operation != Operation.RESTORE && operation != Operation.VERIFY) {
         throw e;
@@ -167,7 +167,8 @@ public final class RepositoryLock implements AutoCloseable {
     }
   }
 
-  private synchronized void write() {
+  /** Extends the lock by its lifetime. A background thread calls this every minute. */
+  public synchronized void renew() {
     if (closed.getCount() == 0) {
       return;
     }
@@ -235,7 +236,7 @@ public final class RepositoryLock implements AutoCloseable {
     try {
       while (!closed.await(RENEWAL_INTERVAL.toSeconds(), TimeUnit.SECONDS)) {
         try {
-          write();
+          renew();
         } catch (BackupException e) {
           LOG.debug("event=backup-lock-not-renewed", e);
         }

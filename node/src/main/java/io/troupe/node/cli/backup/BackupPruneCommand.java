@@ -100,7 +100,7 @@ final class BackupPruneCommand implements Callable<Integer> {
     }
     if (!outcome.damagedPacks().isEmpty()) {
       System.err.printf(
-          "troupe: left %s with damaged data in place; troupe backup verify lists the affected paths%n",
+          "troupe: left %s with damaged or archived data in place; troupe backup verify lists the affected paths%n",
           Pluralizer.count(outcome.damagedPacks().size(), "pack"));
       return force ? 0 : 1;
     }

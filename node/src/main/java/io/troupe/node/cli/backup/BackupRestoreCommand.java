@@ -158,8 +158,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
       return new ManifestStore(repository).find(at, ZoneId.systemDefault());
     } catch (DamagedFileException e) {
       throw new CommandFailedException(
-          "%s in %s is damaged; copy it back, or choose another backup of troupe backup list with --at"
-              .formatted(e.file(), repository),
+          "%s in %s is %s; %s, or choose another backup of troupe backup list with --at"
+              .formatted(e.file(), repository, e.fault().label(), e.fault().remedy("copy it back")),
           e);
     }
   }

@@ -9,6 +9,7 @@ import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.node.cli.output.ProgressBar;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -80,17 +81,28 @@ final class BackupVerifyCommand implements Callable<Integer> {
                   report.problems().stream().flatMap(p -> p.backups().stream()).distinct().count(),
                   Pluralizer.count(report.backups(), "backup"),
                   location,
-                  report.problems().stream().allMatch(BackupVerifier.Problem::isUnreadableData)
-                      ? "repair or delete the listed paths in the volume, and make a new backup"
-                      : "copy the listed files back from a copy of the destination, or make a new backup with troupe backup create --full"));
+                  remedy(report.problems())));
     }
     return 0;
+  }
+
+  private static String remedy(List<BackupVerifier.Problem> problems) {
+    return problems.stream()
+        .filter(p -> !p.isUnreadableData())
+        .map(
+            p ->
+                p.fault()
+                    .remedy(
+                        "copy the listed files back from a copy of the destination, or make a new backup with troupe backup create --full"))
+        .distinct()
+        .reduce((first, second) -> first + "; " + second)
+        .orElse("repair or delete the listed paths in the volume, and make a new backup");
   }
 
   private static String state(BackupVerifier.Problem problem) {
     if (problem.isUnreadableData()) {
       return "unreadable";
     }
-    return problem.isMissing() ? "missing" : "damaged";
+    return problem.fault().label();
   }
 }
