@@ -3,6 +3,7 @@ package io.troupe.gateway.history;
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
@@ -52,11 +53,19 @@ final class FileContentRestorer {
             file ->
                 forEach(
                     objectsOfEither(wanted, file),
-                    object -> {
-                      byte[] bytes = wanted.read(object);
-                      return Arrays.equals(
-                          bytes, read(file, wanted.offsetOf(object), bytes.length));
-                    }));
+                    object -> holds(file, wanted.offsetOf(object), wanted.read(object))));
+  }
+
+  /** A damaged block counts as a difference, so that the restore replaces its file. */
+  private boolean holds(OpenedFile live, long offset, byte[] bytes) {
+    try {
+      return Arrays.equals(bytes, read(live, offset, bytes.length));
+    } catch (FsException e) {
+      if (e.errno() != Errno.EIO) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /**

@@ -75,6 +75,20 @@ final class FileRestorer {
    */
   Optional<RestoreAction.Kind> restore(
       SnapshotInode wanted, EntryLocation name, Optional<Attributes> live) {
+    try {
+      return makeEqual(wanted, name, live);
+    } catch (FsException e) {
+      if (e.errno() != Errno.EIO) {
+        throw e;
+      }
+      // Damage costs one file. An outage ends the restore, which can then be repeated.
+      reader.requireOnline(wanted);
+      return Optional.of(RestoreAction.Kind.FAIL);
+    }
+  }
+
+  private Optional<RestoreAction.Kind> makeEqual(
+      SnapshotInode wanted, EntryLocation name, Optional<Attributes> live) {
     RestoreAction.Kind renewal =
         live.isEmpty() ? RestoreAction.Kind.CREATE : RestoreAction.Kind.REPLACE;
     Long restored = liveInodes.get(wanted.attributes().inode());

@@ -34,6 +34,8 @@ public record RestoreAction(Kind kind, FileType type, String path, Optional<Stri
     /**
      * A directory with files is in the way, and {@link SnapshotRestore.Option#DELETE} is not set.
      */
-    SKIP
+    SKIP,
+    /** The file is not restored, because of an input/output error such as a damaged block. */
+    FAIL
   }
 }

@@ -65,6 +65,7 @@ public final class SnapshotRestore {
   private final FileRestorer files;
   private final List<Postponed> postponed = Collections.synchronizedList(new ArrayList<>());
   private final LongAdder examinedPaths = new LongAdder();
+  private final LongAdder failedFiles = new LongAdder();
 
   /**
    * Prepares one restore.
@@ -102,7 +103,9 @@ public final class SnapshotRestore {
    * Restores a path and any missing directories above it. Blocks until the changes are durable.
    *
    * @param path from the volume's root; symbolic links in it are not followed
-   * @throws FsException with the path that failed; ENOENT if the snapshot does not have the path
+   * @throws FsException with the path that failed; ENOENT if the snapshot does not have the path. A
+   *     damaged file is reported as {@link RestoreAction.Kind#FAIL}, and thrown as EIO only after
+   *     the other files are restored
    */
   public void restore(String path) {
     Deque<RestoreItem> created = new ArrayDeque<>();
@@ -138,6 +141,12 @@ public final class SnapshotRestore {
     directories.restoreQuotas();
     if (!isDryRun) {
       BlockingCalls.await(fs.sync());
+    }
+    if (failedFiles.sum() > 0) {
+      throw new FsException(
+          Errno.EIO,
+          "the restore is complete except for the paths marked as fail (%d); restore those from another snapshot or a backup"
+              .formatted(failedFiles.sum()));
     }
   }
 
@@ -187,8 +196,12 @@ public final class SnapshotRestore {
           ? restoreFile(item.with(Optional.empty()))
           : Optional.of(item.action(RestoreAction.Kind.SKIP));
     }
-    return BlockingCalls.atPath(
-            item.path(), () -> files.restore(item.wanted(), item.name(), item.live()))
-        .map(item::action);
+    Optional<RestoreAction.Kind> kind =
+        BlockingCalls.atPath(
+            item.path(), () -> files.restore(item.wanted(), item.name(), item.live()));
+    if (kind.equals(Optional.of(RestoreAction.Kind.FAIL))) {
+      failedFiles.increment();
+    }
+    return kind.map(item::action);
   }
 }

@@ -3,6 +3,8 @@ package io.troupe.gateway.history;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -11,6 +13,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.SnapshotInode;
 import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.fs.OpenedFile;
 import java.lang.reflect.Proxy;
 import java.util.EnumSet;
 import java.util.List;
@@ -18,13 +21,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Plans restores in a dry run, for cases that the attributes alone decide. */
+/** Plans restores in a dry run. */
 final class FileRestorerTest {
   private static final EntryLocation NAME = new EntryLocation(FileId.ROOT_INODE, Name.of("file"));
   private static final long INODE = FileId.ROOT_INODE + 1;
   private final InMemorySnapshot snapshot = new InMemorySnapshot().create("/file", "old");
 
-  /** The live volume has no extended attributes, and fails to open files. */
+  private Result<Done> mayOpen = Result.ok(Done.DONE);
+
+  /** The live volume has no extended attributes, and its data is damaged. */
   private Optional<RestoreAction.Kind> plan(InMemorySnapshot live, SnapshotRestore.Option... more) {
     InodeFileSystem fs =
         (InodeFileSystem)
@@ -40,7 +45,12 @@ final class FileRestorerTest {
                               live,
                               new SnapshotDirectoryCursor(live)
                                   .lookup((Long) arguments[0], (Name) arguments[1]));
-                      case "mayOpen" -> throw new FsException(Errno.EIO, "opened the live file");
+                      case "mayOpen" -> CompletableFuture.completedFuture(mayOpen);
+                      case "open" ->
+                          AsyncResultCombinators.ok(
+                              new OpenedFile(1, live.inode(INODE).orElseThrow().attributes()));
+                      case "read" -> AsyncResultCombinators.failed(Errno.EIO);
+                      case "release" -> AsyncResultCombinators.done();
                       default -> throw new AssertionError("unexpected call of " + method.getName());
                     });
     return new FileRestorer(
@@ -92,9 +102,20 @@ final class FileRestorerTest {
   }
 
   @Test
-  void readsAFileWithUnchangedTimesOnlyOnRequest() {
+  void replacesADamagedFileWithUnchangedTimesOnlyOnRequest() {
     assertThat(plan(snapshot)).isEmpty();
+    assertThat(plan(snapshot, SnapshotRestore.Option.COMPARE_CONTENT))
+        .contains(RestoreAction.Kind.REPLACE);
+  }
+
+  @Test
+  void anInputOutputErrorCostsOnlyItsFile() {
+    mayOpen = Result.failed(Errno.EIO);
+    assertThat(plan(snapshot, SnapshotRestore.Option.COMPARE_CONTENT))
+        .contains(RestoreAction.Kind.FAIL);
+
+    mayOpen = Result.failed(Errno.ETIMEDOUT);
     assertThatThrownBy(() -> plan(snapshot, SnapshotRestore.Option.COMPARE_CONTENT))
-        .hasMessageContaining("opened the live file");
+        .isInstanceOf(FsException.class);
   }
 }

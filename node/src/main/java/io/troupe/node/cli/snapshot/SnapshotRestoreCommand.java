@@ -110,7 +110,7 @@ final class SnapshotRestoreCommand extends AbstractSnapshotCommand {
   private void report(RestoreAction action, TerminalStatusLine status) {
     if (action.kind() == RestoreAction.Kind.SKIP) {
       skipped++;
-    } else {
+    } else if (action.kind() != RestoreAction.Kind.FAIL) {
       changed++;
       if (isQuiet) {
         return;
