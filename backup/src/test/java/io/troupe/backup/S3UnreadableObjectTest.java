@@ -121,6 +121,17 @@ final class S3UnreadableObjectTest {
   }
 
   @Test
+  void aPruneKeepsAnArchivedBackupThatMayHoldTheLastWholeCopy() {
+    archive("packs");
+    volume.badBytes.put(oldFile, 0L);
+    assertThat(backups.backUp().unreadablePaths()).containsExactly("/old");
+
+    assertThatThrownBy(() -> backups.prune("1")).hasMessageContaining("is archived");
+
+    assertThat(destination.list("manifests")).hasSize(3);
+  }
+
+  @Test
   void aPruneKeepsASparsePackThatIsArchived() {
     volume.write(oldFile, 0, randomBytes(4, 100_000));
     backups.backUp();
