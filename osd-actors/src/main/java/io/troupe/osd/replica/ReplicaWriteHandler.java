@@ -93,7 +93,8 @@ final class ReplicaWriteHandler {
           tail().written(r.object(), r.offsetInObject(), r.lengthBytes());
         }
         r.mtime().ifPresent(mtime -> objects.extendSyncedEnd(syncedEnd(r, mtime)));
-        task.responder().ok(MemorySegment.NULL, objects.incarnation(), rankForClient(rank));
+        task.responder()
+            .ok(MemorySegment.NULL, objects.incarnation(), objects.sequencer().rankForClient(rank));
       }
     } catch (ObjectStoreException e) {
       task.responder().failed(e.errno(), e.detail());
@@ -109,6 +110,7 @@ final class ReplicaWriteHandler {
       throws ObjectStoreException {
     ObjectRequest r = task.request();
     put(r, r.offsetInObject(), task.payload());
+    objects.sequencer().retryStartRecord();
     return writeSequenceTracker.written(r.object(), r.offsetInObject(), r.lengthBytes(), appended);
   }
 
@@ -133,17 +135,10 @@ final class ReplicaWriteHandler {
     }
   }
 
-  /**
-   * Returns the rank, or 0 while replay is disabled. Clients keep only the writes that have a rank.
-   */
-  private long rankForClient(long rank) {
-    return objects.sequencer().isReplayEnabled() ? rank : 0;
-  }
-
   /** Looks up the range of a client's read. */
   ObjectReadPlan locate(ObjectRequest read) throws ObjectStoreException {
     ObjectReadPlan range = objects.locate(read);
-    return read.snapshot() == 0 ? writeSequenceTracker.markUnwritten(range) : range;
+    return read.snapshot() == 0 ? writeSequenceTracker.unwritten().mark(range) : range;
   }
 
   // ---- write replay
@@ -226,7 +221,8 @@ final class ReplicaWriteHandler {
                     rank[0] = writeNow(task, true);
                   }
                 });
-    task.responder().appended(place, objects.incarnation(), rankForClient(rank[0]));
+    task.responder()
+        .appended(place, objects.incarnation(), objects.sequencer().rankForClient(rank[0]));
   }
 
   /** Returns the append state built from the writes and appends since the entity started. */

@@ -138,9 +138,9 @@ final class SmallFileBatchExecutor {
       throws ObjectStoreException {
     ObjectReadPlan range = objects.locate(request);
     if (request.snapshot() == 0) {
-      WriteSequenceTracker writes = trackerOf(objects);
-      range = writes.markUnwritten(range);
-      writes.close();
+      range =
+          WriteSequenceTracker.unwrittenIn(objects.commitRecord(), objects.isCommitRecordCurrent())
+              .mark(range);
     }
     MemorySegment bytes =
         range.read(ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes()));
@@ -151,19 +151,16 @@ final class SmallFileBatchExecutor {
         MemorySegment.ofArray(bytes.toArray(ValueLayout.JAVA_BYTE)));
   }
 
-  private static WriteSequenceTracker trackerOf(FileDataHandle objects) {
-    return new WriteSequenceTracker(
-        objects.commitRecord(),
-        objects.incarnation(),
-        objects.isCommitRecordCurrent(),
-        objects.sequencer());
-  }
-
   /** Ranks the write as an entity does, so that no replay of an older write overwrites it. */
   private static PendingWrite write(int index, FileDataHandle objects, MemorySegment bytes)
       throws ObjectStoreException {
     objects.write(0, 0, bytes);
-    WriteSequenceTracker writeSequenceTracker = trackerOf(objects);
+    WriteSequenceTracker writeSequenceTracker =
+        new WriteSequenceTracker(
+            objects.commitRecord(),
+            objects.incarnation(),
+            objects.isCommitRecordCurrent(),
+            objects.sequencer());
     objects.persistWithCommits(writeSequenceTracker::encode);
     return new PendingWrite(
         index,
@@ -194,7 +191,7 @@ final class SmallFileBatchExecutor {
       FileDataHandle objects = write.objects();
       if (!commits.get(i).isCompletedExceptionally()) {
         objects.committed();
-        long rank = objects.sequencer().isReplayEnabled() ? write.rank() : 0;
+        long rank = objects.sequencer().rankForClient(write.rank());
         outcomes.set(
             write.index(),
             Optional.of(

@@ -1,6 +1,8 @@
 package io.troupe.osd.replica;
 
+import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.actors.stream.ReadRedirect;
+import io.troupe.osd.store.ObjectReadPlan;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -9,8 +11,7 @@ import java.util.TreeMap;
 /**
  * The bytes of a replica that were certainly never written, as far as its block maps do not show
  * them: a block is stored whole and padded with zeros, so a lost append can end inside one.
- * Positions are those of {@link io.troupe.actors.stream.PackedFileOffsetCodec}. Forgetting a range
- * is safe.
+ * Positions are those of {@link PackedFileOffsetCodec}. Forgetting a range is safe.
  *
  * <pre>
  *   | end (i64) | gaps (u8) | each: begin (i64) | length (i16) |
@@ -92,6 +93,12 @@ final class UnwrittenBytes {
       }
     }
     return Math.max(from, end);
+  }
+
+  /** Returns a read of live data with the first of its bytes that is known to be unwritten. */
+  ObjectReadPlan mark(ObjectReadPlan read) {
+    long begin = PackedFileOffsetCodec.of(read.object(), read.offset());
+    return read.withWrittenBytes(Math.clamp(first(begin) - begin, 0, read.length()));
   }
 
   private void addGap(long begin, long until) {

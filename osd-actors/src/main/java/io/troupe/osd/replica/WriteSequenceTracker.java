@@ -2,7 +2,6 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
-import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.WriteSequenceNumberGenerator;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -202,8 +201,7 @@ final class WriteSequenceTracker {
     long unknown = 0;
     long begun = rankAtOpen;
     boolean isReadable = note.isEmpty() || note.get()[0] == FORMAT;
-    this.unwritten =
-        note.isEmpty() && isLast ? UnwrittenBytes.ofNewFile() : UnwrittenBytes.unknown();
+    this.unwritten = unwrittenIn(note, isLast);
     if (note.isPresent() && isReadable) {
       ByteBuffer in = ByteBuffer.wrap(note.get()).position(1);
       boolean isSameIncarnation = in.getLong() == incarnation;
@@ -223,9 +221,6 @@ final class WriteSequenceTracker {
       for (int left = in.hasRemaining() ? in.get() : 0; left > 0; left--) {
         recordTruncate(in.getLong(), in.getLong());
       }
-      if (in.hasRemaining() && isLast) {
-        unwritten = UnwrittenBytes.decode(in);
-      }
       if (isSameIncarnation) { // nothing was lost in between
         begun = spans.removeLast().first();
       }
@@ -233,6 +228,25 @@ final class WriteSequenceTracker {
     this.first = begun;
     this.unknownUpTo = isLast && isReadable ? Math.min(unknown, rankAtOpen) : rankAtOpen;
     updateReservation();
+  }
+
+  /** Decodes only the last row of a commit's state. The parameters are those of the constructor. */
+  static UnwrittenBytes unwrittenIn(Optional<byte[]> note, boolean isLast) {
+    if (!isLast || (note.isPresent() && note.get()[0] != FORMAT)) {
+      return UnwrittenBytes.unknown();
+    }
+    if (note.isEmpty()) {
+      return UnwrittenBytes.ofNewFile();
+    }
+    ByteBuffer in = ByteBuffer.wrap(note.get()).position(1 + 2 * Long.BYTES);
+    skip(in, in.get() * SPAN_BYTES);
+    skip(in, in.getShort() * RANGE_BYTES);
+    skip(in, in.hasRemaining() ? in.get() * TRUNCATE_BYTES : 0);
+    return in.hasRemaining() ? UnwrittenBytes.decode(in) : UnwrittenBytes.unknown();
+  }
+
+  private static void skip(ByteBuffer in, int bytes) {
+    in.position(in.position() + bytes);
   }
 
   /** Encodes the state for a commit that starts now and covers all writes so far. */
@@ -369,10 +383,8 @@ final class WriteSequenceTracker {
     unwritten.blockAllocated(PackedFileOffsetCodec.of(object, offset));
   }
 
-  /** Returns a read of live data with the first of its bytes that is known to be unwritten. */
-  ObjectReadPlan markUnwritten(ObjectReadPlan read) {
-    long begin = PackedFileOffsetCodec.of(read.object(), read.offset());
-    return read.withWrittenBytes(Math.clamp(unwritten.first(begin) - begin, 0, read.length()));
+  UnwrittenBytes unwritten() {
+    return unwritten;
   }
 
   /** Decides how to handle the replay of a write that may be lost. */
@@ -453,7 +465,7 @@ final class WriteSequenceTracker {
               begin + p.lengthBytes(), rank, w.appended() ? ChangeKind.APPEND : ChangeKind.WRITE));
     }
     last = writeSequencer.next();
-    return writeSequencer.isUnique() ? last : w.applied();
+    return writeSequencer.isUnique(last) ? last : w.applied();
   }
 
   /** Releases the reserved ranges. */

@@ -3,8 +3,11 @@ package io.troupe.osd.store;
 import io.troupe.actors.errors.Errno;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,8 +31,17 @@ public final class WriteSequenceNumberGenerator {
   /** The limit of written ranges that all open files track together, at about 100 bytes each. */
   private static final int MAX_RANGES = 1 << 18;
 
+  private record UnrecordedStart(StoreStartCounter counter, long previous, long triedAtSeconds) {}
+
   private final InstantSource clock;
-  private final boolean isUnique;
+
+  /** The rank of all writes until the start is recorded; negative if it was recorded at once. */
+  private final long sharedRank;
+
+  /** The start that is still to be recorded. A thread takes it out for its attempt. */
+  private final AtomicReference<Optional<UnrecordedStart>> unrecorded =
+      new AtomicReference<>(Optional.empty());
+
   private final AtomicLong last;
   private final AtomicInteger ranges = new AtomicInteger();
   private volatile BooleanSupplier isReplaySupported = () -> true;
@@ -41,13 +53,14 @@ public final class WriteSequenceNumberGenerator {
    */
   public WriteSequenceNumberGenerator(long last, boolean isUnique, InstantSource clock) {
     this.last = new AtomicLong(last);
-    this.isUnique = isUnique;
+    this.sharedRank = isUnique ? -1 : last;
     this.clock = clock;
   }
 
   /**
    * Creates the sequencer of a starting store. A full or failing disk still serves, and accepts
-   * replays of earlier writes, but its own writes cannot be replayed.
+   * replays of earlier writes, but its own writes cannot be replayed until {@link
+   * #retryStartRecord} succeeds.
    *
    * @throws IOException also if a set's log is busy or has lost its master, so that the start is
    *     retried instead of serving without replay until the next failover
@@ -66,27 +79,54 @@ public final class WriteSequenceNumberGenerator {
       }
       LOG.warn(
           "objects={} event=start-not-noted effect=\"clients cannot replay writes that this run"
-              + " loses\" cause=\"{}\"",
+              + " loses before the disk has recovered\" cause=\"{}\"",
           disk.name(),
           e.getMessage());
       // This rank lies above all earlier ones, and below those of the next start.
-      return new WriteSequenceNumberGenerator(((before + 1) << COUNT_BITS) - 1, false, clock);
+      var sequencer =
+          new WriteSequenceNumberGenerator(((before + 1) << COUNT_BITS) - 1, false, clock);
+      sequencer.unrecorded.set(
+          Optional.of(new UnrecordedStart(storeStartCounter, before, Long.MIN_VALUE)));
+      return sequencer;
+    }
+  }
+
+  /**
+   * Records the start if that has failed so far, with at most one attempt a second. Call it when
+   * the disk has accepted a write, before that write gets its rank. May wait for the disk.
+   */
+  public void retryStartRecord() {
+    Optional<UnrecordedStart> pending = Objects.requireNonNull(unrecorded.get());
+    if (pending.isEmpty()
+        || pending.get().triedAtSeconds() == now()
+        || !unrecorded.compareAndSet(pending, Optional.empty())) {
+      return;
+    }
+    UnrecordedStart start = pending.get();
+    try {
+      last.set(start.counter().begin(start.previous(), now()) << COUNT_BITS);
+      LOG.info("objects={} event=start-noted", start.counter().disk().name());
+    } catch (IOException e) {
+      unrecorded.set(Optional.of(new UnrecordedStart(start.counter(), start.previous(), now())));
     }
   }
 
   /** Returns the next rank, across all files. */
   public long next() {
-    return isUnique ? last.incrementAndGet() : last.get();
+    return isUnique(last.get()) ? last.incrementAndGet() : sharedRank;
   }
 
-  /** Whether ranks are unique in this run, so that those that clients hold remain valid. */
-  public boolean isUnique() {
-    return isUnique;
+  /** Whether a rank of this run belongs to only one write. */
+  public boolean isUnique(long rank) {
+    return rank != sharedRank;
   }
 
-  /** Whether clients receive the ranks of their writes, and rely on replay. */
-  public boolean isReplayEnabled() {
-    return isUnique && isReplaySupported.getAsBoolean();
+  /**
+   * Returns the rank, or 0 if its write cannot be replayed. Clients keep only the writes that have
+   * a rank.
+   */
+  public long rankForClient(long rank) {
+    return isUnique(rank) && isReplaySupported.getAsBoolean() ? rank : 0;
   }
 
   /**

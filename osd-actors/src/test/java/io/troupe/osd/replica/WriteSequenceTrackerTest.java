@@ -55,6 +55,20 @@ final class WriteSequenceTrackerTest {
   }
 
   @Test
+  void decodesTheUnwrittenBytesOfACommitAlone() {
+    var tracker =
+        new WriteSequenceTracker(
+            Optional.empty(), 1, true, new WriteSequenceNumberGenerator(1, true, () -> now));
+    var unused = tracker.written(0, 0, 100, false);
+    tracker.truncated(60, 4096);
+    Optional<byte[]> commit = Optional.of(tracker.encode());
+
+    assertThat(WriteSequenceTracker.unwrittenIn(commit, true).first(0)).isEqualTo(60);
+    assertThat(WriteSequenceTracker.unwrittenIn(commit, false).first(0))
+        .isEqualTo(UnwrittenBytes.NONE);
+  }
+
+  @Test
   void committedWriteIsPresentAndUncommittedWriteIsMissing() {
     long first = file.written(0, 0, 100, false);
     sync();

@@ -387,6 +387,11 @@ public final class SimObjectStore {
     refusesStartRecords = true;
   }
 
+  public void acceptStartRecords() {
+    refusesStartRecords = false;
+    disk.refuseStartRecord(false);
+  }
+
   /** Injects a bug until the next restart. */
   public void disable(SnapshotSafetyRule rule) {
     store.followOnly(EnumSet.complementOf(EnumSet.of(rule)));

@@ -29,7 +29,7 @@ final class WriteSequenceNumberGeneratorTest {
     WriteSequenceNumberGenerator next = start();
 
     assertThat(next.next()).isGreaterThan(before + 1_000_000_000);
-    assertThat(next.isUnique()).isTrue();
+    assertThat(next.isUnique(next.next())).isTrue();
   }
 
   @Test
@@ -71,10 +71,28 @@ final class WriteSequenceNumberGeneratorTest {
     WriteSequenceNumberGenerator unnoted = start();
     long between = unnoted.next();
 
-    assertThat(unnoted.isUnique()).isFalse();
-    assertThat(unnoted.isReplayEnabled()).isFalse();
+    assertThat(unnoted.isUnique(between)).isFalse();
+    assertThat(unnoted.rankForClient(between)).isZero();
     assertThat(between).isGreaterThan(before);
     assertThat(start().next()).isGreaterThan(between);
+  }
+
+  @Test
+  void recordsTheStartOnceTheDiskHasSpace() throws IOException {
+    disk.refuseStartRecord(true);
+    WriteSequenceNumberGenerator sequencer = start();
+    now = now.plusSeconds(1);
+    sequencer.retryStartRecord();
+    long shared = sequencer.next();
+
+    disk.refuseStartRecord(false);
+    now = now.plusSeconds(1);
+    sequencer.retryStartRecord();
+
+    assertThat(sequencer.rankForClient(shared)).isZero();
+    assertThat(sequencer.rankForClient(sequencer.next()))
+        .isGreaterThan(shared)
+        .isLessThan(start().next());
   }
 
   static List<Exception> refusalsOfASetsLog() {
@@ -92,6 +110,7 @@ final class WriteSequenceNumberGeneratorTest {
         .isInstanceOfSatisfying(
             IOException.class,
             e -> assertThat(ObjectStoreException.errnoOf(e)).isEqualTo(Errno.EBUSY));
-    assertThat(start().isReplayEnabled()).isTrue();
+    WriteSequenceNumberGenerator retried = start();
+    assertThat(retried.rankForClient(retried.next())).isPositive();
   }
 }

@@ -557,6 +557,10 @@ public final class SimOsd {
     ((SimOsdStorage.Unreplicated) store).store().refuseStartRecords();
   }
 
+  public void acceptStartRecords() {
+    ((SimOsdStorage.Unreplicated) store).store().acceptStartRecords();
+  }
+
   /** Restores free space and cancels all injected faults. */
   public void heal() {
     store.heal();
