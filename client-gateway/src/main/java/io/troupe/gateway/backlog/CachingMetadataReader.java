@@ -3,6 +3,7 @@ package io.troupe.gateway.backlog;
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.errors.Errno;
@@ -27,7 +28,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * that they depend on.
  */
 public record CachingMetadataReader(
-    VolumeId volume, MetadataRpcClient mrc, DelegationClient holder) {
+    VolumeId volume, MetadataRpcClient mrc, DelegationClient holder, MetadataWriteBack writeBack) {
   /** The kernel asks for about 25 entries at a time; the rest is kept for its next requests. */
   private static final int READ_AHEAD_ENTRIES = 128;
 
@@ -38,14 +39,20 @@ public record CachingMetadataReader(
   /** Sends a read request about one inode to the MRC. */
   public <T> CompletionStage<Result<T>> readInode(
       long inode, Function<ActorRef<Result<T>>, VolumeCommand.Read> command) {
-    return mrc.about(inode).read(partition(inode), command);
+    return recover(
+        mrc.about(inode).read(partition(inode), command),
+        Errno.ENOSPC,
+        full -> writeBack.whenFull().readInode(inode, command, full));
   }
 
   public CompletionStage<Result<Attributes>> attributes(long inode) {
     Optional<Attributes> held = holder.attributes(inode);
     return held.isPresent()
         ? ok(held.get())
-        : readInode(inode, r -> new VolumeCommand.GetAttributes(inode, r));
+        : recover(
+            readInode(inode, r -> new VolumeCommand.GetAttributes(inode, r)),
+            Errno.ENOSPC,
+            full -> writeBack.whenFull().newInode(inode, full));
   }
 
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
@@ -58,6 +65,13 @@ public record CachingMetadataReader(
     if (held.isPresent()) {
       return ok(held.get());
     }
+    return recover(
+        lookupAtMrc(parent, name),
+        Errno.ENOSPC,
+        full -> writeBack.whenFull().lookup(parent, name, full));
+  }
+
+  private CompletionStage<Result<Attributes>> lookupAtMrc(long parent, Name name) {
     return mrc.about(DelegationCacheKeys.ofName(parent, name))
         .read(
             partition(parent),

@@ -2,10 +2,12 @@ package io.troupe.gateway.backlog;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
@@ -244,13 +246,21 @@ public record MetadataChangeRouter(
    * @param beforeMrc runs first if the request goes to the MRC
    */
   public CompletionStage<Result<Done>> unlink(long parent, Name name, Runnable beforeMrc) {
-    return removeName(
-        parent,
-        name,
-        mrc.mailbox().memo(),
-        (f, places) -> f.unlink(parent, name),
-        beforeMrc,
-        r -> new VolumeCommand.Unlink(parent, name, r));
+    IdempotencyRecord idempotency = mrc.mailbox().memo();
+    var removed =
+        removeName(
+            parent,
+            name,
+            idempotency,
+            (f, places) -> f.unlink(parent, name),
+            beforeMrc,
+            r -> new VolumeCommand.Unlink(parent, name, r));
+    return backlogs.isEmpty()
+        ? removed
+        : recover(
+            removed,
+            Errno.ENOSPC,
+            full -> backlogs.get().whenFull().unlink(parent, name, idempotency, full));
   }
 
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {

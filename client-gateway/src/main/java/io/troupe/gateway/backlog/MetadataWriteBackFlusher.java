@@ -46,6 +46,7 @@ final class MetadataWriteBackFlusher {
   private final BacklogShelf.Entry entry;
   private final MetadataWriteBackQueue backlog;
   private final List<Waiter> waiters = new ArrayList<>();
+  private final QueuedPredictions predictions = new QueuedPredictions();
   private boolean isScheduled;
   private boolean isClosed;
   private long pausedUntilNanos;
@@ -116,7 +117,10 @@ final class MetadataWriteBackFlusher {
             && (freesData
                 ? backlog.addBeyondLimits(change.change(), change.subjects(), opens, nanos, note)
                 : backlog.add(change.change(), change.subjects(), opens, nanos, note));
-    isDirty |= isAdded;
+    if (isAdded) {
+      isDirty = true;
+      predictions.add(change);
+    }
     return isAdded;
   }
 
@@ -162,6 +166,15 @@ final class MetadataWriteBackFlusher {
               isScheduled = false;
               send();
             });
+  }
+
+  QueuedPredictions predictions() {
+    return predictions;
+  }
+
+  /** Makes the callers that wait now wait for all changes queued so far. */
+  void extendWaits() {
+    waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
   }
 
   boolean closeLocally(long inode) {
@@ -267,6 +280,7 @@ final class MetadataWriteBackFlusher {
       return;
     }
     MetadataWriteBackQueue.BatchOutcome outcome = backlog.onReply(upTo);
+    predictions.keepNewest(backlog.size());
     context.holder().handedOver(outcome.subjects());
     outcome.closed().forEach(context.opens().get()::close);
     completeWaiters(result);
@@ -295,7 +309,7 @@ final class MetadataWriteBackFlusher {
     refused.add(changes, isCertain, ack.isSetAside());
     context.holder().misled(partition.number());
     // The answer to a recall ends an eviction, so it has to follow all dependent changes.
-    waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
+    extendWaits();
     for (String reason : ack.conflicts()) {
       LOG.error(
           "partition={} event=conflict detail={}", partition, FileNameTextEncoding.quote(reason));

@@ -343,8 +343,13 @@ public final class OpenInode {
   }
 
   /** Returns whether there is a loss that neither a program nor a sync of the volume has seen. */
+  public boolean hasVolumeLoss() {
+    return hasUnreportedLoss() && losses() > lossesAtVolumeSync;
+  }
+
+  /** Returns and clears {@link #hasVolumeLoss}. */
   public boolean takeVolumeLoss() {
-    boolean isNew = hasUnreportedLoss() && losses() > lossesAtVolumeSync;
+    boolean isNew = hasVolumeLoss();
     lossesAtVolumeSync = losses();
     return isNew;
   }

@@ -306,7 +306,7 @@ final class DelegatedMetadataCache {
   /** Applies a buffered change to the cache; {@link #onFlushed} follows. */
   void applyLocally(PredictedMetadataChange change) {
     long stamp = stamps.next();
-    change.subjects().forEach(cacheKey -> deferred.merge(cacheKey, 1, Integer::sum));
+    markDeferred(change);
     change.entries.forEach(e -> table.insertOwnChange(e.directory(), e.name(), e.inode()));
     for (Attributes a : change.inodes) {
       putAttributes(a, stamp);
@@ -333,6 +333,10 @@ final class DelegatedMetadataCache {
     inode.isComplete = a.isDirectory();
     inode.listing = a.isDirectory() ? CachedDirectoryListing.ofNewDirectory(stamp, parent) : null;
     return inode;
+  }
+
+  void markDeferred(PredictedMetadataChange change) {
+    change.subjects().forEach(cacheKey -> deferred.merge(cacheKey, 1, Integer::sum));
   }
 
   boolean isDeferred(long cacheKey) {

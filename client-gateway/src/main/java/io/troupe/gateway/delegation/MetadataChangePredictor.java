@@ -172,12 +172,10 @@ public final class MetadataChangePredictor {
       return Optional.empty();
     }
     return Optional.of(
-        new PredictedMetadataChange(
+        PredictedMetadataChange.ofUnlink(
             new BufferedMetadataChange.Unlink(now, parent, name, found.get().inode(), uid),
-            List.of(
-                AttributeUpdateRules.afterLinkChange(found.get(), -1, now),
-                AttributeUpdateRules.afterEntryChange(directory.get(), 0, now)),
-            List.of(new DelegatedMetadataTable.Entry(parent, name, 0))));
+            found.get(),
+            directory.get()));
   }
 
   public Optional<PredictedMetadataChange> removeDirectory(long parent, Name name) {

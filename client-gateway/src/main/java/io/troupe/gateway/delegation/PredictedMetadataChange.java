@@ -2,8 +2,10 @@ package io.troupe.gateway.delegation;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.InodeQuotaOwnership;
+import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +55,17 @@ public final class PredictedMetadataChange {
     entries.forEach(e -> cacheKeys.add(DelegationCacheKeys.ofName(e.directory(), e.name())));
   }
 
+  /** Predicts an unlink from the attributes that the file and its directory have before it. */
+  public static PredictedMetadataChange ofUnlink(
+      BufferedMetadataChange.Unlink unlink, Attributes file, Attributes directory) {
+    return new PredictedMetadataChange(
+        unlink,
+        List.of(
+            AttributeUpdateRules.afterLinkChange(file, -1, unlink.at()),
+            AttributeUpdateRules.afterEntryChange(directory, 0, unlink.at())),
+        List.of(new DelegatedMetadataTable.Entry(unlink.parent(), unlink.name(), 0)));
+  }
+
   public Optional<Cost> cost() {
     return cost;
   }
@@ -64,6 +77,19 @@ public final class PredictedMetadataChange {
   /** Returns the attributes of the inode that is created, linked, renamed or changed. */
   public Attributes attributes() {
     return inodes.getFirst();
+  }
+
+  /** Returns an inode's attributes after the change, if the change affects it. */
+  public Optional<Attributes> attributesOf(long inode) {
+    return inodes.stream().filter(a -> a.inode() == inode).findFirst();
+  }
+
+  /** Returns the inode that the change gives a name, or 0 if it removes that name. */
+  public Optional<Long> targetOf(long directory, Name name) {
+    return entries.stream()
+        .filter(e -> e.directory() == directory && e.name().equals(name))
+        .map(DelegatedMetadataTable.Entry::inode)
+        .findFirst();
   }
 
   /** Returns the cache keys of all changed inodes and names. */

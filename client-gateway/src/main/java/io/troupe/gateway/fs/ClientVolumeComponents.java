@@ -58,6 +58,7 @@ import java.time.Clock;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -156,7 +157,7 @@ final class ClientVolumeComponents {
                 volume, cluster, plain, holder, retry.timer(), this.clock, this::opener));
     this.refusals = new RejectedMetadataChangeReporter(metadataWriteBack.refused(), files);
     metadataWriteBack.refused().onRefusal(refusals::refused);
-    this.reads = new CachingMetadataReader(volume, mrc, holder);
+    this.reads = new CachingMetadataReader(volume, mrc, holder, metadataWriteBack);
     this.changes = new MetadataChangeRouter(volume, mrc, Optional.of(metadataWriteBack));
     this.partitionBroadcaster = new PartitionBroadcaster(volume, cluster);
     this.volumeUsageCollector =
@@ -287,7 +288,16 @@ final class ClientVolumeComponents {
     this.readOnlyReplicas = new ReadOnlyReplicas(cluster, unfenced, retry, this::locate);
     this.syncs =
         new FsyncOperations(
-            volume, mrc, partitionBroadcaster, calls, flush, metadataWriteBack, fence, refusals);
+            volume,
+            mrc,
+            partitionBroadcaster,
+            calls,
+            flush,
+            metadataWriteBack,
+            fence,
+            refusals,
+            files,
+            new AtomicLong());
   }
 
   MountProcessTakeover takeover() {

@@ -14,13 +14,19 @@ import io.troupe.gateway.backlog.MetadataWriteBack;
 import io.troupe.gateway.backlog.RejectedMetadataChangeTracker;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushDurabilityLevel;
+import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.succession.IdempotencyRecord;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Implements fsync(2) and syncfs(2), which also report the buffered changes that an MRC has
  * refused.
+ *
+ * @param lossesFound see {@link InodeFileSystem#lossesFoundBySync}
  */
 record FsyncOperations(
     VolumeId volume,
@@ -30,7 +36,9 @@ record FsyncOperations(
     FileFlusher flush,
     MetadataWriteBack metadataWriteBack,
     LostLockIoGuard fence,
-    RejectedMetadataChangeReporter refusals) {
+    RejectedMetadataChangeReporter refusals,
+    OpenFileTable files,
+    AtomicLong lossesFound) {
   CompletionStage<Result<Done>> syncFile(long handle, FlushDurabilityLevel level) {
     IdempotencyRecord idempotency =
         mrc.mailbox().memo(); // the fence may continue in a later message
@@ -53,9 +61,36 @@ record FsyncOperations(
 
   /** Syncs the metadata after the data, even if that has failed. */
   CompletionStage<Result<Done>> syncVolume() {
-    var data = calls.sync();
+    var data = syncData();
     var metadata = data.thenCompose(synced -> syncMetadata());
-    return both(data, metadata).thenApply(refusals::volumeSynced);
+    return both(data, metadata).thenApply(this::withRefusals);
+  }
+
+  private CompletionStage<Result<Done>> syncData() {
+    List<OpenInode> open = List.copyOf(files.all());
+    boolean hasLoss = open.stream().anyMatch(OpenInode::hasVolumeLoss);
+    long before = dataLosses(open);
+    return calls
+        .sync()
+        .thenApply(
+            result -> {
+              if (result instanceof Result.Failed<Done>
+                  && (hasLoss || dataLosses(open) != before)) {
+                lossesFound.incrementAndGet();
+              }
+              return result;
+            });
+  }
+
+  private long dataLosses(List<OpenInode> open) {
+    return flush.volumeLossesTaken() + open.stream().mapToLong(OpenInode::losses).sum();
+  }
+
+  private Result<Done> withRefusals(Result<Done> synced) {
+    long before = refusals.syncedBatches();
+    Result<Done> result = refusals.volumeSynced(synced);
+    lossesFound.addAndGet(refusals.syncedBatches() - before);
+    return result;
   }
 
   CompletionStage<Result<Done>> syncMetadata() {

@@ -208,6 +208,14 @@ public interface InodeFileSystem {
   /** Makes all data and metadata durable that were acknowledged to this client. */
   CompletionStage<Result<Done>> sync();
 
+  /**
+   * Grows whenever a {@link #sync} finds lost changes, which later syncs do not report again. A
+   * sync that fails but keeps the changes does not count. Any thread may call this.
+   */
+  default long lossesFoundBySync() {
+    return 0;
+  }
+
   /** Whether this client holds acknowledged changes that it has yet to flush. Asks no server. */
   default CompletionStage<Boolean> hasUnflushedChanges() {
     return CompletableFuture.completedFuture(false);

@@ -100,6 +100,11 @@ final class RejectedMetadataChangeReporter {
         : result;
   }
 
+  /** The number of refusals that syncs of the volume have reported. */
+  long syncedBatches() {
+    return syncedBatches;
+  }
+
   /** A sync of the whole volume reports each refusal once, and leaves the inodes' errors. */
   Result<Done> volumeSynced(Result<Done> result) {
     if (result instanceof Result.Failed<Done> || syncedBatches == refused.batches()) {

@@ -798,6 +798,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   @Override
+  public long lossesFoundBySync() {
+    return parts.syncs.lossesFound().get();
+  }
+
+  @Override
   public CompletionStage<Boolean> hasUnflushedChanges() {
     return gateway.call(() -> CompletableFuture.completedFuture(parts.hasUnflushedChanges()));
   }

@@ -19,7 +19,9 @@ final class FuseFsyncDirHandler implements FuseOpcodeHandler {
     var directory = session.fs().fsyncDirectory(r.nodeId());
     r.replyWhenDone(
         r.nodeId() == session.fs().root()
-            ? AsyncResultCombinators.both(directory, session.syncer().sync())
+            ? AsyncResultCombinators.both(
+                directory,
+                session.syncer().sync().thenApply(session.syncer()::withUnreportedLosses))
             : directory,
         FuseReplyWriter.DONE);
   }

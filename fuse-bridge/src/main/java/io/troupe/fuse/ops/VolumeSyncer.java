@@ -36,6 +36,9 @@ final class VolumeSyncer {
   /** The number of changes that had finished when the latest successful sync began. */
   private final AtomicLong synced = new AtomicLong();
 
+  /** The part of {@link InodeFileSystem#lossesFoundBySync} that a user has certainly seen. */
+  private final AtomicLong reportedLosses = new AtomicLong();
+
   private final CompletableFuture<Result<Done>> ownUnmount = new CompletableFuture<>();
 
   /**
@@ -102,6 +105,20 @@ final class VolumeSyncer {
             });
   }
 
+  /**
+   * Adds to a result the losses that syncs have found since the last call. SYNCFS does not call
+   * this, because it may come from sync(2), which ignores errors.
+   */
+  Result<Done> withUnreportedLosses(Result<Done> result) {
+    long found = fs.lossesFoundBySync();
+    if (reportedLosses.getAndAccumulate(found, Math::max) >= found) {
+      return result;
+    }
+    return result instanceof Result.Failed<Done>(Errno errno, String detail)
+        ? Result.failed(errno, detail + "; some changes are lost")
+        : Result.failed(Errno.EIO, "an earlier sync found lost changes; see the mount's log");
+  }
+
   /** See {@link FuseOperationDispatcher#beginOwnUnmount}. */
   void beginOwnUnmount() {
     ownUnmount.complete(Result.failed(Errno.EIO, "the mount's process is stopping"));
@@ -135,7 +152,7 @@ final class VolumeSyncer {
             .thenCompose(this::ignoreIfNothingIsLost)
             .thenAccept(outcome::complete);
     checkLater(outcome);
-    return outcome;
+    return outcome.thenApply(this::withUnreportedLosses);
   }
 
   private CompletionStage<Result<Done>> ignoreIfNothingIsLost(Result<Done> result) {

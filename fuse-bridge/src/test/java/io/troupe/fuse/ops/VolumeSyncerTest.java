@@ -18,12 +18,14 @@ final class VolumeSyncerTest {
 
   private final Queue<Runnable> timers = new ArrayDeque<>();
   private final CompletableFuture<Result<Done>> clusterAnswer = new CompletableFuture<>();
+  private long losses;
   private boolean isUnflushed;
   private final FileSystemInterceptor calls =
       new FileSystemInterceptor(
           MemoryFileSystem.inline(),
           (method, arguments) ->
               switch (method) {
+                case "lossesFoundBySync" -> Optional.of(losses);
                 case "sync" -> Optional.of(clusterAnswer);
                 case "hasUnflushedChanges" ->
                     Optional.of(CompletableFuture.completedFuture(isUnflushed));
@@ -42,6 +44,20 @@ final class VolumeSyncerTest {
     assertThat(syncer.sync()).isCompletedWithValue(OK);
     assertThat(syncer.sync()).isCompletedWithValue(OK);
     assertThat(calls.calls("sync")).isEqualTo(1);
+  }
+
+  @Test
+  void anUnmountReportsOnceTheLossThatAPlainSyncHasFound() {
+    isUnflushed = true;
+    var ignored = syncer.sync();
+    losses++;
+    isUnflushed = false;
+    clusterAnswer.complete(Result.failed(Errno.EIO));
+    assertThat(ignored).isDone();
+
+    assertThat(syncer.sync()).isCompletedWithValue(OK);
+    assertThat(syncer.syncForUnmount().join()).isInstanceOf(Result.Failed.class);
+    assertThat(syncer.syncForUnmount()).isCompletedWithValue(OK);
   }
 
   @Test

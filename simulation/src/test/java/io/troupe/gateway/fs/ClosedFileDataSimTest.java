@@ -24,6 +24,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The data of a closed file survives full disks, outages and power failures of its OSD. */
 final class ClosedFileDataSimTest {
@@ -188,11 +189,58 @@ final class ClosedFileDataSimTest {
     run.call(run.other, fs -> fs.readDirectory(run.directory, 0, 10)).orThrow();
     assertFails(run.call(run.other, fs -> fs.lookup(run.directory, FILE)), Errno.ENOENT);
     assertFails(run.call(run.writer, VolumeFileSystem::sync), Errno.ENOSPC);
+    assertThat(run.writer.fs().lossesFoundBySync()).isZero();
 
     run.cluster.osds.forEach(SimOsd::heal);
 
     run.call(run.writer, VolumeFileSystem::sync).orThrow();
     run.assertContent(bytes(LENGTH, 1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void closedFilesThatWaitForSpaceCanBeDeletedAfterAnEviction(boolean isNameTaken)
+      throws IOException {
+    Run run = new Run(SimMount.Kind.DEFERRING);
+    run.cluster.clusterFaultInjector.countScriptedFault();
+    run.cluster.osds.forEach(SimOsd::fill);
+    run.writeAndClose();
+    Name second = Name.of("second");
+    OpenedFile file = run.create(second);
+    run.write(run.writer, file, bytes(LENGTH, 2));
+    run.close(run.writer, file).orThrow();
+    run.call(run.other, fs -> fs.readDirectory(run.directory, 0, 10)).orThrow();
+    if (isNameTaken) {
+      run.call(run.other, fs -> fs.makeDirectory(run.directory, FILE, 0755, Caller.ROOT)).orThrow();
+    }
+    run.pass(60);
+
+    for (Name name : List.of(FILE, second)) {
+      run.call(run.writer, fs -> fs.getAttributes(run.directory)).orThrow();
+      long inode = run.call(run.writer, fs -> fs.lookup(run.directory, name)).orThrow().inode();
+      run.call(run.writer, fs -> fs.getAttributes(inode)).orThrow();
+      run.call(run.writer, fs -> fs.unlink(run.directory, name)).orThrow();
+    }
+
+    boolean isSynced = run.call(run.writer, VolumeFileSystem::sync) instanceof Result.Ok<?>;
+    assertThat(run.writer.fs().lossesFoundBySync() == 0).isEqualTo(isSynced);
+    run.call(run.writer, VolumeFileSystem::sync).orThrow();
+    for (SimMount mount : List.of(run.writer, run.other)) {
+      assertFails(run.call(mount, fs -> fs.lookup(run.directory, second)), Errno.ENOENT);
+      assertThat(run.call(mount, fs -> fs.lookup(run.directory, FILE)) instanceof Result.Ok<?>)
+          .isEqualTo(isNameTaken);
+    }
+  }
+
+  @Test
+  void aSyncCountsTheWritesThatItFindsDiscarded() throws IOException {
+    Run run = new Run(SimMount.Kind.DEFERRING);
+    run.cluster.osds.forEach(SimOsd::fill);
+    run.write(run.writer, run.create(FILE), bytes(LENGTH, 1));
+
+    assertFails(run.call(run.writer, VolumeFileSystem::sync), Errno.ENOSPC);
+
+    assertThat(run.writer.fs().lossesFoundBySync()).isEqualTo(1);
   }
 
   @Test
@@ -268,6 +316,21 @@ final class ClosedFileDataSimTest {
         "KEEP_UNTIL_DURABLE",
         SimMount.Kind.CLOSE_TO_OPEN,
         ClosedFileDataSimTest::survivesAStartOnAFullDisk);
+  }
+
+  @Test
+  void newWritesAreResentOnceAnOsdThatStartedOnAFullDiskHasSpace() throws IOException {
+    assertNeedsRule(
+        "KEEP_UNTIL_DURABLE",
+        SimMount.Kind.CLOSE_TO_OPEN,
+        run -> {
+          run.cluster.osds.forEach(SimOsd::refuseStartRecords);
+          run.losePowerAtOsds(0);
+          run.pass(30);
+          run.cluster.osds.forEach(SimOsd::acceptStartRecords);
+
+          survivesAPowerFailure(run);
+        });
   }
 
   private static void survivesAPowerFailureOfTheMrc(Run run) {

@@ -102,7 +102,7 @@ final class SimCachingMount extends StubClusterRpcClient
                 events,
                 new MrcSyncedClock(events),
                 () -> this));
-    this.reads = new CachingMetadataReader(PARTITION.volume(), mrc, holder);
+    this.reads = new CachingMetadataReader(PARTITION.volume(), mrc, holder, metadataWriteBack);
     this.changes =
         new MetadataChangeRouter(PARTITION.volume(), mrc, Optional.of(metadataWriteBack));
   }
