@@ -57,20 +57,23 @@ public sealed interface ReplicaCommand {
    * @param sizeBytes the size of the whole file. For an extending truncate it is the old size,
    *     because data beyond that was never part of the file
    * @param lastSnapshot for a deleted file, the newest snapshot that may have it; otherwise 0
+   * @param nextEpoch the epoch of a truncate that the MRC commits once all OSDs have replied, see
+   *     {@link RuleOutTruncate}; otherwise 0
    */
   record Truncate(
       int truncateEpoch,
       long sizeBytes,
       ReplicaLocation location,
       ActorRef<Result<Done>> replyTo,
-      @AddedInLaterRelease int lastSnapshot)
+      @AddedInLaterRelease int lastSnapshot,
+      @AddedInLaterRelease int nextEpoch)
       implements ReplicaCommand {
     public Truncate(
         int truncateEpoch,
         long sizeBytes,
         ReplicaLocation location,
         ActorRef<Result<Done>> replyTo) {
-      this(truncateEpoch, sizeBytes, location, replyTo, 0);
+      this(truncateEpoch, sizeBytes, location, replyTo, 0, 0);
     }
   }
 
@@ -258,6 +261,17 @@ public sealed interface ReplicaCommand {
       return new FileId(new VolumeId(OsdId.ofSet(set).uuid()), 0);
     }
   }
+
+  /**
+   * Asks whether the file certainly has no truncate that a client has missed. Any one of the file's
+   * OSDs can tell, because the MRC announces a truncate to all of them before it commits. Since
+   * protocol 22.
+   *
+   * @param truncateEpoch the epoch that the MRC has last shown to the client
+   * @param ageMillis how long ago the client asked for that epoch
+   */
+  record RuleOutTruncate(int truncateEpoch, long ageMillis, ActorRef<Result<Boolean>> replyTo)
+      implements ReplicaCommand {}
 
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}

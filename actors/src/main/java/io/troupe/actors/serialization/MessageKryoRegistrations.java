@@ -515,6 +515,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         LostAndFoundDirectory.class,
         SnapshotRequest.GetDirectoryName.class,
         SnapshotRequest.SetDirectoryName.class,
-        StoreSnapshotRequest.Forget.class);
+        StoreSnapshotRequest.Forget.class,
+        ReplicaCommand.RuleOutTruncate.class);
   }
 }

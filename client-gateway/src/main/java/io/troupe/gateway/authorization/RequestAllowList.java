@@ -131,7 +131,10 @@ final class RequestAllowList {
 
   private static RequiredPrivilege requiredFor(ReplicaCommand command) {
     return switch (command) {
-      case ReplicaCommand.Sync _, ReplicaCommand.SyncOf _, ReplicaCommand.Describe _ ->
+      case ReplicaCommand.Sync _,
+          ReplicaCommand.SyncOf _,
+          ReplicaCommand.RuleOutTruncate _,
+          ReplicaCommand.Describe _ ->
           RequiredPrivilege.ANY_GUEST;
       case ReplicaCommand.FindExtents c ->
           c.checks() ? RequiredPrivilege.UNLIMITED_GUEST : RequiredPrivilege.ANY_GUEST;

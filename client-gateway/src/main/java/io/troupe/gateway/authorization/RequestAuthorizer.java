@@ -233,12 +233,11 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
             });
   }
 
-  /** Always allows a sync, which reveals nothing and must work without an MRC. */
   CompletionStage<Result<ReplicaCommand>> authorize(long inode, ReplicaCommand command) {
     if (command instanceof ReplicaCommand.FindSnapshotExtents c) {
       return inSnapshot(c.snapshot(), past -> past.checkAccess(inode, command, found -> true));
     }
-    return command instanceof ReplicaCommand.Sync || command instanceof ReplicaCommand.SyncOf
+    return RequestedAccess.isAlwaysAllowed(command)
         ? AsyncResultCombinators.ok(command)
         : checkAccess(inode, command, found -> true);
   }

@@ -149,9 +149,15 @@ record RequestedAccess(AccessOperation operation, long inode, String name, Optio
         : of(AccessOperation.READ_ATTRIBUTES, inode, ANY_USER);
   }
 
-  /** A sync needs nothing, because it reveals nothing and must work without an MRC. */
+  /** These requests reveal no data, and must work without an MRC. */
+  static boolean isAlwaysAllowed(ReplicaCommand command) {
+    return command instanceof ReplicaCommand.Sync
+        || command instanceof ReplicaCommand.SyncOf
+        || command instanceof ReplicaCommand.RuleOutTruncate;
+  }
+
   static List<RequestedAccess> of(long inode, ReplicaCommand command) {
-    return command instanceof ReplicaCommand.Sync || command instanceof ReplicaCommand.SyncOf
+    return isAlwaysAllowed(command)
         ? List.of()
         : of(AccessOperation.READ_ATTRIBUTES, inode, ANY_USER);
   }

@@ -136,9 +136,9 @@ final class MetadataWriteBackFlusher {
     if (leftNanos <= 0) {
       return Optional.empty();
     }
-    CompletableFuture<Result<Done>> done = new CompletableFuture<>();
+    CompletableFuture<Result<Done>> done =
+        context.timer().delayed(Duration.ofNanos(leftNanos), Result.ok(Done.DONE));
     waiters.add(new Waiter(backlog.first(), done));
-    context.timer().after(Duration.ofNanos(leftNanos), () -> done.complete(Result.ok(Done.DONE)));
     return Optional.of(done);
   }
 

@@ -31,7 +31,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -161,9 +160,7 @@ public final class CachedReads {
           if (remaining <= 0 || !rules.contains(CacheSafetyRule.AWAIT_EXPIRY_AFTER_REPLAY)) {
             return completedFuture(result);
           }
-          CompletableFuture<T> delayed = new CompletableFuture<>();
-          timer.after(Duration.ofNanos(remaining), () -> delayed.complete(result));
-          return delayed;
+          return timer.delayed(Duration.ofNanos(remaining), result);
         });
   }
 

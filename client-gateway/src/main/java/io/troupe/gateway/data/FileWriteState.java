@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.function.Supplier;
 
 /**
@@ -119,12 +118,6 @@ public final class FileWriteState {
 
   /** The truncate epoch for which the MRC has stored that this client punches holes. */
   private int holesAnnouncedEpoch = -1;
-
-  /**
-   * After {@link #writesUnchecked}, the highest truncate epoch that this client's own truncates
-   * explain.
-   */
-  private OptionalInt expectedEpoch = OptionalInt.empty();
 
   private int truncatesInFlight;
   private int losses;
@@ -445,23 +438,6 @@ public final class FileWriteState {
     return privileged;
   }
 
-  /**
-   * Records a write for which no MRC has confirmed the truncate epoch. If the MRC's next answer
-   * shows another client's truncate, that may have discarded the write although it came earlier.
-   */
-  synchronized void writesUnchecked() {
-    if (expectedEpoch.isEmpty()) {
-      expectedEpoch = OptionalInt.of(truncateEpoch + truncatesInFlight);
-    }
-  }
-
-  /** The MRC has shown its epoch. A running truncate could still be hiding another client's. */
-  private void epochConfirmed() {
-    if (truncatesInFlight == 0) {
-      expectedEpoch = OptionalInt.empty();
-    }
-  }
-
   // ---- holes
 
   /** Records a range that a successful or buffered write has filled. */
@@ -500,7 +476,6 @@ public final class FileWriteState {
     if (d.attributes().truncateEpoch() == truncateEpoch) {
       readLimitBytes = readLimitOf(d);
       holesFromBytes = holesFrom(d);
-      epochConfirmed();
     }
     d.xlocs().filter(x -> x.version() > xlocs.version()).ifPresent(x -> xlocs = x);
     needsDescription = false;
@@ -519,10 +494,6 @@ public final class FileWriteState {
       readLimitBytes = 0; // until the MRC returns a full description
       holesFromBytes = Long.MAX_VALUE;
       writtenRuns.truncate(0);
-      if (truncateEpoch > expectedEpoch.orElse(truncateEpoch)) {
-        expectedEpoch = OptionalInt.empty();
-        recordLoss();
-      }
       sizeBytes = a.sizeBytes();
       confirmedBytes = sizeBytes;
       mtime = a.mtime();
@@ -566,7 +537,6 @@ public final class FileWriteState {
    */
   public synchronized long beginTruncate() {
     truncatesInFlight++;
-    expectedEpoch.ifPresent(epoch -> expectedEpoch = OptionalInt.of(epoch + 1));
     return writtenBytes();
   }
 
@@ -715,7 +685,6 @@ public final class FileWriteState {
    */
   synchronized void onReported(SizeReport report, DirtyFileSizeFlag.Lease lease) {
     reporting = false;
-    epochConfirmed();
     report.removesMark().ifPresent(mark::wasRemoved);
     if (report.setsMark().isPresent() && report.truncateEpoch() == truncateEpoch) {
       mark.wasSet(report, lease);

@@ -42,6 +42,10 @@ final class MetadataRefreshThrottle {
     return isOlderThan(MAX_AGE, nowNanos);
   }
 
+  Duration age(long nowNanos) {
+    return Duration.ofNanos(nowNanos - refreshedNanos);
+  }
+
   boolean isOlderThan(Duration age, long nowNanos) {
     return nowNanos - refreshedNanos > age.toNanos();
   }

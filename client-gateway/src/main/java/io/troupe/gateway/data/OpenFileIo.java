@@ -46,39 +46,17 @@ public record OpenFileIo(
     Clock clock,
     UncommittedWriteReplayer writeReplayer,
     QuotaVoucherClient quotaVoucherClient,
-    ReplayGracePeriod replayGrace) {
-  /** Creates an instance for a volume without quotas. */
-  public OpenFileIo(
-      MetadataRpcClient mrc,
-      StripedIo io,
-      RetryExecutor retry,
-      Clock clock,
-      UncommittedWriteReplayer writeReplayer) {
-    this(
-        mrc,
-        io,
-        retry,
-        clock,
-        writeReplayer,
-        new QuotaVoucherClient(() -> false, mrc, retry.timer()),
-        new ReplayGracePeriod(retry.timer()));
-  }
-
+    ReplayGracePeriod replayGrace,
+    PendingTruncateCheck truncateCheck) {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFileIo.class);
 
   /** After this time, an append or a read of existing data proceeds without the MRC's reply. */
   private static final Duration SIZE_REFRESH_TIMEOUT = Duration.ofSeconds(1);
 
-  /**
-   * A writer without a delegation relies for this long on the truncate epoch that the MRC has
-   * shown. A truncate whose outcome is unknown waits as long before it fails, so that every later
-   * write knows of it.
-   */
-  public static final Duration TRUNCATE_CHECK_INTERVAL = Duration.ofSeconds(5);
-
   /** Records that the MRC has just described the file. */
   public void opened(OpenInode open) {
     open.sizeRefresh().markRefreshed(now());
+    open.osdTruncateCheck().markRefreshed(now());
   }
 
   private long now() {
@@ -122,10 +100,14 @@ public record OpenFileIo(
 
   /** Refreshes the size, and continues with the known size if the MRC does not reply in time. */
   private CompletionStage<Result<Done>> refreshSizeBestEffort(OpenInode open) {
+    return refreshSizeBriefly(open).handle((reply, failure) -> Result.ok(Done.DONE));
+  }
+
+  /** Refreshes the size. Returns EAGAIN if the MRC does not reply in time. */
+  private CompletionStage<Result<Done>> refreshSizeBriefly(OpenInode open) {
     MetadataRefreshThrottle.Request request = startSizeRefresh(open);
-    CompletableFuture<Result<Done>> done = new CompletableFuture<>();
-    Runnable resume = () -> done.complete(Result.ok(Done.DONE));
-    var unused = request.reply().whenComplete((refreshed, failure) -> resume.run());
+    CompletableFuture<Result<Done>> done = request.reply().copy();
+    Runnable resume = () -> done.complete(Result.failed(Errno.EAGAIN));
     // The MRC may first have to recall the file from its writer.
     Duration timeout = mrc.longestDistance().extend(SIZE_REFRESH_TIMEOUT, 2);
     long remaining = request.askedNanos() + timeout.toNanos() - now();
@@ -464,38 +446,32 @@ public record OpenFileIo(
     }
   }
 
-  /**
-   * Starts a write once the client knows of any truncate that failed before it. An OSD that has yet
-   * to apply that truncate would accept the write, and discard it later.
-   */
+  /** Starts a write once the client knows of any truncate that failed before it. */
   private void begin(Write w) {
     OpenInode open = w.open();
-    if (!mayMissTruncate(open)) {
+    if (truncateCheck.isDue(open)) {
+      attemptAfter(truncateCheck.run(open, () -> refreshSizeBriefly(open)), w);
+    } else {
       attempt(w);
-      return;
     }
+  }
+
+  private void attemptAfter(CompletionStage<Result<Done>> prerequisite, Write w) {
     var unused =
-        refreshSizeBestEffort(open)
-            .thenRun(
-                () -> {
-                  // The file stays writable while no MRC answers. If the target is not ready, the
-                  // write waits for an answer, and no earlier truncate can discard it.
-                  if (mayMissTruncate(open) && open.content().target().ready()) {
-                    open.content().writesUnchecked();
+        prerequisite
+            .thenAccept(
+                result -> {
+                  if (result instanceof Result.Failed<Done> f) {
+                    w.done().complete(f.as());
+                  } else {
+                    attempt(w);
                   }
-                  attempt(w);
                 })
             .exceptionally(
                 e -> {
                   w.done().completeExceptionally(e);
                   return null;
                 });
-  }
-
-  private boolean mayMissTruncate(OpenInode open) {
-    return open.sizeRefresh().isOlderThan(TRUNCATE_CHECK_INTERVAL, now())
-        && mrc.aloneSince(open.file().inode()) == 0
-        && open.content().follows(FlushSafetyRules.Rule.CHECK_FOR_TRUNCATES);
   }
 
   private void attempt(Write w) {
@@ -516,18 +492,7 @@ public record OpenFileIo(
         w.done().complete(Result.ok(w.length()));
         return;
       }
-      var unused =
-          announceHoles(open)
-              .whenComplete(
-                  (announced, failure) -> {
-                    if (failure != null) {
-                      w.done().completeExceptionally(failure);
-                    } else if (announced instanceof Result.Failed<Done> f) {
-                      w.done().complete(f.as());
-                    } else {
-                      attempt(w);
-                    }
-                  });
+      attemptAfter(announceHoles(open), w);
       return;
     }
     long end = w.position().minFileSize(offset, w.length());

@@ -48,6 +48,9 @@ public final class OpenInode {
   /** Throttles the background requests of write-back. */
   private final MetadataRefreshThrottle backgroundRefresh = new MetadataRefreshThrottle();
 
+  /** Tracks when an OSD last ruled out a pending truncate. */
+  private final MetadataRefreshThrottle osdTruncateCheck = new MetadataRefreshThrottle();
+
   private final ClosedFileLossTracker closedFileLosses;
 
   /** Created with the first buffered write. */
@@ -114,6 +117,10 @@ public final class OpenInode {
 
   MetadataRefreshThrottle backgroundRefresh() {
     return backgroundRefresh;
+  }
+
+  MetadataRefreshThrottle osdTruncateCheck() {
+    return osdTruncateCheck;
   }
 
   // ---- buffered writes

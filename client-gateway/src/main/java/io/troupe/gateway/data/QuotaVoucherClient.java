@@ -96,9 +96,9 @@ public record QuotaVoucherClient(
             return failed(Errno.EDQUOT, f.detail());
           }
 
-          CompletableFuture<Done> paused = new CompletableFuture<>();
-          timer.after(PAUSE, () -> paused.complete(Done.DONE));
-          return paused.thenCompose(done -> retryWhileBusy(until, request));
+          return timer
+              .delayed(PAUSE, Done.DONE)
+              .thenCompose(done -> retryWhileBusy(until, request));
         });
   }
 

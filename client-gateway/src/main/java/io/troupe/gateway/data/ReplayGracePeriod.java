@@ -4,7 +4,6 @@ import io.troupe.actors.errors.Done;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -45,9 +44,8 @@ public final class ReplayGracePeriod {
     if (hasExpired) {
       return Optional.empty();
     }
-    CompletableFuture<Done> due = new CompletableFuture<>();
-    CompletionStage<T> repeated = due.thenCompose(unused -> read.get());
-    timer.after(RETRY_DELAY, () -> due.complete(Done.DONE));
+    CompletionStage<T> repeated =
+        timer.delayed(RETRY_DELAY, Done.DONE).thenCompose(unused -> read.get());
     pendingRetries++;
     return Optional.of(repeated.whenComplete((result, failure) -> pendingRetries--));
   }

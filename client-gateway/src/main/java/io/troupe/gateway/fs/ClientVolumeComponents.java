@@ -23,6 +23,7 @@ import io.troupe.gateway.data.FileAllocationQueries;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushSafetyRules;
 import io.troupe.gateway.data.OpenFileIo;
+import io.troupe.gateway.data.PendingTruncateCheck;
 import io.troupe.gateway.data.QuotaVoucherClient;
 import io.troupe.gateway.data.ReplayGracePeriod;
 import io.troupe.gateway.data.UncommittedWriteReplayer;
@@ -206,7 +207,8 @@ final class ClientVolumeComponents {
             this.clock,
             writeReplayer,
             quotaVoucherClient,
-            new ReplayGracePeriod(retry.timer()));
+            new ReplayGracePeriod(retry.timer()),
+            new PendingTruncateCheck(cluster, mrc, retry));
     WriteBackDelegationView leases =
         new WriteBackDelegationAdapter(
             holder,

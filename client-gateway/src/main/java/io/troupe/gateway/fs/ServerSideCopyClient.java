@@ -96,12 +96,10 @@ record ServerSideCopyClient(
           if (!(copied instanceof Result.Failed<Long> f)) {
             return CompletableFuture.completedFuture(copied);
           }
-          CompletableFuture<Result<Long>> fallback = new CompletableFuture<>();
-          timer.after(
+          return timer.delayed(
               Duration.ofNanos(
                   f.errno() == Errno.ETIMEDOUT ? Math.max(0, endNanos - timer.nanos()) : 0),
-              () -> fallback.complete(Result.failed(Errno.EOPNOTSUPP)));
-          return fallback;
+              Result.<Long>failed(Errno.EOPNOTSUPP));
         });
   }
 }

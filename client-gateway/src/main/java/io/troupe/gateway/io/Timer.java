@@ -21,6 +21,15 @@ public interface Timer {
 
   void after(Duration delay, Runnable action);
 
+  /**
+   * Returns a future that completes with the value after the delay, unless it is completed first.
+   */
+  default <T> CompletableFuture<T> delayed(Duration delay, T value) {
+    CompletableFuture<T> future = new CompletableFuture<>();
+    after(delay, () -> future.complete(value));
+    return future;
+  }
+
   /** Uses the system's scheduler. */
   static Timer of(ActorSystem<?> system, SuspendExcludingClock awake) {
     return new Timer() {

@@ -5,8 +5,8 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
-import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.PendingTruncateCheck;
 import io.troupe.gateway.data.WriteDrainReason;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.metadata.MetadataRpcClient;
@@ -77,11 +77,8 @@ record TruncateClient(
   /** Delays a failure until every write that begins after it learns of the pending truncate. */
   private CompletionStage<Result<AttributesAndLayout>> afterAllWritersKnow(
       Result<AttributesAndLayout> result) {
-    if (!MetadataRpcClient.isOutcomeUnknown(result)) {
-      return CompletableFuture.completedFuture(result);
-    }
-    CompletableFuture<Result<AttributesAndLayout>> delayed = new CompletableFuture<>();
-    timer.after(OpenFileIo.TRUNCATE_CHECK_INTERVAL, () -> delayed.complete(result));
-    return delayed;
+    return MetadataRpcClient.isOutcomeUnknown(result)
+        ? timer.delayed(PendingTruncateCheck.INTERVAL, result)
+        : CompletableFuture.completedFuture(result);
   }
 }

@@ -70,9 +70,10 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
                     + CREATE_TIMEOUT.toMinutes()
                     + " minutes, but may still appear; run 'troupe status' to look for offline nodes");
           }
-          CompletableFuture<Done> paused = new CompletableFuture<>();
-          rpc.retry().timer().after(POLL_PAUSE, () -> paused.complete(Done.DONE));
-          return paused.thenCompose(done -> create(name, origin, token, begunNanos));
+          return rpc.retry()
+              .timer()
+              .delayed(POLL_PAUSE, Done.DONE)
+              .thenCompose(done -> create(name, origin, token, begunNanos));
         });
   }
 
@@ -105,8 +106,8 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
    * then.
    */
   private CompletionStage<Result<Done>> whenHidden(int number) {
-    CompletableFuture<Result<Done>> hidden = new CompletableFuture<>();
-    rpc.retry().timer().after(HIDE_TIMEOUT, () -> hidden.complete(Result.ok(Done.DONE)));
+    CompletableFuture<Result<Done>> hidden =
+        rpc.retry().timer().delayed(HIDE_TIMEOUT, Result.ok(Done.DONE));
     probe(number, rpc.partitionsFrom(0), hidden);
     return hidden;
   }

@@ -76,11 +76,11 @@ public final class SnapshotDirectorySetting {
 
   private void startRefresh(long now) {
     CompletableFuture<Result<Done>> full = new CompletableFuture<>();
-    CompletableFuture<Result<Done>> brief = new CompletableFuture<>();
+    CompletableFuture<Result<Done>> brief =
+        rpc.retry().timer().delayed(SHORT_WAIT, Result.ok(Done.DONE));
     refresh = full;
     briefRefresh = brief;
     isRefreshing = true;
-    rpc.retry().timer().after(SHORT_WAIT, () -> brief.complete(Result.ok(Done.DONE)));
     var unused =
         get()
             .whenComplete(

@@ -56,47 +56,6 @@ final class FileWriteStateTest {
     assertThat(known.overlay(stored(100, 3)).sizeBytes()).isEqualTo(500);
   }
 
-  private AttributesAndLayout described(long size, int epoch) {
-    return new AttributesAndLayout(
-        stored(size, epoch), Optional.of(known.target().xlocs()), Optional.empty());
-  }
-
-  @Test
-  void anOwnTruncateDoesNotLoseAnUncheckedWrite() {
-    known.writesUnchecked();
-    write(3, 500);
-
-    known.beginTruncate();
-    known.endTruncate();
-    known.applyDescription(described(400, 4));
-
-    assertThat(known.losses()).isZero();
-  }
-
-  @Test
-  void anOwnTruncateDoesNotHideAnotherClientsFromAnUncheckedWrite() {
-    known.writesUnchecked();
-    write(3, 500);
-
-    known.beginTruncate();
-    known.applyDescription(described(0, 4));
-    known.endTruncate();
-    known.applyDescription(described(400, 5));
-
-    assertThat(known.losses()).isOne();
-  }
-
-  @Test
-  void aTruncateAfterTheMrcHasConfirmedTheEpochLosesNoWrite() {
-    known.writesUnchecked();
-    write(3, 500);
-
-    known.applyDescription(described(100, 3));
-    known.applyDescription(described(0, 4));
-
-    assertThat(known.losses()).isZero();
-  }
-
   @Test
   void writeIsNewerThanTheMrcCtimeDespiteClockSkew() {
     Attributes touched = stored(100, 3).withTimes(new FileTime(5, 0), new FileTime(5, 0), SOON);

@@ -616,6 +616,9 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
             return now(Result.failed(Errno.EBUSY, "busy"));
           }
           ReplicaCommand c = command.apply(nobody());
+          if (c instanceof ReplicaCommand.RuleOutTruncate r) {
+            return as(now(Result.ok(r.truncateEpoch() == epoch)));
+          }
           if (c instanceof ReplicaCommand.FindExtents f) {
             List<ReplicaExtents.Extent> extents =
                 osd.objects.keySet().stream()

@@ -2,6 +2,9 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -14,6 +17,8 @@ import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -31,6 +36,12 @@ final class SharedFileTest {
 
   private final FakeSingleFileCluster cluster =
       new FakeSingleFileCluster(sim) {
+        @Override
+        public DirectoryView view() {
+          return new DirectoryView(
+              ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
+        }
+
         @Override
         public <T> CompletionStage<Result<T>> askVolume(
             PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {

@@ -24,6 +24,9 @@ import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.FlushSafetyRules;
 import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.OpenInode;
+import io.troupe.gateway.data.PendingTruncateCheck;
+import io.troupe.gateway.data.QuotaVoucherClient;
+import io.troupe.gateway.data.ReplayGracePeriod;
 import io.troupe.gateway.data.UncommittedWriteReplayer;
 import io.troupe.gateway.data.WriteBackDelegationView;
 import io.troupe.gateway.data.WriteDrainReason;
@@ -85,7 +88,15 @@ final class WriteBackTest {
       new FileFlusher(cluster, mrc, retry, io::isAlive, FlushSafetyRules.ALL, writeReplayer);
   private final DataWriteBack writeBack =
       new DataWriteBack(
-          new OpenFileIo(mrc, io, retry, sim, writeReplayer),
+          new OpenFileIo(
+              mrc,
+              io,
+              retry,
+              sim,
+              writeReplayer,
+              new QuotaVoucherClient(() -> false, mrc, sim),
+              new ReplayGracePeriod(sim),
+              new PendingTruncateCheck(cluster, mrc, retry)),
           memory,
           leases,
           osd -> hasSpace,

@@ -117,7 +117,11 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
   }
 
   private CompletionStage<Optional<Result.Failed<Done>>> probe(AttributesAndLayout d) {
-    return truncateOsds(d, new PendingTruncate(NO_EPOCH, 0));
+    return truncateOsds(d, new PendingTruncate(NO_EPOCH, 0), nextEpoch(d));
+  }
+
+  private static int nextEpoch(AttributesAndLayout d) {
+    return d.attributes().truncateEpoch() + 1;
   }
 
   /**
@@ -127,7 +131,7 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
    */
   private CompletionStage<Optional<Result.Failed<Done>>> completePending(
       AttributesAndLayout d, PendingTruncate truncation) {
-    return truncateOsds(d, truncation)
+    return truncateOsds(d, truncation, nextEpoch(d))
         .thenCompose(
             failure -> {
               if (failure.isEmpty()) {
@@ -186,14 +190,19 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
     if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.pendingCut().isPresent()) {
       PendingTruncate truncation = d.pendingCut().get();
-      return truncateOsds(d, truncation).thenApply(outcome -> finish(d, truncation, outcome));
+      return truncateOsds(d, truncation, NO_EPOCH)
+          .thenApply(outcome -> finish(d, truncation, outcome));
     }
     return CompletableFuture.completedFuture(described);
   }
 
-  /** Sends the truncate to all OSDs, and returns the first failure. */
+  /**
+   * Sends the truncate to all OSDs, and returns the first failure.
+   *
+   * @param nextEpoch announces the truncate that is committed next, or is {@link #NO_EPOCH}
+   */
   private CompletionStage<Optional<Result.Failed<Done>>> truncateOsds(
-      AttributesAndLayout d, PendingTruncate truncation) {
+      AttributesAndLayout d, PendingTruncate truncation, int nextEpoch) {
     List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
     for (ReplicaLocation replica : d.xlocs().map(ReplicaLocationList::replicas).orElse(List.of())) {
       for (OsdId osd : replica.osds()) {
@@ -203,7 +212,12 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
                 file,
                 (ActorRef<Result<Done>> r) ->
                     new ReplicaCommand.Truncate(
-                        truncation.truncateEpoch(), truncation.sizeBytes(), replica, r),
+                        truncation.truncateEpoch(),
+                        truncation.sizeBytes(),
+                        replica,
+                        r,
+                        0,
+                        nextEpoch),
                 timeout.dividedBy(STEPS));
         answers.add(
             answer

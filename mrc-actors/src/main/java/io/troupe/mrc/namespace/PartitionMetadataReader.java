@@ -403,7 +403,7 @@ public class PartitionMetadataReader {
           .<ReplicaCommand>map(
               r ->
                   new ReplicaCommand.Truncate(
-                      r.truncateEpoch(), 0, xlocs.first(), replyTo, r.lastSnapshot()))
+                      r.truncateEpoch(), 0, xlocs.first(), replyTo, r.lastSnapshot(), 0))
           .orElseGet(() -> new ReplicaCommand.Delete(replyTo));
     }
 

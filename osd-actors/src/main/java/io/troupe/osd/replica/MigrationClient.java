@@ -418,7 +418,7 @@ public final class MigrationClient {
               t,
               r ->
                   new ReplicaCommand.Truncate(
-                      t.epoch(), t.sizeBytes(), t.location(), r, t.lastSnapshot()));
+                      t.epoch(), t.sizeBytes(), t.location(), r, t.lastSnapshot(), t.nextEpoch()));
       case ReplicaRequest.Describe d -> forward(to, file, d, ReplicaCommand.Describe::new);
       case ReplicaRequest.FindExtents f ->
           forward(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r));
@@ -428,6 +428,7 @@ public final class MigrationClient {
           ReplicaRequest.TrimVersions _,
           ReplicaRequest.ReceiveVersions _,
           ReplicaRequest.FindSnapshotExtents _,
+          ReplicaRequest.RuleOutTruncate _,
           ReplicaRequest.GetSyncedEnd _ ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.Delete d ->

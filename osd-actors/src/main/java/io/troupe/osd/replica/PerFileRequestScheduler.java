@@ -154,6 +154,9 @@ final class PerFileRequestScheduler {
   }
 
   void submit(ReplicaRequest request) {
+    if (request instanceof ReplicaRequest.Truncate t && t.nextEpoch() > 0) {
+      objects.announceTruncate(t.nextEpoch());
+    }
     if (replicaCommitScheduler.hasEnded()) {
       request.refuse(Errno.EBUSY, "the replica is restarting");
     } else if (request instanceof ReplicaRequest.Truncate t && t.epoch() <= 0) {
@@ -268,6 +271,7 @@ final class PerFileRequestScheduler {
       case ReplicaRequest.Sync s -> true;
       case ReplicaRequest.SyncOfFormerOsd s -> true;
       case ReplicaRequest.GetSyncedEnd g -> true;
+      case ReplicaRequest.RuleOutTruncate r -> true;
       case ReplicaRequest.Describe d -> true;
       case ReplicaRequest.FindExtents f -> true;
     };
@@ -332,6 +336,8 @@ final class PerFileRequestScheduler {
       case ReplicaRequest.SyncOfFormerOsd s ->
           s.answer().accept(replicaCommitScheduler.syncedBy(s.former()));
       case ReplicaRequest.GetSyncedEnd g -> g.answer().accept(Result.ok(objects.syncedEnd()));
+      case ReplicaRequest.RuleOutTruncate r ->
+          r.answer().accept(Result.ok(objects.rulesOutTruncate(r.epoch(), r.age())));
       case ReplicaRequest.Truncate t when objects.isDeleted() -> refuseDeleted(t);
       // A target that is still receiving would preserve nothing of what the truncate removes.
       case ReplicaRequest.Truncate t

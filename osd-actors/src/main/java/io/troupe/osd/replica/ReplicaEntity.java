@@ -228,14 +228,8 @@ public final class ReplicaEntity {
               new SmallFileBatchExecutor(objects, b, leadership::serves, this::onDisk)::run);
       case ReplicaCommand.Sync s ->
           core.submit(new ReplicaRequest.Sync(s.soon(), s.replyTo()::tell));
-      case ReplicaCommand.Truncate t ->
-          core.submit(
-              new ReplicaRequest.Truncate(
-                  t.truncateEpoch(),
-                  t.sizeBytes(),
-                  t.location(),
-                  t.lastSnapshot(),
-                  t.replyTo()::tell));
+      case ReplicaCommand.Truncate t -> core.submit(ReplicaRequest.Truncate.of(t));
+      case ReplicaCommand.RuleOutTruncate r -> core.submit(ReplicaRequest.RuleOutTruncate.of(r));
       case ReplicaCommand.Snapshots s ->
           disk.execute(() -> objects.versions().ofStore().execute(s.request()));
       case ReplicaCommand.TrimVersions t -> core.submit(ReplicaRequest.TrimVersions.of(t));
@@ -343,6 +337,7 @@ public final class ReplicaEntity {
     switch (command) {
       case ReplicaCommand.Sync s -> s.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Truncate t -> t.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.RuleOutTruncate r -> r.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Delete d -> d.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.DeleteFiles d -> d.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Describe d -> d.replyTo().tell(Result.failed(errno, detail));

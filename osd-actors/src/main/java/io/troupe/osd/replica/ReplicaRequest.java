@@ -14,6 +14,7 @@ import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.osd.store.VersionId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -55,10 +56,30 @@ sealed interface ReplicaRequest {
       long sizeBytes,
       ReplicaLocation location,
       int lastSnapshot,
+      int nextEpoch,
       Consumer<Result<Done>> answer)
       implements WithResult<Done> {
     Truncate(int epoch, long sizeBytes, ReplicaLocation location, Consumer<Result<Done>> answer) {
-      this(epoch, sizeBytes, location, 0, answer);
+      this(epoch, sizeBytes, location, 0, 0, answer);
+    }
+
+    static Truncate of(ReplicaCommand.Truncate c) {
+      return new Truncate(
+          c.truncateEpoch(),
+          c.sizeBytes(),
+          c.location(),
+          c.lastSnapshot(),
+          c.nextEpoch(),
+          c.replyTo()::tell);
+    }
+  }
+
+  /** See {@link io.troupe.actors.replica.ReplicaCommand.RuleOutTruncate}. */
+  record RuleOutTruncate(int epoch, Duration age, Consumer<Result<Boolean>> answer)
+      implements WithResult<Boolean> {
+    static RuleOutTruncate of(ReplicaCommand.RuleOutTruncate c) {
+      return new RuleOutTruncate(
+          c.truncateEpoch(), Duration.ofMillis(c.ageMillis()), c.replyTo()::tell);
     }
   }
 

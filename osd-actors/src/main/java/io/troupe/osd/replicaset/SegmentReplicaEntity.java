@@ -235,6 +235,7 @@ final class SegmentReplicaEntity {
       case ReplicaCommand.Snapshots _,
           ReplicaCommand.TrimVersions _,
           ReplicaCommand.FindSnapshotExtents _,
+          ReplicaCommand.RuleOutTruncate _,
           ReplicaCommand.Coding _ ->
           refuse(command);
     }

@@ -11,6 +11,7 @@ import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.lsm.Durability;
 import io.troupe.osd.store.FileRemovalBuilder.PurgeProgress;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -128,6 +129,21 @@ public final class FileDataHandle {
 
   public int truncateEpoch() {
     return record.truncateEpoch();
+  }
+
+  /** Records that the MRC is about to commit a truncate with that epoch. */
+  public void announceTruncate(int epoch) {
+    store.announcedTruncates().add(file, epoch);
+  }
+
+  /**
+   * See {@link AnnouncedTruncates#rulesOut}. Only the OSD that owns the data gets announcements.
+   */
+  public boolean rulesOutTruncate(int knownEpoch, Duration age) {
+    return !isDeleted()
+        && migrationState() instanceof MigrationState.Local
+        && truncateEpoch() <= knownEpoch
+        && store.announcedTruncates().rulesOut(file, knownEpoch, age);
   }
 
   /**

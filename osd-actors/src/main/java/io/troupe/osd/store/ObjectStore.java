@@ -61,6 +61,7 @@ public final class ObjectStore implements AutoCloseable {
   private volatile BooleanSupplier mayExtendVersions = () -> false;
   private final UnsyncedDataLossTracker fileIncarnationTracker =
       new UnsyncedDataLossTracker(MAX_LOSSES_REMEMBERED);
+  private final AnnouncedTruncates announcedTruncates;
   private final WriteSequenceNumberGenerator writeSequencer;
   private final Optional<LiveBlockCounter> liveBlockCounter;
   private final FileTombstoneSweeper tombstoneSweeper;
@@ -114,6 +115,7 @@ public final class ObjectStore implements AutoCloseable {
     this.background = background;
     this.faults = new DiskFaultReporter(disk.name(), this::now);
     this.objectStoreIdentity = ObjectStoreIdentityVerifier.establish(indexRecordStore, disk, found);
+    this.announcedTruncates = new AnnouncedTruncates(clock, objectStoreIdentity.isFirstStart());
     this.indexLossHistory = objectStoreIdentity.losses();
     this.index = new ObjectIndex(indexRecordStore, indexLossHistory, faults);
     this.snapshotSets = new StoreSnapshotSets(index, indexLossHistory);
@@ -496,6 +498,10 @@ public final class ObjectStore implements AutoCloseable {
 
   UnsyncedDataLossTracker incarnations() {
     return fileIncarnationTracker;
+  }
+
+  AnnouncedTruncates announcedTruncates() {
+    return announcedTruncates;
   }
 
   /**

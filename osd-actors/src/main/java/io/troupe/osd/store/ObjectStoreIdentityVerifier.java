@@ -78,6 +78,7 @@ final class ObjectStoreIdentityVerifier {
 
   private int ahead = MIN_INODES_AHEAD;
   private boolean hasNewLoss;
+  private boolean isFirstStart;
 
   /** Whether the index is from an older release and has yet to be scanned for its inodes. */
   private volatile boolean needsFileScan;
@@ -104,6 +105,11 @@ final class ObjectStoreIdentityVerifier {
       throw new IOException("the object index cannot be used: " + e.getMessage(), e);
     }
     return l;
+  }
+
+  /** Whether this start has created the store. */
+  boolean isFirstStart() {
+    return isFirstStart;
   }
 
   /**
@@ -138,6 +144,7 @@ final class ObjectStoreIdentityVerifier {
                 "the object index was recreated empty"));
       } else if (ObjectIndex.isEmpty(indexRecordStore)) {
         requireNoContent(segments);
+        isFirstStart = true;
       } else {
         needsFileScan = true;
         nextSegment = segmentLimit + SEGMENTS_AHEAD; // it may refer to segments that are missing

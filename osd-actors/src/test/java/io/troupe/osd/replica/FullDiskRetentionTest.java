@@ -48,7 +48,7 @@ final class FullDiskRetentionTest {
     List<Result<Done>> replies = new ArrayList<>();
     var location = new ReplicaLocation(new StripingPolicy(1 << 20, 1), List.of(SimObjectStore.OSD));
 
-    entity.core.submit(new ReplicaRequest.Truncate(1, 0, location, 1, replies::add));
+    entity.core.submit(new ReplicaRequest.Truncate(1, 0, location, 1, 0, replies::add));
     Random random = new Random(1);
     while (mailbox.step(random)) {}
 

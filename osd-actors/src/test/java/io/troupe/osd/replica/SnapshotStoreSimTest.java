@@ -288,7 +288,7 @@ final class SnapshotStoreSimTest {
       var retained = List.of(new StoreSnapshotRequest.RetainedFile(file.inode, file.epoch, last));
       if (osd.<List<Long>>askStore(r -> new StoreSnapshotRequest.Retain(retained, r)).isEmpty()) {
         osd.<Done>call(
-                file.inode, r -> new ReplicaRequest.Truncate(file.epoch, 0, LOCATION, last, r))
+                file.inode, r -> new ReplicaRequest.Truncate(file.epoch, 0, LOCATION, last, 0, r))
             .orThrow();
       }
       file.isRetained = true;

@@ -74,7 +74,7 @@ final class PendingTruncateSimTest {
   }
 
   @Test
-  void aWriterThatReachesNoMrcLearnsThatAFailedTruncateHasDiscardedItsWrite() throws IOException {
+  void aWriteWaitsForTheMrcIfRestartedOsdsMayHaveForgottenATruncate() throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);
     ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
     writer.store(1);
@@ -82,10 +82,63 @@ final class PendingTruncateSimTest {
     run.cluster.mrc.kill();
     restartOsdsAfter(run, 0);
 
-    run.await(writer.write(2)).orThrow();
+    assertWriteWaitsForTheMrcAndSurvives(run, writer);
+  }
+
+  @Test
+  void aWriteWaitsForTheMrcIfATruncateWasAnnouncedToTheOsds() throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    writer.store(1);
+    var truncate = run.start(run.second, fs -> fs.truncate(run.inode, 0));
+    awaitCommit(run);
+    run.cluster.mrc.kill();
+    assertThat(run.await(truncate)).isInstanceOf(Result.Failed.class);
+
+    assertWriteWaitsForTheMrcAndSurvives(run, writer);
+  }
+
+  private static void assertWriteWaitsForTheMrcAndSurvives(
+      ScriptedClusterSim run, ScriptedClusterSim.File writer) {
+    var write = writer.write(2);
+    run.pass(5);
+    assertThat(write).isNotDone();
     run.cluster.mrc.start();
 
-    assertThat(run.await(writer.fsync())).isInstanceOf(Result.Failed.class);
+    run.await(write).orThrow();
+    run.await(writer.fsync()).orThrow();
+    assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(2);
+  }
+
+  @Test
+  void aWriteFailsIfNobodyRulesOutATruncateInTime() throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    writer.store(1);
+    run.cluster.mrc.kill();
+    restartOsdsAfter(run, 0);
+    run.pass(10);
+
+    assertThat(run.await(writer.write(2))).isInstanceOf(Result.Failed.class);
+  }
+
+  @Test
+  void writesContinueWithoutAnMrcAfterACompletedTruncate() throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    writer.store(1);
+    run.call(run.second, fs -> fs.truncate(run.inode, 0)).orThrow();
+    writer.store(2);
+    run.cluster.mrc.kill();
+
+    for (int value = 3; value <= 5; value++) {
+      run.pass(100);
+      run.await(writer.write(value)).orThrow();
+    }
+
+    run.cluster.mrc.start();
+    run.await(writer.fsync()).orThrow();
+    assertThat(run.await(run.open(run.first).read()).orThrow()).isEqualTo(5);
   }
 
   @Test

@@ -205,7 +205,7 @@ public final class SimMigrationTransport implements MigrationTransport {
               t,
               r ->
                   new ReplicaCommand.Truncate(
-                      t.epoch(), t.sizeBytes(), t.location(), r, t.lastSnapshot()));
+                      t.epoch(), t.sizeBytes(), t.location(), r, t.lastSnapshot(), t.nextEpoch()));
       case ReplicaRequest.FindExtents f ->
           forward(where.to(), f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r));
       default -> throw new AssertionError("cannot be forwarded: " + request);

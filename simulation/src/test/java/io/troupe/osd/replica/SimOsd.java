@@ -455,13 +455,8 @@ public final class SimOsd {
         switch (command) {
           case ReplicaCommand.Sync c ->
               new ReplicaRequest.Sync(c.soon(), r -> c.replyTo().tell(r.map(this::withBoot)));
-          case ReplicaCommand.Truncate c ->
-              new ReplicaRequest.Truncate(
-                  c.truncateEpoch(),
-                  c.sizeBytes(),
-                  c.location(),
-                  c.lastSnapshot(),
-                  c.replyTo()::tell);
+          case ReplicaCommand.Truncate c -> ReplicaRequest.Truncate.of(c);
+          case ReplicaCommand.RuleOutTruncate c -> ReplicaRequest.RuleOutTruncate.of(c);
           case ReplicaCommand.TrimVersions c -> ReplicaRequest.TrimVersions.of(c);
           case ReplicaCommand.FindSnapshotExtents c ->
               new ReplicaRequest.FindSnapshotExtents(
