@@ -72,11 +72,15 @@ public final class KernelAttributeCacheTracker {
    * @param isEntryReply whether the reply may instantiate the kernel's inode
    */
   public KernelCacheTimeout grant(Attributes a, boolean isEntryReply) {
+    // A request for these attributes checks the caller's permissions, so every caller must send it.
+    if (SnapshotInodeNumbers.isSnapshotsDirectory(a.inode())) {
+      return KernelCacheTimeout.NONE;
+    }
     if (!delegations.areTaken()) {
       return maxTimeout;
     }
     if (!SnapshotInodeNumbers.isLive(a.inode())) {
-      return KernelCacheCoordinator.snapshotTimeout(a.inode(), maxTimeout);
+      return KernelCacheCoordinator.snapshotTimeout(maxTimeout);
     }
     long nanos = Math.min(maxTimeout.toNanos(), delegations.validNanos(a));
     if (isFirstAfterRecall(a.inode()) || nanos == 0 || drops.isDropping(a.inode())) {

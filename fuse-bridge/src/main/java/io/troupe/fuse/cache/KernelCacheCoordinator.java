@@ -7,7 +7,6 @@ import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.fs.InodeFileSystem;
-import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,14 +124,11 @@ public final class KernelCacheCoordinator implements OuterCache {
   }
 
   /**
-   * Returns a coherent mount's cache timeout for the attributes and entries of an inode that is not
-   * live. No delegation covers such an inode. A snapshot never changes, but {@code .snapshots}
-   * does.
+   * Returns a coherent mount's cache timeout for the attributes and entries of an inode in a
+   * snapshot, which no delegation covers.
    */
-  static KernelCacheTimeout snapshotTimeout(long inode, KernelCacheTimeout maxTimeout) {
-    return SnapshotInodeNumbers.isInSnapshot(inode)
-        ? KernelCacheTimeout.ofNanos(Math.min(maxTimeout.toNanos(), SNAPSHOT_NANOS))
-        : KernelCacheTimeout.NONE;
+  static KernelCacheTimeout snapshotTimeout(KernelCacheTimeout maxTimeout) {
+    return KernelCacheTimeout.ofNanos(Math.min(maxTimeout.toNanos(), SNAPSHOT_NANOS));
   }
 
   /** Returns the given future, and completes it at the deadline if it is still pending. */

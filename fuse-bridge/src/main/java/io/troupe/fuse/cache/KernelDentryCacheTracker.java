@@ -83,7 +83,7 @@ public final class KernelDentryCacheTracker {
       return maxTimeout;
     }
     if (!SnapshotInodeNumbers.isLive(directory)) {
-      return KernelCacheCoordinator.snapshotTimeout(directory, maxTimeout);
+      return KernelCacheCoordinator.snapshotTimeout(maxTimeout);
     }
     if (!SnapshotInodeNumbers.isLive(inode)) {
       return KernelCacheTimeout.NONE;

@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -8,6 +9,7 @@ import io.troupe.fuse.protocol.KernelCacheTimeout;
 import io.troupe.fuse.transport.DeferredFuseReply;
 import io.troupe.fuse.transport.FuseReplySender;
 import io.troupe.fuse.transport.FuseRequest;
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -16,17 +18,24 @@ final class FuseGetAttrHandler implements FuseOpcodeHandler {
   private final FuseSession session;
   private final FuseReplyWriter.AttributeFormat form;
   private final FuseReplySender<Attributes> attributes;
+  private final SnapshotParentCheck parents;
 
   FuseGetAttrHandler(FuseSession session, FuseReplyWriter.AttributeFormat form) {
     this.session = session;
     this.form = form;
+    this.parents = new SnapshotParentCheck(session.fs());
     this.attributes = FuseReplyWriter.attributes(session, form);
   }
 
   @Override
   public void handle(FuseRequest r) {
     long inode = r.nodeId();
-    if (session.pageInvalidator().isDropping(inode)) {
+    if (SnapshotInodeNumbers.isSnapshotsDirectory(inode)) {
+      CallerCredentials caller = CallerCredentials.of(r);
+      r.replyWhenDone(
+          AsyncResultCombinators.then(find(inode), a -> parents.checkLive(caller, a)),
+          this::answer);
+    } else if (session.pageInvalidator().isDropping(inode)) {
       replyAfterPageDrop(r);
     } else {
       r.replyWhenDone(find(inode), this::answer);

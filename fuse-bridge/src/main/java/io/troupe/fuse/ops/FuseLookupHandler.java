@@ -17,11 +17,11 @@ final class FuseLookupHandler implements FuseOpcodeHandler {
   private static final Name SELF = Name.of(".");
 
   private final FuseSession session;
-  private final RecordedParentCheck recordedParents;
+  private final SnapshotParentCheck parents;
 
   FuseLookupHandler(FuseSession session) {
     this.session = session;
-    this.recordedParents = new RecordedParentCheck(session.fs());
+    this.parents = new SnapshotParentCheck(session.fs());
   }
 
   @Override
@@ -35,7 +35,7 @@ final class FuseLookupHandler implements FuseOpcodeHandler {
             : session.preopener().lookup(r.pid(), r.nodeId(), name);
     if (SnapshotInodeNumbers.isSnapshotsDirectory(r.nodeId())) {
       CallerCredentials caller = CallerCredentials.of(r);
-      found = AsyncResultCombinators.then(found, a -> recordedParents.check(caller, a));
+      found = AsyncResultCombinators.then(found, a -> parents.checkRecorded(caller, a));
     }
     r.replyWhenDone(
         found.thenApply(FuseLookupHandler::presence),

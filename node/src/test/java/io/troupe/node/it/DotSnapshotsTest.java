@@ -232,6 +232,23 @@ final class DotSnapshotsTest {
   }
 
   @Test
+  void dotDotLeadsOutOfASnapshotOnlyIntoAReachableDirectory() {
+    run("mkdir -p closing/inner");
+    ClientCalls.get(fixture.home.createSnapshot("open"));
+    run("echo later >closing/inner/new");
+    // Root's lookup makes the kernel move the working directory below inner/.snapshots.
+    String leave =
+        "top=$PWD; cd .snapshots/open/closing/inner; ls $top/closing/inner/.snapshots/open; "
+            + ALICE
+            + "cat ../../new";
+    assertThat(run(leave)).isEqualTo("later\n");
+
+    run("chmod 700 closing");
+
+    assertThat(failure(mount, leave)).contains("Permission denied");
+  }
+
+  @Test
   void aDeletedProgramGrantsNoPrivilegesUntilItIsRestored() throws IOException {
     String capability = "0x0100000200200000000000000000000000000000";
     run(

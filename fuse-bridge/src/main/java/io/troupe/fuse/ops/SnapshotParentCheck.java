@@ -18,9 +18,16 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Lets a caller enter {@code DIR/.snapshots/NAME} only if the caller could reach {@code DIR} when
  * the snapshot was taken. The kernel checks the directories above {@code DIR} as they are now, but
- * {@code DIR} may since have moved out of a private directory. Thread-safe.
+ * {@code DIR} may since have moved out of a private directory.
+ *
+ * <p>Lets a caller pass through {@code DIR/.snapshots} only if the caller can reach {@code DIR}
+ * now. A directory of a snapshot has several paths, and the kernel moves it, with the processes in
+ * it, to the one that anybody has used last. So ".." can lead to the {@code .snapshots} of a
+ * directory whose path the kernel has never checked for that process.
+ *
+ * <p>Thread-safe.
  */
-final class RecordedParentCheck {
+final class SnapshotParentCheck {
   private static final Name PARENT = Name.of("..");
 
   /** The cache is emptied at this size. An ACL takes at most 4 KiB in encoded form. */
@@ -46,15 +53,25 @@ final class RecordedParentCheck {
   /** Every path through {@code .snapshots} needs the check, and a snapshot never changes. */
   private final Map<Child, Parent> parents = new ConcurrentHashMap<>();
 
-  RecordedParentCheck(InodeFileSystem fs) {
+  SnapshotParentCheck(InodeFileSystem fs) {
     this.fs = fs;
   }
 
   /** Passes on the result of a lookup in {@code .snapshots}, or fails with EACCES. */
-  CompletionStage<Result<Attributes>> check(CallerCredentials caller, Attributes found) {
+  CompletionStage<Result<Attributes>> checkRecorded(CallerCredentials caller, Attributes found) {
     return caller.isRoot() || !SnapshotInodeNumbers.isInSnapshot(found.inode())
         ? AsyncResultCombinators.ok(found)
         : checkAbove(caller, found.inode(), found);
+  }
+
+  /**
+   * Passes on the attributes of a {@code .snapshots}, or fails with EACCES. The kernel asks for
+   * them in the caller's name before it resolves any name there, including "..".
+   */
+  CompletionStage<Result<Attributes>> checkLive(CallerCredentials caller, Attributes found) {
+    return caller.isRoot()
+        ? AsyncResultCombinators.ok(found)
+        : checkAbove(caller, SnapshotInodeNumbers.inVolume(found.inode()), found);
   }
 
   private CompletionStage<Result<Attributes>> checkAbove(
@@ -85,7 +102,7 @@ final class RecordedParentCheck {
 
   private static CompletionStage<Result<Attributes>> denied() {
     return AsyncResultCombinators.denied(
-        "no search (x) permission on a parent directory that the snapshot has recorded");
+        "no search (x) permission on a parent directory, now or in the snapshot");
   }
 
   private CompletionStage<Result<Parent>> fetchParent(long directory) {
@@ -98,10 +115,12 @@ final class RecordedParentCheck {
                 acl -> {
                   Parent parent =
                       new Parent(attributes, acl.orElseGet(() -> Acl.ofMode(attributes.mode())));
-                  if (parents.size() >= MAX_CACHED) {
-                    parents.clear();
+                  if (SnapshotInodeNumbers.isInSnapshot(directory)) {
+                    if (parents.size() >= MAX_CACHED) {
+                      parents.clear();
+                    }
+                    parents.put(child, parent);
                   }
-                  parents.put(child, parent);
                   return parent;
                 }));
   }
