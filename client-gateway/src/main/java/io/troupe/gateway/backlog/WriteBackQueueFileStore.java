@@ -5,6 +5,7 @@ import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.volume.BufferedMetadataChange;
+import io.troupe.gateway.journal.HolderFileTag;
 import io.troupe.gateway.journal.ProcessFileTag;
 import io.troupe.lsm.tool.Entry;
 import java.io.IOException;
@@ -46,8 +47,7 @@ public record WriteBackQueueFileStore(Path directory, VolumeId volume, KryoSeria
   private static final Logger LOG = LoggerFactory.getLogger(WriteBackQueueFileStore.class);
   private static final Duration EMPTY_FILE_RETENTION = Duration.ofDays(1);
   private static final String PREFIX = "troupe-backlog-";
-  private static final Pattern NAME =
-      Pattern.compile(PREFIX + "(.{36})-([0-9]{1,4})-.*-([0-9a-f]+)");
+  private static final Pattern NAME = Pattern.compile(PREFIX + "(.{36})-([0-9]{1,4})-.*-[0-9a-f]+");
 
   private record LockedEntry(Path path, FileChannel channel, int partition, BacklogFile file)
       implements Entry {
@@ -94,7 +94,7 @@ public record WriteBackQueueFileStore(Path directory, VolumeId volume, KryoSeria
   public Optional<Entry> begin(int partition, long holder) {
     Path path =
         directory.resolve(
-            PREFIX + volume + "-" + partition + ProcessFileTag.OWN + Long.toHexString(holder));
+            PREFIX + volume + "-" + partition + ProcessFileTag.OWN + HolderFileTag.of(holder));
     try {
       Files.createDirectories(directory);
       return Optional.of(createFile(path, partition, holder));
@@ -164,8 +164,7 @@ public record WriteBackQueueFileStore(Path directory, VolumeId volume, KryoSeria
       try {
         // A dead process may have a thread left, and with it its locks. Concurrent replays are
         // safe.
-        boolean isDead =
-            dead.isPresent() && name.group(3).equals(Long.toHexString(dead.getAsLong()));
+        boolean isDead = dead.isPresent() && HolderFileTag.matches(name.group(), dead.getAsLong());
         // A short file may be new, and about to be locked by its creator.
         if (channel.size() == BacklogFile.BYTES && (channel.tryLock() != null || isDead)) {
           LockedEntry entry =

@@ -43,7 +43,7 @@ public record WriteJournalDirectory(Path directory, VolumeId volume, long reserv
 
   @Override
   public Optional<JournalFile> create(long holder) {
-    Path path = directory.resolve(PREFIX + volume + ProcessFileTag.OWN + Long.toHexString(holder));
+    Path path = directory.resolve(PREFIX + volume + ProcessFileTag.OWN + HolderFileTag.of(holder));
     try {
       Files.createDirectories(directory);
       Files.createFile(
@@ -93,8 +93,7 @@ public record WriteJournalDirectory(Path directory, VolumeId volume, long reserv
   private static Optional<MappedJournalFile> openIfAbandoned(Path path, OptionalLong deadHolder) {
     String name = String.valueOf(path.getFileName());
     // A dead process may have a thread left, and with it its locks.
-    boolean isDead =
-        deadHolder.isPresent() && name.endsWith("-" + Long.toHexString(deadHolder.getAsLong()));
+    boolean isDead = deadHolder.isPresent() && HolderFileTag.matches(name, deadHolder.getAsLong());
     try {
       // The owner of a shorter file may be about to lock it.
       if (name.contains(ProcessFileTag.OWN)

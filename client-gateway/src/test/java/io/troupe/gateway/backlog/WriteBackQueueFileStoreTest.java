@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.serialization.KryoSerializer;
+import io.troupe.gateway.journal.HolderFileTag;
+import io.troupe.gateway.journal.WriteJournal;
+import io.troupe.gateway.journal.WriteJournalDirectory;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -14,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,6 +61,31 @@ final class WriteBackQueueFileStoreTest {
     assertThat(found).extracting(entry -> entry.file().holder()).containsExactly(7L);
     found.getFirst().putBack();
     assertThat(dir).isEmptyDirectory();
+  }
+
+  @Test
+  void fileNamesIdentifyTheHolderWithoutRevealingItsId(@TempDir Path dir) throws IOException {
+    long holder = 0x1234_5678_9abc_def1L;
+    var queues = new WriteBackQueueFileStore(dir, VOLUME, KryoSerializer.withoutActorSystem());
+    BacklogShelf.Entry queue = queues.begin(0, holder).orElseThrow();
+    WriteJournal journal =
+        new WriteJournal(new WriteJournalDirectory(dir, VOLUME, 0).create(holder).orElseThrow(), 0);
+
+    try (Stream<Path> files = Files.list(dir)) {
+      assertThat(files.map(Path::toString))
+          .hasSize(2)
+          .noneMatch(name -> name.contains(Long.toHexString(holder)))
+          .allMatch(name -> HolderFileTag.matches(name, holder))
+          .noneMatch(name -> HolderFileTag.matches(name, 7));
+    } finally {
+      queue.putBack();
+      journal.close();
+    }
+  }
+
+  @Test
+  void aTakeoverRecognizesTheFileNamesOfEarlierReleases() {
+    assertThat(HolderFileTag.matches("troupe-backlog-" + VOLUME + "-0-1-1-7f", 0x7f)).isTrue();
   }
 
   @Test
