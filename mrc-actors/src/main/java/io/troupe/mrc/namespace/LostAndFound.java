@@ -15,6 +15,7 @@ import io.troupe.mrc.placement.LostAndFoundNames;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -22,6 +23,9 @@ import java.util.stream.IntStream;
  * Provides the directories {@code lost+found/UID}, which receive the files of buffered changes that
  * conflict. Such a directory belongs to that user, who alone can enter it. Quotas count these
  * directories and their files, but never make the MRC discard them.
+ *
+ * <p>A client can provoke a conflict, which must not give it a directory where it may create none.
+ * There its files go to {@code lost+found/quarantine/UID}, which only root can reach.
  *
  * @param isRestricted whether the client has a restricted key
  */
@@ -46,14 +50,20 @@ record LostAndFound(
 
   /**
    * Returns the directory's highest ancestor within the same partition and subtrees, since a file
-   * can leave neither in one commit. Empty if the directory does not exist.
+   * can leave neither in one commit. It prefers those in which the client may create entries. Empty
+   * if the directory does not exist.
    */
-  Optional<Long> topAbove(long directory) {
-    Optional<InodeRecord> top = tables.inode(directory).filter(InodeRecord::isDirectory);
-    for (Optional<InodeRecord> up = top; up.isPresent(); up = peerAbove(up.get())) {
-      top = up;
+  Optional<Long> topAbove(long directory, LongPredicate mayCreateIn) {
+    Optional<Long> top = Optional.empty();
+    Optional<Long> writable = Optional.empty();
+    Optional<InodeRecord> start = tables.inode(directory).filter(InodeRecord::isDirectory);
+    for (Optional<InodeRecord> up = start; up.isPresent(); up = peerAbove(up.get())) {
+      top = Optional.of(up.get().attributes().inode());
+      if (mayCreateIn.test(top.get())) {
+        writable = top;
+      }
     }
-    return top.map(r -> r.attributes().inode());
+    return writable.isPresent() ? writable : top;
   }
 
   private Optional<InodeRecord> peerAbove(InodeRecord directory) {
@@ -70,18 +80,16 @@ record LostAndFound(
    *
    * @param top the directory that contains {@code lost+found}, in any partition
    */
-  Result<Long> directoryOf(Caller user, long top) {
+  Result<Long> directoryOf(Caller user, long top, LongPredicate mayCreateIn) {
     Result<Attributes> shared = tables.isLocal(top) ? sharedIn(top) : sharedInOtherPartition(top);
+    if (shared instanceof Result.Ok<Attributes>(Attributes a)
+        && !mayCreateIn.test(tables.isLocal(top) ? top : a.inode())) {
+      shared = privateIn(a, LostAndFoundNames.QUARANTINE, Caller.ROOT);
+    }
     if (!(shared instanceof Result.Ok<Attributes>(Attributes parent))) {
       return NamespaceReader.failure(shared);
     }
-    Result<Attributes> own =
-        findOrMake(
-            parent,
-            Name.of(Integer.toUnsignedString(user.uid())),
-            PRIVATE_MODE,
-            user,
-            a -> a.uid() == user.uid() && (a.mode() & 0777) == PRIVATE_MODE);
+    Result<Attributes> own = privateIn(parent, Name.of(Integer.toUnsignedString(user.uid())), user);
     if (!(own instanceof Result.Ok<Attributes>(Attributes directory))) {
       return NamespaceReader.failure(own);
     }
@@ -91,6 +99,15 @@ record LostAndFound(
       overlay.put(MetadataTableId.QUOTA, index().key(inode), LostAndFoundRecords.value());
     }
     return Result.ok(inode);
+  }
+
+  private Result<Attributes> privateIn(Attributes parent, Name name, Caller owner) {
+    return findOrMake(
+        parent,
+        name,
+        PRIVATE_MODE,
+        owner,
+        a -> a.uid() == owner.uid() && (a.mode() & 0777) == PRIVATE_MODE);
   }
 
   private void forgetRemovedDirectories() {

@@ -2,13 +2,16 @@ package io.troupe.mrc.namespace;
 
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
+import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.access.WriteBackAuthorizationContext;
 import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.permission.NamespaceChangeAuthorizer;
+import io.troupe.actors.permission.PosixPermissions;
 import io.troupe.actors.permission.UserIdentity;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.HashSet;
@@ -18,7 +21,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.IntPredicate;
 
 /**
  * Authorizes the deferred changes of a restricted key against the records as the preceding changes
@@ -31,7 +33,7 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   private final PartitionMetadataReader partitionTableReader;
   private final ClientKeyPermissions grant;
   private final boolean seesAll;
-  private final IntPredicate users;
+  private final UserIdentity anyUser;
   private final Set<Long> reachable;
   private final LostAndFound lostAndFound;
 
@@ -46,7 +48,7 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
     this.partitionTableReader = partitionTableReader;
     this.grant = ClientKeyPermissions.parse(restriction.grant());
     this.seesAll = grant.seesAll();
-    this.users = UserIdentity.of(grant, OptionalInt.empty()).users();
+    this.anyUser = UserIdentity.of(grant, OptionalInt.empty());
     this.reachable = new HashSet<>(restriction.reachable());
   }
 
@@ -54,9 +56,31 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
     return grant;
   }
 
-  /** The batch has created this inode in a directory that the key reaches. */
-  void created(long inode) {
-    reachable.add(inode);
+  /** The batch has created this inode. */
+  void created(long parent, long inode) {
+    if (hasPathTo(parent)) {
+      reachable.add(inode);
+    }
+  }
+
+  private boolean hasPathTo(long inode) {
+    return seesAll || reachable.contains(inode);
+  }
+
+  /** Whether the directory's own permissions let a user of the key add entries. */
+  boolean mayCreateIn(long directory) {
+    return permits(directory, PermissionBits.WRITE | PermissionBits.SEARCH);
+  }
+
+  private boolean permits(long inode, int rights) {
+    PartitionMetadataReader reader = lostAndFound.withoutFootprint();
+    return grant.writes()
+        && reader
+            .inode(inode)
+            .filter(r -> isInSubtree(r.attributes()))
+            .map(r -> NamespaceReader.protection(reader, r, Name.NONE))
+            .filter(found -> PosixPermissions.may(anyUser, found, rights))
+            .isPresent();
   }
 
   /** Permits adding an entry to a directory in lost+found. The batch ends after that. */
@@ -66,9 +90,11 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
 
   /** What was set aside for the key's users stays reachable, so that it gets its size. */
   boolean mayReach(long inode) {
-    return seesAll
-        || reachable.contains(inode)
-        || lostAndFound.directoryAbove(inode, users).filter(this::isInSubtree).isPresent();
+    return hasPathTo(inode)
+        || lostAndFound
+            .directoryAbove(inode, anyUser.users())
+            .filter(this::isInSubtree)
+            .isPresent();
   }
 
   private boolean isInSubtree(Attributes a) {
@@ -79,8 +105,12 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   Result<VolumeCommand.Change> authorize(OptionalInt uid, VolumeCommand.Change change) {
     if (change instanceof VolumeCommand.ReportSize c
         && !mayReach(c.inode())
-        && mayReportFirstSize(c.inode())) {
+        && mayReportSizeWithoutPath(c.inode())) {
       return Result.ok(change);
+    }
+    // The gate checks no path to a file with several links, so a link would end its quarantine.
+    if (change instanceof VolumeCommand.Link c && !hasPathTo(c.inode())) {
+      return Result.failed(Errno.EACCES, noAccessTo(c.inode()));
     }
     return new NamespaceChangeAuthorizer(grant, uid, this)
         .authorize(change)
@@ -90,18 +120,14 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   }
 
   /**
-   * A new file of the key's users gets its size even if the path to it has been closed since its
-   * create. Its data would be lost otherwise.
+   * A file gets its size even if the path to it has been closed since the write, because its data
+   * would be lost otherwise. For another user's file, the claim proves that the path was open.
    */
-  private boolean mayReportFirstSize(long inode) {
-    return grant.writes()
-        && lostAndFound
-            .withoutFootprint()
-            .inode(inode)
-            .map(InodeRecord::attributes)
-            .filter(a -> a.isRegular() && a.sizeBytes() == 0 && a.truncateEpoch() == 0)
-            .filter(a -> users.test(a.uid()) && isInSubtree(a))
-            .isPresent();
+  private boolean mayReportSizeWithoutPath(long inode) {
+    return permits(inode, PermissionBits.WRITE)
+        && (lostAndFound.client().hasClaim(inode)
+            || anyUser.owns(
+                lostAndFound.withoutFootprint().inode(inode).orElseThrow().attributes()));
   }
 
   boolean mayWrite(long inode) {
@@ -128,7 +154,11 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
     }
     return mayReach(inode)
         ? protection(Optional.of(identity), inode, name)
-        : AsyncResultCombinators.denied("the client's key does not grant access to inode " + inode);
+        : AsyncResultCombinators.denied(noAccessTo(inode));
+  }
+
+  private static String noAccessTo(long inode) {
+    return "the client's key does not grant access to inode " + inode;
   }
 
   @Override

@@ -85,6 +85,10 @@ final class WriteBackChangePipeline {
     return authorizer.isEmpty() || authorizer.get().mayReach(inode);
   }
 
+  private boolean mayCreateIn(long directory) {
+    return authorizer.isEmpty() || authorizer.get().mayCreateIn(directory);
+  }
+
   /** Whether the client may use that inode number with those OSDs. */
   boolean mayUseNumber(BufferedMetadataChange.Make c) {
     boolean isUnused =
@@ -119,7 +123,7 @@ final class WriteBackChangePipeline {
     }
     Result<?> result = apply(change, deferred, quota);
     if (result instanceof Result.Ok<?> && deferred instanceof BufferedMetadataChange.Make made) {
-      authorizer.ifPresent(a -> a.created(made.inode()));
+      authorizer.ifPresent(a -> a.created(made.parent(), made.inode()));
     }
     return new Step(change, result);
   }
@@ -221,9 +225,11 @@ final class WriteBackChangePipeline {
       return Result.failed(Errno.EINVAL);
     }
     long top =
-        (mayReach(origin) ? lostAndFound.topAbove(origin) : Optional.<Long>empty())
+        (mayReach(origin)
+                ? lostAndFound.topAbove(origin, this::mayCreateIn)
+                : Optional.<Long>empty())
             .orElse(authorizer.map(a -> a.grant().root()).orElse(FileId.ROOT_INODE));
-    Result<Long> found = lostAndFound.directoryOf(owner, top);
+    Result<Long> found = lostAndFound.directoryOf(owner, top, this::mayCreateIn);
     if (!(found instanceof Result.Ok<Long>(Long directory))) {
       return found;
     }

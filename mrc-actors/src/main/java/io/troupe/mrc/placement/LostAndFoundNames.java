@@ -15,6 +15,9 @@ import java.util.regex.Pattern;
 public final class LostAndFoundNames {
   public static final Name LOCAL = Name.of("lost+found");
 
+  /** The subdirectory that only root can enter. */
+  public static final Name QUARANTINE = Name.of("quarantine");
+
   private static final Pattern OF_PARTITION =
       Pattern.compile("lost\\+found\\.([0-9]{1,4})(~[0-9]+)?");
 

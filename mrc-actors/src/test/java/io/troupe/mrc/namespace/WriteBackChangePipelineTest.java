@@ -63,6 +63,7 @@ final class WriteBackChangePipelineTest {
   private final long shared = volume.directory("shared");
   private final long first = volume.commit(n -> n.reserve(8, GRANT, 0)).first();
   private long next = 1;
+  private boolean hasClaims = true;
 
   WriteBackChangePipelineTest() {
     volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(01777)));
@@ -85,7 +86,7 @@ final class WriteBackChangePipelineTest {
         volume.commit(
             n -> {
               n.recordParents(inode -> {});
-              return n.replayBacklog(batch, new StubBacklogOwner(true), Optional.of("pc"));
+              return n.replayBacklog(batch, new StubBacklogOwner(hasClaims), Optional.of("pc"));
             });
     next = taken.upTo() + 1;
     return taken;
@@ -111,6 +112,17 @@ final class WriteBackChangePipelineTest {
   private Attributes setAside(long top, long inode, Name name) {
     long lost = volume.namespace().target(top, LOST);
     long own = volume.namespace().target(lost, Name.of("2001"));
+    return volume.namespace().lookup(own, Name.of(inode + "-" + name)).orThrow();
+  }
+
+  /** Returns Alice's file in the volume's quarantine, which must be closed to her. */
+  private Attributes quarantined(long inode, Name name) {
+    long lost = volume.namespace().target(ROOT, LOST);
+    assertThat(exists(lost, Name.of("2001"))).isFalse();
+    Attributes quarantine = volume.namespace().lookup(lost, Name.of("quarantine")).orThrow();
+    assertThat(quarantine.uid()).isZero();
+    assertThat(quarantine.mode() & 0777).isEqualTo(0700);
+    long own = volume.namespace().target(quarantine.inode(), Name.of("2001"));
     return volume.namespace().lookup(own, Name.of(inode + "-" + name)).orThrow();
   }
 
@@ -341,7 +353,7 @@ final class WriteBackChangePipelineTest {
 
     assertThat(conflicts).singleElement().asString().contains("the new c", "EDQUOT");
     assertThat(exists(shared, B)).isTrue();
-    assertThat(setAside(ROOT, first + 2, Name.of("c")).uid()).isEqualTo(2001);
+    assertThat(setAside(shared, first + 2, Name.of("c")).uid()).isEqualTo(2001);
     assertThat(balance().consumed().files()).as("with her directory").isEqualTo(4);
   }
 
@@ -355,7 +367,7 @@ final class WriteBackChangePipelineTest {
           return NamespaceReader.done();
         });
     restricted(make(shared, A, first, FILE));
-    long own = volume.namespace().target(volume.namespace().target(ROOT, LOST), Name.of("2001"));
+    long own = volume.namespace().target(volume.namespace().target(shared, LOST), Name.of("2001"));
     volume.commit(n -> n.rename(own, Name.of(first + "-a"), shared, A, RenameMode.REPLACE));
 
     assertThat(flush(2, reaching(shared), make(shared, B, first + 1, FILE)).upTo()).isOne();
@@ -374,7 +386,7 @@ final class WriteBackChangePipelineTest {
                 volume.now(), first, 0, 40, volume.now(), false, Optional.empty()));
 
     assertThat(conflicts).singleElement().asString().contains("EACCES");
-    assertThat(setAside(ROOT, first, A).sizeBytes()).isEqualTo(40);
+    assertThat(quarantined(first, A).sizeBytes()).isEqualTo(40);
     assertThat(log().getFirst().detail()).contains("kept=lost+found");
   }
 
@@ -384,16 +396,63 @@ final class WriteBackChangePipelineTest {
   }
 
   @Test
-  void anUnreachableFileGetsOnlyItsFirstSizeAndOnlyFromItsOwner() {
-    long others = volume.commit(n -> n.makeNode(shared, B, FILE | 0666, 0, Caller.ROOT)).inode();
+  void anUnreachableFileGetsEachSizeFromItsOwner() {
     restricted(make(shared, A, first, FILE));
     volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(0700)));
+    hasClaims = false;
 
-    assertThat(restricted(size(first, 40))).isEmpty();
-    assertThat(restricted(size(first, 50), size(others, 50))).hasSize(2);
+    assertThat(restricted(size(first, 40), size(first, 50))).isEmpty();
 
-    assertThat(volume.namespace().attributes(first).orThrow().sizeBytes()).isEqualTo(40);
-    assertThat(volume.namespace().attributes(others).orThrow().sizeBytes()).isZero();
+    assertThat(volume.namespace().attributes(first).orThrow().sizeBytes()).isEqualTo(50);
+  }
+
+  @Test
+  void anotherUsersUnreachableFileGetsItsSizeOnlyFromAWriterWithAClaim() {
+    long readOnly = volume.commit(n -> n.makeNode(shared, A, FILE, 0, Caller.ROOT)).inode();
+    long writable = volume.commit(n -> n.makeNode(shared, B, FILE | 0666, 0, Caller.ROOT)).inode();
+    volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(0700)));
+
+    restricted(size(readOnly, 40), size(writable, 40));
+    hasClaims = false;
+    restricted(size(writable, 50));
+
+    assertThat(volume.namespace().attributes(readOnly).orThrow().sizeBytes()).isZero();
+    assertThat(volume.namespace().attributes(writable).orThrow().sizeBytes()).isEqualTo(40);
+  }
+
+  @Test
+  void aConflictGivesAKeyADirectoryOnlyWhereItMayCreateOne() {
+    long missing = first + 7;
+
+    restricted(
+        make(shared, A, first, FILE),
+        make(shared, A, first + 1, FILE),
+        make(ROOT, A, first + 2, FILE),
+        make(missing, A, first + 3, FILE));
+
+    assertThat(
+            List.of(
+                setAside(shared, first + 1, A),
+                quarantined(first + 2, A),
+                quarantined(first + 3, A)))
+        .extracting(Attributes::uid)
+        .containsOnly(2001);
+  }
+
+  @Test
+  void aQuarantinedFileKeepsItsDataAndItsOnlyName() {
+    long file = first + 1;
+
+    restricted(
+        make(ROOT, A, first, DIRECTORY),
+        make(first, A, file, FILE),
+        size(file, 40),
+        new BufferedMetadataChange.Link(volume.now(), first, B, file, OptionalInt.of(1001)),
+        unlink(first, A, file, 1001));
+
+    assertThat(volume.namespace().lookup(quarantined(first, A).inode(), A).orThrow())
+        .extracting(Attributes::nlink, Attributes::sizeBytes)
+        .containsExactly(1, 40L);
   }
 
   @Test
