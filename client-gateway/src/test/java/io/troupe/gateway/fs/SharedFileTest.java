@@ -74,7 +74,9 @@ final class SharedFileTest {
 
   private VolumeFileSystem client() {
     RetryExecutor retry = new RetryExecutor(sim, MRC_TIMEOUT, Duration.ofMinutes(10));
-    return cluster.client(retry, MetadataDurability.ALWAYS);
+    VolumeFileSystem fs = cluster.client(retry, MetadataDurability.ALWAYS);
+    fs.workWithinOtherClientsCalls(); // the fake MRC coordinates no snapshots
+    return fs;
   }
 
   private <T> Result<T> await(CompletionStage<Result<T>> stage) {

@@ -107,7 +107,7 @@ final class FlushSimTest {
   @CsvSource({
     "COMPARE_INCARNATIONS, 4",
     "TELL_WRITES_OF_A_LOSS, 376",
-    "COUNT_WRITES_OF_THEIR_EPOCH, 2660",
+    "COUNT_WRITES_OF_THEIR_EPOCH, 3699",
     "WAIT_FOR_TRUNCATE, 3040",
     "FLUSH_IN_TURN, 84",
     "SYNC_REWRITES, 824"
@@ -234,7 +234,7 @@ final class FlushSimTest {
       case FLUSH_IN_TURN -> 7;
 
       case REMEMBER_WHAT_IS_LEFT -> 3748;
-      case SYNC_REWRITES -> 521;
+      case SYNC_REWRITES -> 629;
       case KEEP_UNTIL_DURABLE -> 1;
       case DETECT_LOST_DATA, ANNOUNCE_HOLES, CHECK_FOR_TRUNCATES ->
           throw new AssertionError("needs the real MRC of ClusterSim");
