@@ -63,8 +63,7 @@ final class KeyRestrictionOptions {
   @Option(
       names = "--trusted",
       description =
-          "give the client the full privileges of a node; needed for clients of release"
-              + " 0.1, and cannot be combined with restrictions")
+          "give the client the full privileges of a node; cannot be combined with restrictions")
   private boolean isTrusted;
 
   static final class MapConverter implements ITypeConverter<UidGidMap> {
