@@ -321,9 +321,7 @@ record MountProcessTakeover(
     if (remainingNanos <= 0) {
       return CompletableFuture.completedFuture(Done.DONE);
     }
-    CompletableFuture<Done> reached = new CompletableFuture<>();
-    timer.after(Duration.ofNanos(remainingNanos), () -> reached.complete(Done.DONE));
-    return reached;
+    return timer.delayed(Duration.ofNanos(remainingNanos), Done.DONE);
   }
 
   /**
