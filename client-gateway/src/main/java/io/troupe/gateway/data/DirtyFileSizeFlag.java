@@ -95,6 +95,11 @@ final class DirtyFileSizeFlag {
     exists &= isWanted || !removed.equals(id);
   }
 
+  /** The mark outlives a truncate, but the size of the old epoch no longer counts. */
+  void truncated() {
+    durableBytes = 0;
+  }
+
   /** An OSD has synced a write that carried a modification time. */
   void synced(long endOffset, FileTime mtime) {
     if (mtime.compareTo(id) > 0) { // the MRC ignores older ones

@@ -493,6 +493,7 @@ public final class FileWriteState {
       truncateEpoch = a.truncateEpoch();
       readLimitBytes = 0; // until the MRC returns a full description
       holesFromBytes = Long.MAX_VALUE;
+      mark.truncated();
       writtenRuns.truncate(0);
       sizeBytes = a.sizeBytes();
       confirmedBytes = sizeBytes;

@@ -266,4 +266,24 @@ final class SizeMarkSimTest {
     assertThat(run.cluster.mrc.describe(run.inode).gaplessBytes())
         .isBetween(leavesGap ? 1 : run.sizeBytes, leavesGap ? beforeGap : run.sizeBytes);
   }
+
+  @Test
+  void aGapBelowTheSizeBeforeATruncateIsNotRecoveredAsWritten() throws IOException {
+    Run run = marked();
+    run.call(run.writer, fs -> fs.truncate(run.inode, RECORD_BYTES)).orThrow();
+    run.lookup(run.writer, LOG).orThrow();
+    MemorySegment record = MemorySegment.ofArray(new byte[RECORD_BYTES]).fill((byte) 1);
+    run.call(run.writer, fs -> fs.write(run.handle, 8L * RECORD_BYTES, record, false)).orThrow();
+
+    run.cluster.mrc.kill();
+    run.writer.call(fs -> fs.fsync(run.handle), reply -> {});
+    run.pass(Duration.ofMillis(500));
+    run.writer.losePower(1, () -> {});
+    run.pass(Duration.ofSeconds(1));
+    run.cluster.mrc.start();
+    run.pass(Duration.ofSeconds(30));
+
+    run.lookup(run.reader, LOG).orThrow();
+    assertThat(run.cluster.mrc.describe(run.inode).gaplessBytes()).isEqualTo(RECORD_BYTES);
+  }
 }
