@@ -13,6 +13,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.permission.NamespaceChangeAuthorizer;
 import io.troupe.actors.permission.PosixPermissions;
 import io.troupe.actors.permission.UserIdentity;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.HashSet;
 import java.util.Optional;
@@ -40,6 +41,8 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
   /** The directory in lost+found that receives the batch's conflict, whoever owns it. */
   private OptionalLong setAsideIn = OptionalLong.empty();
 
+  private boolean needsPathCheck;
+
   WriteBackBatchAuthorizer(
       PartitionMetadataReader partitionTableReader,
       LostAndFound lostAndFound,
@@ -56,11 +59,20 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
     return grant;
   }
 
-  /** The batch has created this inode. */
-  void created(long parent, long inode) {
-    if (hasPathTo(parent)) {
-      reachable.add(inode);
+  /** Tracks the paths that an applied change has added. */
+  void applied(BufferedMetadataChange.Mutation change) {
+    switch (change) {
+      case BufferedMetadataChange.Make c when hasPathTo(c.parent()) -> reachable.add(c.inode());
+      case BufferedMetadataChange.Link c -> needsPathCheck |= !hasPathTo(c.inode());
+      case BufferedMetadataChange.Rename c ->
+          needsPathCheck |= !hasPathTo(c.parent()) && hasPathTo(c.newParent());
+      default -> {}
     }
+  }
+
+  /** Whether inodes have left lost+found, so that the gate's list of paths is out of date. */
+  boolean needsPathCheck() {
+    return needsPathCheck;
   }
 
   private boolean hasPathTo(long inode) {
@@ -108,8 +120,10 @@ final class WriteBackBatchAuthorizer implements NamespaceChangeAuthorizer.InodeL
         && mayReportSizeWithoutPath(c.inode())) {
       return Result.ok(change);
     }
-    // The gate checks no path to a file with several links, so a link would end its quarantine.
-    if (change instanceof VolumeCommand.Link c && !hasPathTo(c.inode())) {
+    // The gate checks no path to a file with several links, so one of them must be reachable.
+    if (change instanceof VolumeCommand.Link c
+        && !hasPathTo(c.inode())
+        && !hasPathTo(c.newParent())) {
       return Result.failed(Errno.EACCES, noAccessTo(c.inode()));
     }
     return new NamespaceChangeAuthorizer(grant, uid, this)

@@ -103,6 +103,7 @@ final class WriteBackBatchReplay {
     long maxBytes = tables.changedBytes() + MAX_BYTES;
     while (next < end
         && conflict.isEmpty()
+        && !pipeline.needsPathCheck()
         && tables.changedBytes() < maxBytes
         && replay(changes.get(next), lastConflict.isPresent())) {
       next++;

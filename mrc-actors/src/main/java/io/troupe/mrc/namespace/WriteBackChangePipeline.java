@@ -85,6 +85,11 @@ final class WriteBackChangePipeline {
     return authorizer.isEmpty() || authorizer.get().mayReach(inode);
   }
 
+  /** Whether the rest of the batch has to pass the gate again. */
+  boolean needsPathCheck() {
+    return authorizer.isPresent() && authorizer.get().needsPathCheck();
+  }
+
   private boolean mayCreateIn(long directory) {
     return authorizer.isEmpty() || authorizer.get().mayCreateIn(directory);
   }
@@ -122,8 +127,8 @@ final class WriteBackChangePipeline {
       return new Step(requested, allowed);
     }
     Result<?> result = apply(change, deferred, quota);
-    if (result instanceof Result.Ok<?> && deferred instanceof BufferedMetadataChange.Make made) {
-      authorizer.ifPresent(a -> a.created(made.parent(), made.inode()));
+    if (result instanceof Result.Ok<?>) {
+      authorizer.ifPresent(a -> a.applied(deferred));
     }
     return new Step(change, result);
   }

@@ -456,6 +456,32 @@ final class WriteBackChangePipelineTest {
   }
 
   @Test
+  void aDirectoryThatIsRenamedOutOfQuarantineGetsItsLaterChanges() {
+    restricted(make(ROOT, A, first, DIRECTORY));
+    BufferedMetadataChange publish =
+        new BufferedMetadataChange.Rename(
+            volume.now(), ROOT, A, first, shared, B, 0, OptionalInt.of(1001));
+    BufferedMetadataChange later = make(first, A, first + 1, FILE);
+
+    assertThat(flush(2, reaching(ROOT, shared), publish, later).upTo()).isEqualTo(2);
+    assertThat(flush(3, reaching(first), later).conflicts()).isEmpty();
+
+    assertThat(exists(volume.namespace().target(shared, B), A)).isTrue();
+  }
+
+  @Test
+  void aQuarantinedFileCanBePublishedByALink() {
+    restricted(make(ROOT, A, first, FILE));
+    BufferedMetadataChange publish =
+        new BufferedMetadataChange.Link(volume.now(), shared, B, first, OptionalInt.of(1001));
+
+    WriteBackBatchAck ack = flush(2, reaching(shared), publish, size(first, 40));
+
+    assertThat(ack.upTo()).isEqualTo(2);
+    assertThat(volume.namespace().target(shared, B)).isEqualTo(first);
+  }
+
+  @Test
   void aKeyCannotMoveOrLinkAForbiddenFileIntoLostAndFound() {
     long file = volume.file("a");
     OptionalInt alice = OptionalInt.of(1001);
