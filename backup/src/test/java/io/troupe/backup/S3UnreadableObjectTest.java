@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.backup.catalog.AffectedPath;
+import io.troupe.backup.catalog.Share;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.destination.S3Destination;
 import io.troupe.backup.destination.S3RetryPolicy;
@@ -120,15 +121,32 @@ final class S3UnreadableObjectTest {
     assertThat(backups.tree("3")).isEqualTo(volume.tree());
   }
 
-  @Test
-  void aPruneKeepsAnArchivedBackupThatMayHoldTheLastWholeCopy() {
+  @ParameterizedTest
+  @CsvSource({"403, InvalidObjectState, is archived", "500, InternalError, check the destination"})
+  void aPruneKeepsAnUnreadableBackupThatMayHoldTheLastWholeCopy(
+      int status, String code, String message) {
     archive("packs");
     volume.badBytes.put(oldFile, 0L);
     assertThat(backups.backUp().unreadablePaths()).containsExactly("/old");
+    server.readFaults.replaceAll((_, _) -> error(status, code));
 
-    assertThatThrownBy(() -> backups.prune("1")).hasMessageContaining("is archived");
+    assertThatThrownBy(() -> backups.prune("1")).hasMessageContaining(message);
 
     assertThat(destination.list("manifests")).hasSize(3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"403, InvalidObjectState", "500, InternalError"})
+  void aPruneKeepsTheDataOfAnUnreadableCheckpoint(int status, String code) {
+    backups.backUp(new Share(1, 2));
+    List<Destination.StoredFile> checkpoints = destination.list("checkpoints");
+    List<Destination.StoredFile> packs = destination.list("packs");
+    checkpoints.forEach(file -> server.readFaults.put(file.name(), error(status, code)));
+
+    assertThatThrownBy(() -> backups.prune("1")).hasMessageContaining("an unfinished backup needs");
+
+    assertThat(destination.list("checkpoints")).isEqualTo(checkpoints);
+    assertThat(destination.list("packs")).isEqualTo(packs);
   }
 
   @Test

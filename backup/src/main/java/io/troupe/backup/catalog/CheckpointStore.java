@@ -62,11 +62,25 @@ public record CheckpointStore(Repository repository) {
         .toList();
   }
 
-  /** A damaged checkpoint only costs the work that it has recorded. */
+  /** An unreadable checkpoint only costs a backup the work that it has recorded. */
+  private Optional<Checkpoint> readIfPossible(Id id) {
+    try {
+      return read(id);
+    } catch (DamagedFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Returns empty if the checkpoint is gone or its content is wrong, and throws if the read fails.
+   */
   private Optional<Checkpoint> read(Id id) {
     try {
       return repository.readDocument(id.file()).map(bytes -> Checkpoint.decode(new Decoder(bytes)));
     } catch (DamagedFileException e) {
+      if (e.mayBeIntact()) {
+        throw e;
+      }
       return Optional.empty();
     }
   }
@@ -78,7 +92,7 @@ public record CheckpointStore(Repository repository) {
     for (Share share : shares) {
       ofShare(all, sequence, share).reversed().stream()
           .findFirst()
-          .flatMap(this::read)
+          .flatMap(this::readIfPossible)
           .ifPresent(checkpoint -> found.put(share, checkpoint));
     }
     return found;
@@ -148,7 +162,7 @@ public record CheckpointStore(Repository repository) {
   }
 
   /**
-   * Deletes the checkpoints that cannot be read. A prune does not know their packs, so no backup
+   * Deletes the checkpoints whose content is wrong. A prune does not know their packs, so no backup
    * may continue from them if they become readable again.
    */
   public void deleteDamaged() {

@@ -145,10 +145,18 @@ public final class BackupPruner {
                 e.file(),
                 repository,
                 e.fault().label(),
-                e.fault()
-                    .remedy(
-                        "run troupe backup verify, and remove the affected backups by deleting their files in manifests/")),
+                remedy(
+                    e,
+                    "run troupe backup verify, and remove the affected backups by deleting their files in manifests/")),
         e);
+  }
+
+  private static String remedy(DamagedFileException e, String ifLost) {
+    return e.fault()
+        .remedy(
+            e.mayBeIntact()
+                ? "check the destination, and if the file stays unreadable, " + ifLost
+                : ifLost);
   }
 
   private Plan plan(RetentionPolicy policy, boolean isForced) {
@@ -165,8 +173,12 @@ public final class BackupPruner {
       unfinished = packsOf(new CheckpointStore(repository).after(newest));
     } catch (DamagedFileException e) {
       throw new BackupException(
-          "the prune has stopped, because an unfinished backup needs %s in %s, which is %s; delete the files in checkpoints/, so that this backup starts again"
-              .formatted(e.file(), repository, e.fault().label()),
+          "the prune has stopped, because an unfinished backup needs %s in %s, which is %s; %s"
+              .formatted(
+                  e.file(),
+                  repository,
+                  e.fault().label(),
+                  remedy(e, "delete the files in checkpoints/, so that this backup starts again")),
           e);
     }
     if (!isForced) {

@@ -6,7 +6,6 @@ import io.troupe.backup.catalog.Leaf;
 import io.troupe.backup.catalog.LeafCache;
 import io.troupe.backup.catalog.ManifestStore;
 import io.troupe.backup.repository.DamagedFileException;
-import io.troupe.backup.repository.FileFault;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -34,7 +33,7 @@ record WholeCopyFinder(ManifestStore manifests, LeafCache cache) {
             remaining.remove();
           }
         } catch (DamagedFileException e) {
-          if (e.fault() == FileFault.ARCHIVED) {
+          if (e.mayBeIntact()) {
             needed.add(backups.get(i)); // It may hold the last whole copy.
           }
           // This backup has no usable copy, but an older one may.

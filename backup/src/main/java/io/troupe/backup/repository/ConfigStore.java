@@ -65,7 +65,7 @@ record ConfigStore(Destination destination) {
               new DamagedFileException(
                   destination, file, bytes.isEmpty() ? FileFault.MISSING : FileFault.DAMAGED));
     } catch (UnreadableFileException e) {
-      return Optional.of(new DamagedFileException(destination, file, FileFault.of(e)));
+      return Optional.of(DamagedFileException.ofFailedRead(destination, file, e));
     }
   }
 

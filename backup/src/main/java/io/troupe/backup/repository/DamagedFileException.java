@@ -2,6 +2,7 @@ package io.troupe.backup.repository;
 
 import io.troupe.backup.BackupException;
 import io.troupe.backup.destination.Destination;
+import io.troupe.backup.destination.UnreadableFileException;
 
 /** A file of the repository is missing or unreadable, or fails its integrity check. */
 public final class DamagedFileException extends BackupException {
@@ -15,6 +16,18 @@ public final class DamagedFileException extends BackupException {
             .formatted(file, destination, fault.label()));
     this.file = file;
     this.fault = fault;
+  }
+
+  static DamagedFileException ofFailedRead(
+      Destination destination, String file, UnreadableFileException cause) {
+    DamagedFileException e = new DamagedFileException(destination, file, FileFault.of(cause));
+    e.initCause(cause);
+    return e;
+  }
+
+  /** Whether only a read has failed. A later read may succeed, so this justifies no deletion. */
+  public boolean mayBeIntact() {
+    return getCause() instanceof UnreadableFileException;
   }
 
   public String file() {

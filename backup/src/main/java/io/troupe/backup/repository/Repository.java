@@ -205,7 +205,7 @@ public final class Repository {
 
   private DamagedFileException unreadable(String file, UnreadableFileException e) {
     checkAvailable();
-    return new DamagedFileException(destination, file, FileFault.of(e));
+    return DamagedFileException.ofFailedRead(destination, file, e);
   }
 
   /** A disk that was unplugged must fail the operation, and not count as damage of every file. */
