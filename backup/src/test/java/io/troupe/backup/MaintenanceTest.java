@@ -14,6 +14,8 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.snapshot.RetentionPolicy;
 import io.troupe.backup.catalog.Leaf;
 import io.troupe.backup.catalog.Manifest;
+import io.troupe.backup.catalog.Share;
+import io.troupe.backup.create.BackupOptions;
 import io.troupe.backup.destination.Destination;
 import io.troupe.backup.destination.DestinationFullException;
 import io.troupe.backup.destination.S3RetryPolicy;
@@ -23,6 +25,7 @@ import io.troupe.backup.mount.BackupFileSystem;
 import io.troupe.backup.repository.BlobRef;
 import io.troupe.backup.repository.FileFault;
 import io.troupe.backup.repository.RepositoryLock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -203,6 +206,24 @@ final class MaintenanceTest {
 
     assertThat(backups.tree("1")).isEqualTo(first);
     assertThat(backups.prune("1", true).removed()).hasSize(1);
+  }
+
+  @Test
+  void pruneKeepsAWholeBackupBetweenExpiredOnesThatShareDamage() {
+    volume.addFile(ROOT, "large", randomBytes(1, MIB));
+    backups.backUp();
+    String pack = destination.largestPack();
+    destination.flipBit(pack);
+    backups.backUp(new BackupOptions(Share.WHOLE, true, Duration.ofHours(1), 2 * MIB, 1024));
+    FaultyDestination disk = new FaultyDestination(destination);
+    disk.badSectors.put("manifests/0000000002-000000", 0);
+    new BackupFixture(volume, disk).backUp();
+    backups.backUp();
+
+    assertThatThrownBy(() -> backups.prune("2")).hasMessageContaining("needs " + pack);
+    assertThatThrownBy(() -> backups.prune("1")).hasMessageContaining("needs " + pack);
+
+    assertThat(backups.tree("2")).isEqualTo(volume.tree());
   }
 
   @Test

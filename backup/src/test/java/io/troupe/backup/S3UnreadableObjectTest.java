@@ -88,6 +88,18 @@ final class S3UnreadableObjectTest {
   }
 
   @Test
+  void aRestoreIntoAnotherVolumeFetchesWhatAPartialOutageLeftOut() throws InterruptedException {
+    server.readFaults.put(oldPack, error(500, "InternalError"));
+    assertThat(backups.restore("2", new MemoryRestoreTarget(), RestoreOptions.DEFAULT)).hasSize(2);
+    server.readFaults.clear();
+    MemoryRestoreTarget target = new MemoryRestoreTarget();
+
+    assertThat(backups.restore("2", target, RestoreOptions.DEFAULT)).isEmpty();
+
+    assertThat(target.tree()).isEqualTo(volume.tree());
+  }
+
+  @Test
   void anOutageBeyondTheLimitIsNoDamage() {
     server.readFaults.put(oldPack, error(500, "InternalError"));
     server.readFaults.put("config", error(500, "InternalError"));

@@ -264,27 +264,28 @@ public final class BackupPruner {
   }
 
   /**
-   * Reads the data by which a remaining backup differs from the expired ones just before it, so
-   * that a damaged backup never replaces a whole one. Damage in the shared data affects both alike.
+   * Reads the data by which a remaining backup differs from any of the expired ones just before it,
+   * so that a damaged backup never replaces a whole one. Damage in the shared data affects both
+   * alike.
    */
   private void checkSuccessors(List<Dated> all, Set<Dated> removed) {
     try (BlobChecker checker = new BlobChecker(repository, progress)) {
       BlobWalker walker = new BlobWalker(cache);
-      boolean followsRemoved = false;
+      List<ManifestStore.Id> replaced = new ArrayList<>();
       for (Dated backup : all) {
-        boolean isRemoved = removed.contains(backup);
-        if (isRemoved && !followsRemoved) {
-          walker.skip(manifests.read(backup.id()));
-        } else if (!isRemoved && followsRemoved) {
-          walker.visitNew(
+        if (removed.contains(backup)) {
+          replaced.add(backup.id());
+        } else if (!replaced.isEmpty()) {
+          walker.visitNotInAll(
               manifests.read(backup.id()),
+              replaced.stream().map(manifests::read),
               blob -> {
                 if (!blob.isUnreadable()) {
                   checker.add(blob);
                 }
               });
+          replaced.clear();
         }
-        followsRemoved = isRemoved;
       }
       Optional<PackId> faulty = checker.awaitFaultyPack();
       if (faulty.isPresent()) {

@@ -8,11 +8,15 @@ import io.troupe.backup.catalog.Manifest;
 import io.troupe.backup.repository.BlobRef;
 import io.troupe.backup.repository.DamagedFileException;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the blobs that consecutive backups use, without keeping a set of all blobs. Backups share a
@@ -52,17 +56,39 @@ final class BlobWalker {
         continue;
       }
       visitor.accept(leaf.blob());
-      for (CatalogItem item : itemsOf(leaf)) {
-        if (item.isChunk() && !isInPrevious(item)) {
-          visitor.accept(item.asChunk());
-        }
-      }
+      visitNewChunks(leaf, new BitSet(), visitor);
     }
     skip(manifest);
   }
 
+  /** Visits, once each, the chunks of a backup that at least one of the others does not have. */
+  void visitNotInAll(Manifest manifest, Stream<Manifest> others, Consumer<BlobRef> visitor) {
+    Map<BlobRef, BitSet> visitedByLeaf = new HashMap<>();
+    others.forEachOrdered(
+        other -> {
+          skip(other);
+          for (Leaf leaf : manifest.leaves()) {
+            if (!previousLeaves.contains(leaf.blob())) {
+              visitNewChunks(
+                  leaf, visitedByLeaf.computeIfAbsent(leaf.blob(), _ -> new BitSet()), visitor);
+            }
+          }
+        });
+  }
+
+  private void visitNewChunks(Leaf leaf, BitSet visited, Consumer<BlobRef> visitor) {
+    List<CatalogItem> items = itemsOf(leaf);
+    for (int i = 0; i < items.size(); i++) {
+      CatalogItem item = items.get(i);
+      if (item.isChunk() && !visited.get(i) && !isInPrevious(item)) {
+        visited.set(i);
+        visitor.accept(item.asChunk());
+      }
+    }
+  }
+
   /** Makes a backup the preceding one, without visiting its blobs. */
-  void skip(Manifest manifest) {
+  private void skip(Manifest manifest) {
     previousLeaves = manifest.leaves().stream().map(Leaf::blob).collect(Collectors.toSet());
     previous = new Catalog(manifest.shares(), cache);
   }
