@@ -42,6 +42,12 @@ public record NamespaceChangeAuthorizer(
 
     /** Looks up an inode without checking the path to it. */
     CompletionStage<Result<InodePermissions>> findUnchecked(long inode);
+
+    /** Looks up a file whose size the user reports. A lookup may waive the path check for that. */
+    default CompletionStage<Result<InodePermissions>> findForSizeReport(
+        UserIdentity identity, long inode) {
+      return find(identity, inode, Name.NONE);
+    }
   }
 
   private static final int WRITE_INTO = PermissionBits.WRITE | PermissionBits.SEARCH;
@@ -115,12 +121,13 @@ public record NamespaceChangeAuthorizer(
       case VolumeCommand.Rename c -> rename(identity, c);
       case VolumeCommand.SetAttributes c -> setAttributes(identity, c);
       case VolumeCommand.ReportSize c ->
-          checkInode(
-              identity,
-              c.inode(),
-              c,
-              Errno.EACCES,
-              file -> PosixPermissions.may(identity, file, PermissionBits.WRITE));
+          AsyncResultCombinators.then(
+              inodeLookup.findForSizeReport(identity, c.inode()),
+              file ->
+                  AsyncResultCombinators.okIf(
+                      PosixPermissions.may(identity, file, PermissionBits.WRITE),
+                      new AuthorizedChange(c),
+                      Errno.EACCES));
       case VolumeCommand.SetXattr c ->
           AsyncResultCombinators.then(
               checkInode(

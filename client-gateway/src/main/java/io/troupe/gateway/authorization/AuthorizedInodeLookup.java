@@ -95,15 +95,29 @@ record AuthorizedInodeLookup(
   public CompletionStage<Result<InodePermissions>> find(
       UserIdentity identity, long inode, Name name) {
     return AsyncResultCombinators.then(
-        findInSubtree(inode, name),
-        found -> {
-          // The caller may have inherited its working directory from another user of the same key.
-          UserIdentity walker =
-              identity.isNobody() ? identity : UserIdentity.of(grant(), OptionalInt.empty());
-          return walker.isRoot()
-              ? AsyncResultCombinators.ok(found)
-              : checkAncestors(walker, found, 0).thenApply(checked -> checked.map(since -> found));
-        });
+        findInSubtree(inode, name), found -> checkPath(identity, found));
+  }
+
+  /** The owner needs no path: data written before the path was closed would be lost otherwise. */
+  @Override
+  public CompletionStage<Result<InodePermissions>> findForSizeReport(
+      UserIdentity identity, long inode) {
+    return AsyncResultCombinators.then(
+        findInSubtree(inode, Name.NONE),
+        found ->
+            found.attributes().isRegular() && identity.owns(found.attributes())
+                ? AsyncResultCombinators.ok(found)
+                : checkPath(identity, found));
+  }
+
+  private CompletionStage<Result<InodePermissions>> checkPath(
+      UserIdentity identity, InodePermissions found) {
+    // The caller may have inherited its working directory from another user of the same key.
+    UserIdentity walker =
+        identity.isNobody() ? identity : UserIdentity.of(grant(), OptionalInt.empty());
+    return walker.isRoot()
+        ? AsyncResultCombinators.ok(found)
+        : checkAncestors(walker, found, 0).thenApply(checked -> checked.map(since -> found));
   }
 
   /** Checks search permission on all ancestors, and returns the time of the oldest check used. */

@@ -169,6 +169,50 @@ final class RequestAuthorizerTest {
     assertThat(outcome(use(4, 1001, PermissionBits.READ))).isEqualTo("EACCES");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "true, 2, 2001, 0700, ok",
+    "true, 2, 3000, 0700, EACCES",
+    "true, 2, 3000, 0755, ok",
+    "true, 9, 2001, 0700, EACCES",
+    "false, 2, 2001, 0700, EROFS"
+  })
+  void onlyTheOwnerReportsASizeBehindAClosedPath(
+      boolean writes, long keyRoot, int owner, String directoryMode, String expected) {
+    put(2, ROOT, FileType.DIRECTORY.bits() | Integer.parseInt(directoryMode, 8), 0, 0, 0);
+    inodes.put(
+        3L,
+        new InodePermissions(
+            attributes(3, FileType.REGULAR.bits() | 0666, owner, owner).withTrees(List.of(2L)),
+            new byte[0],
+            2,
+            0,
+            Optional.of(XLOCS)));
+    ClientKeyPermissions grant =
+        new ClientKeyPermissions(
+            writes,
+            Optional.of(new ClientKeyPermissions.Place(VOLUME, keyRoot, "home:/a")),
+            authorizer.inodeLookup().grant().users(),
+            false);
+    RequestAuthorizer restricted =
+        new RequestAuthorizer(
+            new AuthorizedInodeLookup(
+                CertificateSubject.newUntrustedClient("pc", grant),
+                VOLUME,
+                authorizer.inodeLookup().source(),
+                new SearchPermissionCache(() -> 0),
+                true));
+    VolumeCommand.Change report =
+        new VolumeCommand.ReportSize(3, 0, 40, FileTime.EPOCH, false, nobody());
+
+    assertThat(
+            List.of(
+                new VolumeCommand.Once(ATTEMPT, report),
+                new VolumeCommand.Once(ATTEMPT, new VolumeCommand.Durable(report))))
+        .extracting(once -> outcome(restricted.authorize(once).toCompletableFuture().join()))
+        .containsOnly(expected);
+  }
+
   @Test
   void lockReclaimChecksOnlyTheFilesPermissions() {
     put(2, ROOT, FileType.DIRECTORY.bits() | 0700, OTHER_USER, OTHER_USER, 0);
