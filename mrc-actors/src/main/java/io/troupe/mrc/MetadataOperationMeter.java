@@ -112,14 +112,18 @@ final class MetadataOperationMeter {
               var session,
               var writtenBytes,
               var to,
-              var repeats) ->
+              var repeats,
+              var gaplessFrom,
+              var gaplessEpoch) ->
           new BeginTruncate(
               inode,
               sizeBytes,
               session,
               writtenBytes,
               timed(to, FileSystemOperationKind.TRUNCATE),
-              repeats);
+              repeats,
+              gaplessFrom,
+              gaplessEpoch);
       case HandOver(
               var holder,
               var first,

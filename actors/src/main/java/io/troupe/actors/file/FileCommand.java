@@ -4,6 +4,7 @@ import io.troupe.actors.ask.RequestWithErrorReply;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.FileLocationUpdateAck;
@@ -46,13 +47,18 @@ public sealed interface FileCommand {
    * @param session the truncating session, if it has the file open
    * @param writtenBytes the end of that session's completed and in-flight writes, whether or not
    *     reported to the Volume. The session writes nothing beyond it until the reply
+   * @param gaplessFrom the session has written every byte from this offset up to the smaller of
+   *     {@code sizeBytes} and {@code writtenBytes}. Empty if unknown
+   * @param gaplessEpoch the truncate epoch of those writes
    */
   record Truncate(
       RequestAttemptContext attempt,
       long sizeBytes,
       Optional<ActorRef<SessionEvent>> session,
       long writtenBytes,
-      ActorRef<Result<AttributesAndLayout>> replyTo)
+      ActorRef<Result<AttributesAndLayout>> replyTo,
+      @AddedInLaterRelease Optional<Long> gaplessFrom,
+      @AddedInLaterRelease int gaplessEpoch)
       implements Asked {}
 
   /** Describes the file once no truncate is pending. */

@@ -894,6 +894,7 @@ public sealed interface VolumeCommand {
    * @param writtenBytes the end of that session's writes
    * @param repeats only return the result of an earlier attempt, without starting the truncate;
    *     EAGAIN if there was none
+   * @param gaplessFrom see {@link io.troupe.actors.file.FileCommand.Truncate}
    */
   record BeginTruncate(
       long inode,
@@ -901,7 +902,9 @@ public sealed interface VolumeCommand {
       Optional<ActorRef<SessionEvent>> session,
       long writtenBytes,
       ActorRef<Result<AttributesAndLayout>> replyTo,
-      @AddedInLaterRelease boolean repeats)
+      @AddedInLaterRelease boolean repeats,
+      @AddedInLaterRelease Optional<Long> gaplessFrom,
+      @AddedInLaterRelease int gaplessEpoch)
       implements Repeatable {
     public BeginTruncate(
         long inode,
@@ -909,7 +912,7 @@ public sealed interface VolumeCommand {
         Optional<ActorRef<SessionEvent>> session,
         long writtenBytes,
         ActorRef<Result<AttributesAndLayout>> replyTo) {
-      this(inode, sizeBytes, session, writtenBytes, replyTo, false);
+      this(inode, sizeBytes, session, writtenBytes, replyTo, false, Optional.empty(), 0);
     }
   }
 

@@ -359,7 +359,9 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
             c.sizeBytes(),
             c.session(),
             c.writtenBytes(),
-            c.replyTo());
+            c.replyTo(),
+            c.gaplessFrom(),
+            c.gaplessEpoch());
     // An open file may have been opened by another user.
     UserIdentity identity =
         c.session().isPresent() ? anyUserOfKey() : UserIdentity.of(grant(), uidOf(c.attempt()));

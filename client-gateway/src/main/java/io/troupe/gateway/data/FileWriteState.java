@@ -602,8 +602,13 @@ public final class FileWriteState {
 
   /** The size and modification time after all writes so far, whether reported or not. */
   public synchronized Succession.Written written() {
+    return writtenUpTo(sizeBytes);
+  }
+
+  /** Like {@link #written}, as if the file ended at the offset. */
+  public synchronized Succession.Written writtenUpTo(long endOffset) {
     return new Succession.Written(
-        truncateEpoch, sizeBytes, mtime, Optional.of(writtenRuns.gaplessFrom(sizeBytes)));
+        truncateEpoch, endOffset, mtime, Optional.of(writtenRuns.gaplessFrom(endOffset)));
   }
 
   synchronized boolean hasUnsynced(OsdId osd) {

@@ -12,6 +12,7 @@ import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.MrcSyncedClock;
 import io.troupe.gateway.succession.IdempotencyRecord;
+import io.troupe.gateway.succession.Succession.Written;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -33,15 +34,22 @@ record TruncateClient(
       FileId file, long sizeBytes, IdempotencyRecord idempotency) {
     OpenInode open = openFileTable.ofInode(file.inode());
     if (open == null) {
-      return truncate(file, sizeBytes, Optional.empty(), 0, idempotency);
+      return truncate(file, sizeBytes, Optional.empty(), 0, Optional.empty(), idempotency);
     }
     long writtenBytes = open.content().beginTruncate();
     return open.afterDrain(
             WriteDrainReason.CHANGE,
             () -> {
               open.bypassJournal();
+              // Taken after the drain, which may discard buffered writes.
+              Written kept = open.content().writtenUpTo(Math.min(sizeBytes, writtenBytes));
               return truncate(
-                  file, sizeBytes, Optional.of(opens.session()), writtenBytes, idempotency);
+                  file,
+                  sizeBytes,
+                  Optional.of(opens.session()),
+                  writtenBytes,
+                  mrc.recordsGaplessBytes() ? Optional.of(kept) : Optional.empty(),
+                  idempotency);
             })
         .whenComplete((result, failure) -> open.content().endTruncate());
   }
@@ -51,13 +59,22 @@ record TruncateClient(
       long sizeBytes,
       Optional<ActorRef<SessionEvent>> writer,
       long writtenBytes,
+      Optional<Written> kept,
       IdempotencyRecord idempotency) {
     Instant requestedAt = clock.localInstant();
     CompletionStage<Result<AttributesAndLayout>> reply =
         mrc.once(
             file,
             idempotency,
-            (attempt, r) -> new FileCommand.Truncate(attempt, sizeBytes, writer, writtenBytes, r));
+            (attempt, r) ->
+                new FileCommand.Truncate(
+                    attempt,
+                    sizeBytes,
+                    writer,
+                    writtenBytes,
+                    r,
+                    kept.flatMap(Written::gaplessFrom),
+                    kept.map(Written::truncateEpoch).orElse(0)));
     CompletionStage<Result<AttributesAndLayout>> noted =
         reply.whenComplete(
             (result, failure) -> {

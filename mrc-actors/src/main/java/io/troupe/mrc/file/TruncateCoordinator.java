@@ -160,7 +160,14 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
             new VolumeCommand.Once(
                 t.attempt(),
                 new VolumeCommand.BeginTruncate(
-                    file.inode(), t.sizeBytes(), t.session(), t.writtenBytes(), r, repeats)));
+                    file.inode(),
+                    t.sizeBytes(),
+                    t.session(),
+                    t.writtenBytes(),
+                    r,
+                    repeats,
+                    t.gaplessFrom(),
+                    t.gaplessEpoch())));
   }
 
   CompletionStage<Result<AttributesAndLayout>> describe() {

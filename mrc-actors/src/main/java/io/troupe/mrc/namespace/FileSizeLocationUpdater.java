@@ -17,6 +17,17 @@ import java.util.OptionalLong;
  * location.
  */
 record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
+  /** A range that one client has written completely in one truncate epoch. */
+  record WrittenRun(int epoch, long from, long end) {
+    boolean extendsGaplessLength(InodeRecord r) {
+      Attributes a = r.attributes();
+      return epoch == a.truncateEpoch()
+          && r.gaplessBytes() == a.sizeBytes()
+          && from <= a.sizeBytes()
+          && end > a.sizeBytes();
+    }
+  }
+
   Result<Attributes> reportSize(
       long inode,
       int epoch,
@@ -53,7 +64,9 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
     }
     Attributes next = AttributeUpdateRules.afterSizeReport(plain, sizeBytes, mtime, now);
     boolean staysGapless =
-        gapless == a.sizeBytes() && gaplessFrom.filter(from -> from <= a.sizeBytes()).isPresent();
+        gaplessFrom
+            .filter(from -> new WrittenRun(epoch, from, next.sizeBytes()).extendsGaplessLength(r))
+            .isPresent();
     resized(r, r.with(next).withGaplessBytes(staysGapless ? next.sizeBytes() : gapless));
     return Result.ok(next);
   }
@@ -63,8 +76,10 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
    *
    * @param writtenBytes how far clients may have written beyond the recorded size. Data beyond both
    *     was left by a dead client, and is also discarded
+   * @param kept the truncating client's writes, which it can no longer report in the new epoch
    */
-  Result<AttributesAndLayout> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
+  Result<AttributesAndLayout> beginTruncate(
+      long inode, long sizeBytes, long writtenBytes, Optional<WrittenRun> kept) {
     Result<InodeRecord> found = regular(inode, sizeBytes);
     if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
       return NamespaceReader.failure(found);
@@ -83,10 +98,14 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
         Math.min(Math.min(sizeBytes, dataEnd), r.pendingTruncate().orElse(Long.MAX_VALUE));
     Attributes truncated =
         a.withSize(sizeBytes, a.truncateEpoch() + 1).withTimes(a.atime(), now, now);
+    long gapless =
+        kept.filter(run -> run.extendsGaplessLength(r))
+            .map(WrittenRun::end)
+            .orElse(r.gaplessBytes());
     InodeRecord next =
         r.with(truncated)
             .withPendingTruncate(OptionalLong.of(truncateAt))
-            .withGaplessBytes(Math.min(r.gaplessBytes(), truncateAt));
+            .withGaplessBytes(Math.min(gapless, truncateAt));
     // The recorded size may lag: a truncate to what was written must still free the preallocation.
     boolean keepsCharge = sizeBytes > dataEnd && tables.accounts().isCounted(inode);
     long charged = keepsCharge ? tables.accounts().records().chargedBytes(a) : 0;

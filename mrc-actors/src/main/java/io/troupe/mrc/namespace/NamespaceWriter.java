@@ -559,7 +559,19 @@ public final class NamespaceWriter {
    * @param writtenBytes how far clients may have written beyond the recorded size
    */
   public Result<AttributesAndLayout> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
-    return fileSizeOperations.beginTruncate(inode, sizeBytes, writtenBytes);
+    return fileSizeOperations.beginTruncate(inode, sizeBytes, writtenBytes, Optional.empty());
+  }
+
+  /** Starts a truncate, and adds the unreported writes that it keeps to the gapless length. */
+  public Result<AttributesAndLayout> beginTruncate(
+      VolumeCommand.BeginTruncate c, long writtenBytes) {
+    long end = Math.min(c.sizeBytes(), c.writtenBytes());
+    return fileSizeOperations.beginTruncate(
+        c.inode(),
+        c.sizeBytes(),
+        writtenBytes,
+        c.gaplessFrom()
+            .map(from -> new FileSizeLocationUpdater.WrittenRun(c.gaplessEpoch(), from, end)));
   }
 
   public Result<Attributes> endTruncate(long inode, int epoch) {

@@ -599,8 +599,7 @@ final class MetadataPartitionServer {
               return c.repeats()
                   ? Result.failed(
                       Errno.EAGAIN, "the MRC has no record of the truncate that is being retried")
-                  : n.beginTruncate(
-                      c.inode(), c.sizeBytes(), partitionOpenFileTracker.writtenBytes(c));
+                  : n.beginTruncate(c, partitionOpenFileTracker.writtenBytes(c));
             },
             result -> c.replyTo().tell(result.map(file -> withOpeners(file, c))))
         .synced();

@@ -550,7 +550,8 @@ final class FileEntityTest {
 
   private void truncate(long size) {
     entity.tell(
-        new FileCommand.Truncate(attempt, size, Optional.of(session.ref()), 0, answers.ref()));
+        new FileCommand.Truncate(
+            attempt, size, Optional.of(session.ref()), 0, answers.ref(), Optional.empty(), 0));
   }
 
   /** Answers the probes that all OSDs get before the truncate is committed. */
@@ -634,7 +635,9 @@ final class FileEntityTest {
   void truncateCommittedBeforeOsdOutageSucceeds() {
     RequestAttemptContext again = new RequestAttemptContext(attempt.operation(), true);
     for (boolean wasCommitted : new boolean[] {false, true}) {
-      entity.tell(new FileCommand.Truncate(again, 100, Optional.empty(), 0, answers.ref()));
+      entity.tell(
+          new FileCommand.Truncate(
+              again, 100, Optional.empty(), 0, answers.ref(), Optional.empty(), 0));
       describe(described(10, 0));
       expectOsdTruncates(0, 0, DONE, Result.failed(Errno.EBUSY, "away"));
       VolumeCommand.Once once = entityProbes.expectVolumeCommand(VolumeCommand.Once.class);
@@ -781,7 +784,9 @@ final class FileEntityTest {
     }
 
     entity.tell(new FileCommand.Open(session.ref(), Optional.empty(), refused.ref()));
-    entity.tell(new FileCommand.Truncate(attempt, 0, Optional.of(session.ref()), 0, refused.ref()));
+    entity.tell(
+        new FileCommand.Truncate(
+            attempt, 0, Optional.of(session.ref()), 0, refused.ref(), Optional.empty(), 0));
 
     for (int i = 0; i < 2; i++) {
       assertThat(refused.receiveMessage(MrcNodeFixture.TIMEOUT))

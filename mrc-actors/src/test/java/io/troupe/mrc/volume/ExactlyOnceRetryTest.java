@@ -311,7 +311,11 @@ final class ExactlyOnceRetryTest {
     Function<ActorRef<Result<AttributesAndLayout>>, VolumeCommand> repeat =
         asRetry(
             r ->
-                once(0, 1, new VolumeCommand.BeginTruncate(file, 7, Optional.empty(), 0, r, true)));
+                once(
+                    0,
+                    1,
+                    new VolumeCommand.BeginTruncate(
+                        file, 7, Optional.empty(), 0, r, true, Optional.empty(), 0)));
 
     volume.assertRefused(Errno.EAGAIN, repeat);
     assertThat(volume.attributes(file).orThrow().sizeBytes()).isZero();

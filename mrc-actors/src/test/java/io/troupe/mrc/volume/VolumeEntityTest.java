@@ -372,12 +372,16 @@ final class VolumeEntityTest {
     TestProbe<Result<AttributesAndLayout>> answers = node.probe();
 
     ActorRef<SessionEvent> session = node.<SessionEvent>probe().ref();
-    files.tell(new FileCommand.Truncate(attempt(1), 0, Optional.of(session), 0, answers.ref()));
+    files.tell(
+        new FileCommand.Truncate(
+            attempt(1), 0, Optional.of(session), 0, answers.ref(), Optional.empty(), 0));
     expectOsdTruncate(0, 0).replyTo().tell(DONE); // the probe
     expectOsdTruncate(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
     assertThat(answers.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().truncatePending()).isTrue();
 
-    files.tell(new FileCommand.Truncate(attempt(2), 8_000, Optional.of(session), 0, answers.ref()));
+    files.tell(
+        new FileCommand.Truncate(
+            attempt(2), 8_000, Optional.of(session), 0, answers.ref(), Optional.empty(), 0));
     expectOsdTruncate(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
     expectOsdTruncate(0, 0).replyTo().tell(DONE);
     expectOsdTruncate(2, 0).replyTo().tell(DONE);

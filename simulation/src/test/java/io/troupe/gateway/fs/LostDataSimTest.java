@@ -144,6 +144,43 @@ final class LostDataSimTest {
     assertThat(file.gaplessBytes()).isEqualTo(gap == 0 ? 2 * BLOCK + 100 : BLOCK);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 0, 300", "0, -50, 250", "0, 50, 200", "50, 0, 100"})
+  void aTruncateKeepsUnreportedWritesGapless(int gap, int growth, int gapless) throws IOException {
+    for (int mount = 0; mount < 2; mount++) {
+      ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+      ScriptedClusterSim.File writer = run.open(run.cluster.mounts.get(mount));
+      write(run, writer, 0, 100);
+      run.await(writer.fsync()).orThrow();
+      write(run, writer, 100 + gap, 100);
+      int size = 200 + gap + growth;
+      assertThat(run.cluster.mrc.describe(run.inode).attributes().sizeBytes()).isEqualTo(100);
+
+      run.call(writer.mount, fs -> fs.truncate(run.inode, size)).orThrow();
+      write(run, writer, size, 100);
+      run.await(writer.fsync()).orThrow();
+
+      assertThat(run.cluster.mrc.describe(run.inode).gaplessBytes()).isEqualTo(gapless);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void aTruncateDoesNotCountWritesThatWereRemoved(boolean isPunched) throws IOException {
+    ScriptedClusterSim run = new ScriptedClusterSim(1, true);
+    ScriptedClusterSim.File writer = run.open(run.cluster.mounts.getLast());
+    write(run, writer, 0, 3 * BLOCK);
+    if (isPunched) {
+      run.call(writer.mount, fs -> fs.punch(writer.handle, BLOCK, BLOCK, false)).orThrow();
+    } else {
+      run.call(run.second, fs -> fs.truncate(run.inode, 0)).orThrow();
+    }
+
+    run.call(writer.mount, fs -> fs.truncate(run.inode, 3 * BLOCK)).orThrow();
+
+    assertThat(read(run, run.open(run.second), BLOCK, BLOCK)).isEqualTo(Outcome.ZEROS);
+  }
+
   @Test
   void holesReadAsZeros() throws IOException {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);
