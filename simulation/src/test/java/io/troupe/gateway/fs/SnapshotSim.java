@@ -158,7 +158,9 @@ final class SnapshotSim {
           .noneMatch(TrackedFile::isAtRisk);
     }
     snapshots.forEach(this::verify);
-    if (events.oneIn(2)) {
+    // An OSD frees the blocks of a failed commit only at its next start.
+    if (events.oneIn(2)
+        || cluster.scenario.faults().contains(ClusterFaultInjector.Kind.DISK_FAULT)) {
       cluster.clusterFaultInjector.blackout();
       events.runUntil(workload::isDone, LIMIT);
       snapshots.forEach(this::verify);
@@ -420,7 +422,12 @@ final class SnapshotSim {
     }
     int block = ClusterSim.OBJECT_BYTES;
     if (into.byteSize() <= block) {
+      // The bytes before the lost ones may be synced, and must be readable.
+      long intact = CheckedSystemCalls.lostOffset(whole).orElseThrow() - offset;
       into.fill((byte) 0);
+      if (intact > 0) {
+        readLostAsZeros(handle, offset, into.asSlice(0, intact)).orThrow();
+      }
       return Result.ok((int) into.byteSize());
     }
     int first = readLostAsZeros(handle, offset, into.asSlice(0, block)).orThrow();
