@@ -227,6 +227,27 @@ final class MaintenanceTest {
   }
 
   @Test
+  void pruneDoesNotRetryAnUnreadableLeafForEachChunk() {
+    int files = 100;
+    for (int i = 0; i < files; i++) {
+      volume.addFile(ROOT, "f" + i, randomBytes(i, 10_000));
+    }
+    BackupOptions full = new BackupOptions(Share.WHOLE, true, Duration.ofHours(1), 2 * MIB, MIB);
+    backups.backUp(full);
+    FaultyDestination disk = new FaultyDestination(destination);
+    destination
+        .list("packs")
+        .forEach(pack -> disk.badSectors.put(pack.name(), (int) pack.sizeBytes() / 2));
+    backups.backUp(full);
+
+    assertThat(new BackupFixture(volume, disk).prune("1").removed()).hasSize(1);
+
+    assertThat(Long.MAX_VALUE - disk.failedReadsLeft.get())
+        .as("failed reads")
+        .isBetween(1L, files / 2L);
+  }
+
+  @Test
   void aDestinationWithoutManifestsIsNeitherIntactNorSwept() {
     backups.backUp();
     destination.files.keySet().removeIf(name -> name.startsWith("manifests/"));

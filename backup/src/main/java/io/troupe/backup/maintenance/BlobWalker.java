@@ -78,12 +78,21 @@ final class BlobWalker {
 
   private void visitNewChunks(Leaf leaf, BitSet visited, Consumer<BlobRef> visitor) {
     List<CatalogItem> items = itemsOf(leaf);
+    boolean isPreviousReadable = true;
     for (int i = 0; i < items.size(); i++) {
       CatalogItem item = items.get(i);
-      if (item.isChunk() && !visited.get(i) && !isInPrevious(item)) {
-        visited.set(i);
-        visitor.accept(item.asChunk());
+      if (!item.isChunk() || visited.get(i)) {
+        continue;
       }
+      try {
+        if (isPreviousReadable && isInPrevious(item)) {
+          continue;
+        }
+      } catch (DamagedFileException e) {
+        isPreviousReadable = false; // each further lookup would repeat the failed read
+      }
+      visited.set(i);
+      visitor.accept(item.asChunk());
     }
   }
 
@@ -103,13 +112,9 @@ final class BlobWalker {
   }
 
   private boolean isInPrevious(CatalogItem chunk) {
-    try {
-      return previous
-          .get(chunk.key())
-          .filter(old -> Arrays.equals(old.value(), chunk.value()))
-          .isPresent();
-    } catch (DamagedFileException e) {
-      return false;
-    }
+    return previous
+        .get(chunk.key())
+        .filter(old -> Arrays.equals(old.value(), chunk.value()))
+        .isPresent();
   }
 }
