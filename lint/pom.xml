@@ -162,6 +162,7 @@
                 <root>${project.basedir}/../backup/src/test/java</root>
                 <root>${project.basedir}/../node/src/main/java</root>
                 <root>${project.basedir}/../node/src/test/java</root>
+                <root>${project.basedir}/../system-tests/src/test/java</root>
                 <root>${project.basedir}/../bench/src/main/java</root>
                 <root>${project.basedir}/../bench/src/test/java</root>
               </compileSourceRoots>

@@ -11,7 +11,7 @@
 
   <artifactId>troupe-system-tests</artifactId>
   <name>Troupe system tests</name>
-  <description>Runs node's tests with real processes and mounts: beside other modules, since they wait most of the time</description>
+  <description>Tests of the shipped jar with real processes, mounts and faults</description>
 
   <properties>
     <!-- The heap is large because many of the tests' nodes run in this JVM. -->
@@ -32,6 +32,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Tests serve a volume over SFTP, as an example of a program that uses only java.nio.file. -->
       <groupId>org.apache.sshd</groupId>
       <artifactId>sshd-sftp</artifactId>
       <scope>test</scope>
@@ -53,14 +54,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <dependenciesToScan>
-            <dependency>io.troupe:troupe-node</dependency>
-          </dependenciesToScan>
-          <includes>
-            <include>**/it/**/*Test.java</include>
-          </includes>
-          <!-- The tests use paths relative to the module node to build modified sources and the packages. -->
-          <workingDirectory>${project.basedir}/../node</workingDirectory>
           <systemPropertyVariables>
             <!-- Test the same jar that is shipped to users. -->
             <troupe.test.jar>${project.basedir}/../node/target/troupe-node-${project.version}-all.jar</troupe.test.jar>

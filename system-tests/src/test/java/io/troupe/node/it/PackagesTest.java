@@ -48,7 +48,7 @@ final class PackagesTest {
     Assumptions.assumeFalse(JAR.isEmpty(), "no -Dtroupe.test.jar");
     mount = Files.createDirectory(dir.resolve("mount"));
     ShellRunner.run(
-        Path.of("."),
+        Path.of("../node"),
         "%s TROUPE_CACHE=no %s src/dist/package '%s' '%s'"
             .formatted(
                 JDK,

@@ -48,7 +48,7 @@ final class ExpiredNodeKeysTest {
         started.get();
       }
 
-      Path list = Path.of("src/test/resources/released/list.py").toAbsolutePath();
+      Path list = Path.of("../node/src/test/resources/released/list.py").toAbsolutePath();
       assertThat(ShellRunner.run(dir, "python3 '" + list + "' mount").lines())
           .containsExactlyElementsOf(ReleasedDataTest.expectedListing("1ef71b5/tree.txt"));
       assertThat(dir.resolve("n2/key.pem")).content().isNotEqualTo(expired);
