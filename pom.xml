@@ -6,7 +6,7 @@
 
   <groupId>io.troupe</groupId>
   <artifactId>troupe</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Troupe</name>
   <description>A POSIX file system and object store made of actors</description>
@@ -644,6 +644,61 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Releases up to 0.3 had the Maven version 0.1.0-SNAPSHOT. This redirects the poms that still name it. -->
+      <id>relocation</id>
+      <activation>
+        <file>
+          <exists>src/main/java</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>relocation</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>${maven.multiModuleProjectDirectory}/.mvn</directory>
+                      <includes>
+                        <include>relocation.pom</include>
+                      </includes>
+                      <filtering>true</filtering>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-install-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>relocation</id>
+                <phase>install</phase>
+                <goals>
+                  <goal>install-file</goal>
+                </goals>
+                <configuration>
+                  <file>${project.build.directory}/relocation.pom</file>
+                  <pomFile>${project.build.directory}/relocation.pom</pomFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- For bin/troupe and bin/bench: builds the product, without tests or their libraries. -->
       <id>quick</id>

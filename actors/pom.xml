@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.troupe</groupId>
     <artifactId>troupe</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
   </parent>
 
   <artifactId>troupe-actors</artifactId>

@@ -6,15 +6,13 @@
   <parent>
     <groupId>io.troupe</groupId>
     <artifactId>troupe</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
   </parent>
 
   <artifactId>troupe-node</artifactId>
   <name>Troupe node</name>
 
   <properties>
-    <!-- The version that nodes report and packages carry. The Maven version differs because programs depend on it. -->
-    <troupe.release>0.4.0-SNAPSHOT</troupe.release>
     <!-- bin/troupe builds the shaded jar under another name and then renames it, because nodes may be running the old one. -->
     <troupe.jar.classifier>all</troupe.jar.classifier>
   </properties>
@@ -163,7 +161,7 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                   <mainClass>io.troupe.node.Main</mainClass>
                   <manifestEntries>
-                    <Implementation-Version>${troupe.release}</Implementation-Version>
+                    <Implementation-Version>${project.version}</Implementation-Version>
                     <Add-Opens>java.base/jdk.internal.misc</Add-Opens>
                     <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                     <Multi-Release>true</Multi-Release>
@@ -223,7 +221,6 @@
                   <arguments>
                     <argument>${project.build.directory}/${project.build.finalName}-${troupe.jar.classifier}.jar</argument>
                     <argument>${project.build.directory}</argument>
-                    <argument>${troupe.release}</argument>
                   </arguments>
                 </configuration>
               </execution>

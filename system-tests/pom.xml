@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.troupe</groupId>
     <artifactId>troupe</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
   </parent>
 
   <artifactId>troupe-system-tests</artifactId>
@@ -57,6 +57,7 @@
           <systemPropertyVariables>
             <!-- Test the same jar that is shipped to users. -->
             <troupe.test.jar>${project.basedir}/../node/target/troupe-node-${project.version}-all.jar</troupe.test.jar>
+            <troupe.test.version>${project.version}</troupe.test.version>
             <troupe.test.summary>true</troupe.test.summary>
           </systemPropertyVariables>
         </configuration>

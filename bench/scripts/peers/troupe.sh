@@ -7,14 +7,15 @@ TROUPE=${TROUPE:-$PEERS_DIR/../../../bin/troupe} TROUPE_OSDS=${TROUPE_OSDS:-0} T
 export XDG_CONFIG_HOME=$STATE/home XDG_DATA_HOME=$STATE/home
 # Builds and trains another checkout, so that both builds are measured with their startup caches.
 peer_install() {
-    local root
+    local root jar
     need fuse3
     [ -x "$TROUPE" ] || die "there is no launcher at $TROUPE"
     root=$(dirname "$(realpath "$TROUPE")")/..
     TROUPE_BUILD='' TROUPE_CACHE=no "$TROUPE" --version >/dev/null || die "$TROUPE does not run"
     [ "${TROUPE_CACHE:-}" != no ] && [ -f "$root/pom.xml" ] || return 0
     flock "$root/bin/train" true # waits for a training in the background
-    [ -n "$(find "$root/node/target" -name '*.aot' -newer "$root"/node/target/troupe-node-*-all.jar)" ] && return
+    jar=$(ls -t "$root"/node/target/troupe-node-*-all.jar | head -1)
+    [ -n "$(find "$root/node/target" -name '*.aot' -newer "$jar")" ] && return
     echo "$NAME: creating the startup caches of $TROUPE (a few minutes)" >&2
     "$root/bin/train" >&2 || die "bin/train failed; set TROUPE_CACHE=no to measure without startup caches"
 }

@@ -27,7 +27,11 @@ final class DownstreamMavenProjects {
 
   private static final Pattern ARTIFACT =
       Pattern.compile("</parent>\\s*<artifactId>([^<]+)</artifactId>");
-  private static final String VERSION = "0.1.0-SNAPSHOT";
+  static final String VERSION = System.getProperty("troupe.test.version", "");
+
+  /** The Maven version of the releases up to 0.3. */
+  static final String OLD_VERSION = "0.1.0-SNAPSHOT";
+
   private static final int MINUTES = 5;
 
   private final Path dir;
@@ -72,6 +76,11 @@ final class DownstreamMavenProjects {
     if (Files.exists(jar)) {
       Files.copy(jar, to.resolve(name + ".jar"));
     }
+    Path relocation = pom.resolveSibling("target/relocation.pom");
+    if (Files.exists(relocation)) {
+      Path old = Files.createDirectory(to.resolveSibling(OLD_VERSION));
+      Files.copy(relocation, old.resolve(artifact + "-" + OLD_VERSION + ".pom"));
+    }
   }
 
   /** Returns a page's first fenced code block in the given language. */
@@ -83,22 +92,22 @@ final class DownstreamMavenProjects {
   }
 
   /**
-   * Adds a project with the dependency shown on a page.
+   * Adds a project with a single dependency, given as XML.
    *
    * @param files the contents of {@code src/main}, by path
    */
-  void add(String name, String page, Map<String, String> files) throws IOException {
+  void add(String name, String dependency, Map<String, String> files) throws IOException {
     Path project = Files.createDirectory(dir.resolve(name));
     for (Map.Entry<String, String> file : files.entrySet()) {
       Path path = project.resolve("src/main").resolve(file.getKey());
       Files.createDirectories(path.resolveSibling(""));
       Files.writeString(path, file.getValue());
     }
-    Files.writeString(project.resolve("pom.xml"), pom(name, block(page, "xml")));
+    Files.writeString(project.resolve("pom.xml"), pom(name, dependency));
     names.add(name);
   }
 
-  private String pom(String name, String dependency) {
+  private static String pom(String name, String dependency) {
     return """
     <project>
       <modelVersion>4.0.0</modelVersion>
@@ -109,12 +118,6 @@ final class DownstreamMavenProjects {
         <maven.compiler.release>25</maven.compiler.release>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
       </properties>
-      <repositories>
-        <repository>
-          <id>troupe</id>
-          <url>%s</url>
-        </repository>
-      </repositories>
       <dependencies>
         %s
       </dependencies>
@@ -132,7 +135,7 @@ final class DownstreamMavenProjects {
       </build>
     </project>
     """
-        .formatted(name, repository.toUri(), dependency);
+        .formatted(name, dependency);
   }
 
   /** Compiles all projects and records their class paths. */
@@ -174,9 +177,9 @@ final class DownstreamMavenProjects {
 
   /**
    * Returns settings that take third-party artifacts from this build's local repository, and
-   * download the rest.
+   * download the rest. This build's artifacts take precedence over installed ones.
    */
-  private static String settings() {
+  private String settings() {
     String local =
         System.getProperty(
             "maven.repo.local",
@@ -189,14 +192,17 @@ final class DownstreamMavenProjects {
       <profiles>
         <profile>
           <id>here</id>
-          <repositories><repository>%1$s</repository></repositories>
+          <repositories>
+            <repository><id>troupe</id><url>%2$s</url></repository>
+            <repository>%1$s</repository>
+          </repositories>
           <pluginRepositories><pluginRepository>%1$s</pluginRepository></pluginRepositories>
         </profile>
       </profiles>
       <activeProfiles><activeProfile>here</activeProfile></activeProfiles>
     </settings>
     """
-        .formatted(here);
+        .formatted(here, repository.toUri());
   }
 
   private Path classPathFile(String name) {

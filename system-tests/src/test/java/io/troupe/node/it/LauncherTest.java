@@ -376,4 +376,22 @@ final class LauncherTest {
     assertThat(start("LC_ALL=C")).endsWith("\nUTF-8\n");
     assertThat(start("LC_ALL= LC_CTYPE= LANG=xx_XX.UTF-8")).endsWith("\nUTF-8\n");
   }
+
+  @Test
+  void runsTheNewestJarIfMavenLeftOneOfAnEarlierVersion() {
+    installBuiltCheckout();
+    ShellRunner.run(dir, "touch -d 2019-01-01 node/target/troupe-node-0-all.jar");
+
+    assertThat(start("")).contains(BUILT_JAR).doesNotContain("building");
+  }
+
+  @Test
+  void aBuildRemovesTheJarOfAnEarlierVersion() {
+    installBuiltCheckout();
+    ShellRunner.run(dir, "mv " + BUILT_JAR + " node/target/troupe-node-0-all.jar; touch pom.xml");
+
+    assertThat(start("")).contains(BUILT_JAR);
+
+    assertThat(dir.resolve("node/target/troupe-node-0-all.jar")).doesNotExist();
+  }
 }

@@ -12,7 +12,8 @@ final class PackageScriptTest {
   void aFailedTrainingLeavesNoPackage(@TempDir Path dir) {
     ShellRunner.run(
         dir,
-        "mkdir -p node/src && cp -r '%s' node/src".formatted(Path.of("../node/src/dist").toAbsolutePath()));
+        "mkdir -p node/src && cp -r '%s' node/src"
+            .formatted(Path.of("../node/src/dist").toAbsolutePath()));
     ShellRunner.run(
         dir,
         """

@@ -1,10 +1,13 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.DownstreamMavenProjects.OLD_VERSION;
+import static io.troupe.node.it.DownstreamMavenProjects.VERSION;
 import static io.troupe.node.it.DownstreamMavenProjects.block;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -33,11 +36,14 @@ final class ReadmeExampleTest {
   @BeforeAll
   static void build() throws IOException {
     projects = new DownstreamMavenProjects(projectsDir);
-    projects.add("client", CLIENT, Map.of("java/Hello.java", block(CLIENT, "java")));
-    projects.add("engine", ENGINE, Map.of("java/Sample.java", withMain(block(ENGINE, "java"))));
+    projects.add("client", block(CLIENT, "xml"), Map.of("java/Hello.java", block(CLIENT, "java")));
+    projects.add(
+        "engine",
+        block(ENGINE, "xml"),
+        Map.of("java/Sample.java", withMain(block(ENGINE, "java"))));
     projects.add(
         "plugins",
-        PLUGINS,
+        block(PLUGINS, "xml"),
         Map.of(
             "java/Greeter.java",
             block(PLUGINS, "java"),
@@ -49,6 +55,10 @@ final class ReadmeExampleTest {
             """,
             "resources/application.conf",
             block(PLUGINS, "hocon").replace("/var/lib/app/journal", projectsDir + "/journal")));
+    projects.add(
+        "old",
+        block(CLIENT, "xml").replace(VERSION, OLD_VERSION),
+        Map.of("java/Hello.java", block(CLIENT, "java")));
     projects.build();
   }
 
@@ -109,5 +119,21 @@ final class ReadmeExampleTest {
   void pekkoApplicationPersistsEventsWithThePlugins() throws Exception {
     assertThat(projects.java("plugins", "Main", NATIVE).lines())
         .contains("greeter|anna: hello from anna", "greeter|bert: hello from bert");
+  }
+
+  @Test
+  void aPomWithTheOldVersionGetsThisRelease() throws IOException {
+    assertThat(projects.jars("old"))
+        .contains("troupe-client-gateway-" + VERSION + ".jar")
+        .isEqualTo(projects.jars("client"));
+  }
+
+  @Test
+  void theChangelogStartsWithThisRelease() throws IOException {
+    assertThat(Files.readAllLines(DownstreamMavenProjects.ROOT.resolve("CHANGELOG.md")))
+        .filteredOn(line -> line.startsWith("## "))
+        .first()
+        .asString()
+        .startsWith("## " + VERSION);
   }
 }

@@ -156,7 +156,8 @@ final class ReleasedDataTest {
   private void assertBackupIsRestored(NodeRuntime node) throws Exception {
     unpack("fc4fa70c/backup", backups);
     String repository =
-        backups + " --password-file ../node/src/test/resources/released/fc4fa70c/backup-password.txt";
+        backups
+            + " --password-file ../node/src/test/resources/released/fc4fa70c/backup-password.txt";
 
     troupe("backup verify " + repository);
     troupe(
