@@ -2,7 +2,7 @@ package io.troupe.osd;
 
 import io.troupe.actors.cache.CacheRequest;
 import io.troupe.actors.cache.CacheRequestCodec;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
@@ -256,10 +256,8 @@ public final class OsdRole implements AutoCloseable {
   public void started(
       Entities entities, ReplicationGroupHost replicationGroupHost, ObjectStreamSettings streams) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(system);
-    store
-        .sequencer()
-        .enableReplayWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.REWRITES);
-    store.extendVersionsWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.CODES);
+    store.extendVersionsWhen(
+        () -> ClusterFeature.CODES_AND_POLICIES.isEnabled(dirViewCache.view()));
     ObjectStreamClient client = ObjectStreamClient.startWithInProcessLinks(streams);
     migrationClient.connect(entities, dirViewCache, client);
     OsdToMrcClient mrcs = new OsdToMrcClient(entities, dirViewCache, osd);

@@ -1,10 +1,10 @@
 package io.troupe.sharding;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.errors.Errno;
@@ -151,7 +151,7 @@ final class NodeHeartbeatActor {
   private static List<SiteDistances.Pair> measure(
       SiteRoundTripMeter meter, ClusterViewCache cluster) {
     String site = cluster.topology().ownSite();
-    if (site.isEmpty() || cluster.view().protocol() < ProtocolVersions.SITES) {
+    if (site.isEmpty() || !ClusterFeature.SITES.isEnabled(cluster.view())) {
       return List.of();
     }
     Map<String, List<ServiceRecord>> sites =

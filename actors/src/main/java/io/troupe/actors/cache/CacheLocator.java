@@ -1,8 +1,8 @@
 package io.troupe.actors.cache;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.id.FileId;
@@ -45,7 +45,7 @@ public final class CacheLocator {
   public static CacheLocator of(DirectoryView view, SiteTopology topology) {
     SortedMap<String, List<Cache>> bySite = new TreeMap<>();
     for (NodePolicies node :
-        view.protocol() < ProtocolVersions.SITES
+        !ClusterFeature.SITES.isEnabled(view)
             ? List.<NodePolicies>of()
             : topology.policies().nodes()) {
       long sizeBytes = NodeLabels.cacheBytesIn(node.labels());

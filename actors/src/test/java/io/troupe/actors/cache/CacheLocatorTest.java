@@ -52,7 +52,7 @@ final class CacheLocatorTest {
             services,
             List.of(),
             DirectoryView.EMPTY.keepers(),
-            ProtocolVersions.SITES),
+            ProtocolVersions.RELEASE_0_3),
         new SiteTopology("b", ClusterPolicies.NONE.withNodes(labels), distances));
   }
 

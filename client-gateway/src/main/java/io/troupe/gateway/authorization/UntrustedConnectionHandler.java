@@ -6,7 +6,7 @@ import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.delegation.ReservedInodeRange;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -99,7 +99,7 @@ record UntrustedConnectionHandler(
           Result.failed(Errno.ETIMEDOUT, "this node does not know volume " + c.file().volume()));
     } else if (grant().isLimited()
         && RequestAllowList.isWriteBack(command)
-        && dirViewCache.view().protocol() < ProtocolVersions.BULK_TRANSFERS) {
+        && !ClusterFeature.BATCHES.isEnabled(dirViewCache.view())) {
       // An MRC of an earlier release would ignore the restriction.
       replyTo.tell(
           Result.failed(
@@ -365,7 +365,7 @@ record UntrustedConnectionHandler(
       Function<ReservedInodeRange, T> ofReserved) {
     if (!isLive
         || !grant().isLimited()
-        || dirViewCache.view().protocol() < ProtocolVersions.BULK_TRANSFERS
+        || !ClusterFeature.BATCHES.isEnabled(dirViewCache.view())
         || dirViewCache.view().partition(file.partition()).isEmpty()) {
       return check.get();
     }
@@ -482,7 +482,7 @@ record UntrustedConnectionHandler(
 
   private CompletionStage<Result<InodePermissions>> readFromSnapshot(
       int snapshot, FileId file, Name name) {
-    if (dirViewCache.view().protocol() < ProtocolVersions.SNAPSHOTS) {
+    if (!ClusterFeature.SNAPSHOTS.isEnabled(dirViewCache.view())) {
       return AsyncResultCombinators.failed(
           Errno.EAGAIN, "snapshots require all nodes to be upgraded");
     }
@@ -498,7 +498,7 @@ record UntrustedConnectionHandler(
   }
 
   private boolean requiresParents() {
-    return dirViewCache.view().protocol() >= ProtocolVersions.RESILIENCE;
+    return ClusterFeature.RESILIENCE.isEnabled(dirViewCache.view());
   }
 
   private CompletionStage<Result<InodePermissions>> readLocally(

@@ -10,7 +10,7 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.delegation.ExclusiveDelegationGrant;
 import io.troupe.actors.delegation.WriteBackBatchAck;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -167,7 +167,7 @@ public final class MetadataWriteBack {
   /** MRCs of release 0.2 neither authorize, charge nor audit buffered changes. */
   private boolean mayDefer() {
     return context.cluster().grant().map(ClientKeyPermissions::writes).orElse(true)
-        && (context.cluster().view().protocol() >= ProtocolVersions.BULK_TRANSFERS
+        && (ClusterFeature.BATCHES.isEnabled(context.cluster().view())
             || !(context.mrc().isWatched(context.volume()) || context.hasQuotas()));
   }
 
@@ -176,7 +176,7 @@ public final class MetadataWriteBack {
    * io.troupe.actors.volume.BufferedMetadataChange.RemoveDirectory}.
    */
   boolean defersRemoveDirectory() {
-    return context.cluster().view().protocol() >= ProtocolVersions.BULK_TRANSFERS;
+    return ClusterFeature.BATCHES.isEnabled(context.cluster().view());
   }
 
   /**
@@ -295,7 +295,7 @@ public final class MetadataWriteBack {
    */
   private boolean mayHaveAuthorizationPolicy() {
     return context.cluster().grant().filter(ClientKeyPermissions::isLimited).isPresent()
-        && context.cluster().view().protocol() >= ProtocolVersions.CODES;
+        && ClusterFeature.CODES_AND_POLICIES.isEnabled(context.cluster().view());
   }
 
   /**

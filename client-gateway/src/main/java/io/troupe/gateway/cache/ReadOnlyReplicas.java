@@ -4,8 +4,8 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.cache.CacheLocator;
 import io.troupe.actors.cache.CacheRequest;
 import io.troupe.actors.cache.VersionList;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -72,7 +72,7 @@ public final class ReadOnlyReplicas {
 
   /** Returns the sites in which an OSD with a cache is online, sorted. */
   public CompletionStage<Result<List<String>>> sites() {
-    if (cluster.view().protocol() < ProtocolVersions.SITES) {
+    if (!ClusterFeature.SITES.isEnabled(cluster.view())) {
       return UpgradeRequired.refusal();
     }
     return cluster
@@ -139,7 +139,7 @@ public final class ReadOnlyReplicas {
    * snapshots. Fails with EACCES for a restricted key.
    */
   public CompletionStage<Result<Done>> unpinVolume(VolumeId volume, String site) {
-    if (cluster.view().protocol() < ProtocolVersions.SAFE_WRITE_BACK) {
+    if (!ClusterFeature.SAFE_WRITE_BACK.isEnabled(cluster.view())) {
       return UpgradeRequired.refusal();
     }
     ObjectRequest root =
@@ -162,7 +162,7 @@ public final class ReadOnlyReplicas {
 
   private CompletionStage<Result<ReplicaCompleteness>> forEachPage(
       long inode, String site, PageOperation operation, Runnable onRestart) {
-    if (cluster.view().protocol() < ProtocolVersions.SITES) {
+    if (!ClusterFeature.SITES.isEnabled(cluster.view())) {
       return UpgradeRequired.refusal();
     }
     return cluster

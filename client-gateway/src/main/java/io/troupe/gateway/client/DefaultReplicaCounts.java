@@ -2,7 +2,6 @@ package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -90,10 +89,7 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
     if (!policy.hasDefaultReplicas()) {
       return policy.replicas();
     }
-    boolean canReplicate =
-        hasThreeHosts(view)
-            && count(view, Role.OSD) >= FAULT_TOLERANT_COUNT
-            && view.protocol() >= ProtocolVersions.SETS;
+    boolean canReplicate = hasThreeHosts(view) && count(view, Role.OSD) >= FAULT_TOLERANT_COUNT;
     return Math.max(1, data.orElse(canReplicate ? FAULT_TOLERANT_COUNT : 1));
   }
 

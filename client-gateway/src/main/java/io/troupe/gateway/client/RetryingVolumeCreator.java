@@ -1,7 +1,7 @@
 package io.troupe.gateway.client;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -65,7 +65,7 @@ final class RetryingVolumeCreator {
   }
 
   private CompletionStage<Result<VolumeRecord>> send(DirectoryView view) {
-    isRepeatable = view.protocol() >= ProtocolVersions.RESILIENCE;
+    isRepeatable = ClusterFeature.RESILIENCE.isEnabled(view);
     CompletableFuture<Result<VolumeRecord>> answer =
         request.send(view, requestId).toCompletableFuture().copy();
     return (isRepeatable

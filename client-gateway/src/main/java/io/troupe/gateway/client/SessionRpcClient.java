@@ -5,7 +5,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -62,7 +62,7 @@ record SessionRpcClient(ClusterRpcClient cluster, Timer timer) {
 
   private <T> CompletionStage<Result<T>> ask(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
-    return cluster.view().protocol() < ProtocolVersions.SAFE_WRITE_BACK
+    return !ClusterFeature.SAFE_WRITE_BACK.isEnabled(cluster.view())
         ? UpgradeRequired.refusal()
         : new RetryExecutor(timer, TIMEOUT)
             .whileUnanswered(() -> cluster.askVolume(partition, command));

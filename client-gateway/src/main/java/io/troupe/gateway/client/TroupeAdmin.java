@@ -4,19 +4,18 @@ import static io.troupe.gateway.client.TroupeClient.unwrap;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ErasureCode;
@@ -124,11 +123,11 @@ public final class TroupeAdmin implements AutoCloseable {
         (view, id) -> {
           Optional<VolumePolicyNames> named =
               Optional.of(policies).filter(p -> !p.equals(VolumePolicyNames.DEFAULT));
-          if (named.isPresent() && view.protocol() < ProtocolVersions.CODES) {
+          if (named.isPresent() && !ClusterFeature.CODES_AND_POLICIES.isEnabled(view)) {
             return UpgradeRequired.refusal(); // an older DIR would ignore them
           }
           SiteList sites = policies.sites();
-          if (!sites.isEmpty() && view.protocol() < ProtocolVersions.SITES) {
+          if (!sites.isEmpty() && !ClusterFeature.SITES.isEnabled(view)) {
             return UpgradeRequired.refusal();
           }
           DefaultReplicaCounts configured = DefaultReplicaCounts.of(config);
@@ -242,10 +241,8 @@ public final class TroupeAdmin implements AutoCloseable {
         freshView()
             .thenCompose(
                 view ->
-                    view.protocol() < ProtocolVersions.DURABILITY // an older DIR would not reply
-                        ? UpgradeRequired.<Done>refusal(Errno.EAGAIN)
-                        : cluster.askDirectory(
-                            r -> new DirServiceCommand.ChangeDurability(volume, durability, r)));
+                    cluster.askDirectory(
+                        r -> new DirServiceCommand.ChangeDurability(volume, durability, r)));
     return unwrap(changed);
   }
 
@@ -269,7 +266,7 @@ public final class TroupeAdmin implements AutoCloseable {
         freshView()
             .thenCompose(
                 view -> {
-                  if (view.protocol() < ProtocolVersions.CODES) {
+                  if (!ClusterFeature.CODES_AND_POLICIES.isEnabled(view)) {
                     return UpgradeRequired.<Done>refusal();
                   }
                   CompletionStage<Integer> root =
@@ -295,7 +292,7 @@ public final class TroupeAdmin implements AutoCloseable {
         freshView()
             .thenCompose(
                 view -> {
-                  if (view.protocol() < ProtocolVersions.SITES) {
+                  if (!ClusterFeature.SITES.isEnabled(view)) {
                     return UpgradeRequired.<Done>refusal();
                   }
                   return rootRedundancyNumber(view, volume)
@@ -331,7 +328,7 @@ public final class TroupeAdmin implements AutoCloseable {
   }
 
   private CompletionStage<Result<SiteTopology>> askSites(DirectoryView view) {
-    return view.protocol() < ProtocolVersions.SITES
+    return !ClusterFeature.SITES.isEnabled(view)
         ? AsyncResultCombinators.ok(SiteTopology.NONE)
         : cluster.askDirectory(DirServiceCommand.GetSites::new);
   }
@@ -396,7 +393,7 @@ public final class TroupeAdmin implements AutoCloseable {
         freshView()
             .thenCompose(
                 view ->
-                    view.protocol() < ProtocolVersions.CODES
+                    !ClusterFeature.CODES_AND_POLICIES.isEnabled(view)
                         ? CompletableFuture.completedFuture(Result.ok(ClusterPolicies.NONE))
                         : cluster.askDirectory(DirServiceCommand.GetPolicies::new)));
   }

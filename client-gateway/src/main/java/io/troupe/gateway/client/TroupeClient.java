@@ -3,11 +3,11 @@ package io.troupe.gateway.client;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.access.ClientKeyPermissions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -148,7 +148,7 @@ public final class TroupeClient implements AutoCloseable {
     ObjectIo streamed =
         new BatchingObjectIo(
             new ObjectStreamIo(cluster, streams),
-            () -> cluster.view().protocol() >= ProtocolVersions.BULK_TRANSFERS,
+            () -> ClusterFeature.BATCHES.isEnabled(cluster.view()),
             timer);
     this.capabilities = new HeldCapabilities(cluster, timer);
     this.io =

@@ -3,7 +3,7 @@ package io.troupe.gateway.data;
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -85,7 +85,7 @@ public record PendingTruncateCheck(
 
   /** Completes when one OSD has ruled out a truncate, or all requests have ended. */
   private CompletionStage<Result<Done>> askOsds(OpenInode open) {
-    if (cluster.view().protocol() < ProtocolVersions.SAFE_WRITE_BACK) {
+    if (!ClusterFeature.SAFE_WRITE_BACK.isEnabled(cluster.view())) {
       return done();
     }
     long askedNanos = retry.timer().nanos();

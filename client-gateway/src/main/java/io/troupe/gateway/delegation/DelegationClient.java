@@ -6,7 +6,6 @@ import static io.troupe.actors.ask.AsyncResultCombinators.done;
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.delegation.ExclusiveDelegationGrant;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -102,8 +101,7 @@ public final class DelegationClient implements Delegations {
 
   @Override
   public boolean areTaken() {
-    return leases.isPresent()
-        && context.cluster().view().protocol() >= ProtocolVersions.DELEGATIONS;
+    return leases.isPresent();
   }
 
   @Override

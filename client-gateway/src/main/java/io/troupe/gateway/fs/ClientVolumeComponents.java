@@ -1,7 +1,7 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -210,10 +210,7 @@ final class ClientVolumeComponents {
             new ReplayGracePeriod(retry.timer()),
             new PendingTruncateCheck(cluster, mrc, retry));
     WriteBackDelegationView leases =
-        new WriteBackDelegationAdapter(
-            holder,
-            metadataWriteBack,
-            () -> takesDelegations && cluster.view().protocol() >= ProtocolVersions.DELEGATIONS);
+        new WriteBackDelegationAdapter(holder, metadataWriteBack, () -> takesDelegations);
     this.writeBack =
         new DataWriteBack(content, memory, leases, space::hasAmpleSpace, setup.writeBackRules());
     this.recovery = new WriteJournalRecovery(volume, writeBack);
@@ -236,9 +233,7 @@ final class ClientVolumeComponents {
             files,
             holder,
             retry.timer(),
-            () ->
-                cluster.view().protocol() >= ProtocolVersions.BULK_TRANSFERS
-                    && !cluster.isLimited());
+            () -> ClusterFeature.BATCHES.isEnabled(cluster.view()) && !cluster.isLimited());
     this.prefetch =
         new SmallFilePrefetcher(
             volume, speculativeFileOpener, files, holder, unfenced, retry.timer(), gateway);
@@ -260,8 +255,7 @@ final class ClientVolumeComponents {
             attributes::clearPrivileges);
     this.readAhead =
         new SequentialReadAhead(new DelegatedFileReader(files, holder, coherence, calls), timer);
-    this.names =
-        new ListAndRenameOperations(volume, cluster, mrc, reads, changes, files, opener, calls);
+    this.names = new ListAndRenameOperations(volume, mrc, reads, changes, files, opener, calls);
     this.locks =
         new ClientLocks(
             new MrcLockClient(volume, cluster, mrc, opener, files, flush, fence, attributes::get),
@@ -270,7 +264,7 @@ final class ClientVolumeComponents {
     this.sessionOpensAndLocks =
         new SessionOpensAndLocks(
             volume, opener.openTracker(), speculativeFileOpener, files, locks, fence);
-    this.xattrs = new XattrOperations(volume, cluster, mrc, holder, reads);
+    this.xattrs = new XattrOperations(volume, mrc, holder, reads);
     SnapshotRpcClient snapshotRpc = new SnapshotRpcClient(volume, cluster, plain, retry);
     SnapshotDataReader snapshotData =
         new SnapshotDataReader(snapshotRpc, unfenced.withFilter(cachedReads::wrap));

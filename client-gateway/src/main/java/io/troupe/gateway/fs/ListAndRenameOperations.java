@@ -1,11 +1,9 @@
 package io.troupe.gateway.fs;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
-import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -23,7 +21,6 @@ import io.troupe.gateway.backlog.MetadataChangeRouter;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
-import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -40,7 +37,6 @@ import java.util.function.UnaryOperator;
  */
 record ListAndRenameOperations(
     VolumeId volume,
-    ClusterRpcClient cluster,
     MetadataRpcClient mrc,
     CachingMetadataReader reads,
     MetadataChangeRouter changes,
@@ -74,9 +70,6 @@ record ListAndRenameOperations(
 
   CompletionStage<Result<Done>> rename(
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
-    if (mode.leavesWhiteout() && cluster.view().protocol() < ProtocolVersions.WHITEOUTS) {
-      return failed(Errno.EINVAL, "RENAME_WHITEOUT requires all nodes to be upgraded");
-    }
     IdempotencyRecord idempotency = mrc.mailbox().memo();
     Supplier<CompletionStage<Result<Done>>> rename =
         () ->

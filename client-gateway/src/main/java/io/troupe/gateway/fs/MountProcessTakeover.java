@@ -2,7 +2,7 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.delegation.DelegationLease;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -130,7 +130,7 @@ record MountProcessTakeover(
   /** Renews the delegation lease of the dead process; empty if no MRC answers. */
   private CompletionStage<Optional<WriteJournalRecovery.PredecessorLease>> renewPredecessorLease(
       OptionalLong dead, int partition) {
-    if (dead.isEmpty() || cluster.view().protocol() < ProtocolVersions.DELEGATIONS) {
+    if (dead.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return mrc.whileUnanswered(() -> requestLease(dead.getAsLong(), partition))
@@ -412,7 +412,7 @@ record MountProcessTakeover(
 
   /** Keeps later snapshots from naming the dead process as a client that does not respond. */
   private CompletionStage<?> leaveSnapshots(Identity dead) {
-    return cluster.view().protocol() >= ProtocolVersions.SNAPSHOTS
+    return ClusterFeature.SNAPSHOTS.isEnabled(cluster.view())
         ? cluster.<Done>askVolume(
             new PartitionId(volume, 0),
             r -> new VolumeCommand.Snapshots(new SnapshotRequest.Leave(dead.holder(), r, "")))
@@ -424,9 +424,7 @@ record MountProcessTakeover(
    * process.
    */
   private CompletionStage<?> broadcast(Function<ActorRef<Result<Done>>, VolumeCommand> command) {
-    return cluster.view().protocol() >= ProtocolVersions.DELEGATIONS
-        ? partitionBroadcaster.<Done>askAll(p -> cluster.askVolume(p, command))
-        : CompletableFuture.completedFuture(Done.DONE);
+    return partitionBroadcaster.<Done>askAll(p -> cluster.askVolume(p, command));
   }
 
   /**

@@ -6,7 +6,6 @@ import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -84,8 +83,7 @@ record MrcLockClient(
 
   @Override
   public boolean mayShare(long inode) {
-    return SnapshotInodeNumbers.isLive(inode)
-        && cluster.view().protocol() >= ProtocolVersions.LOCKS;
+    return SnapshotInodeNumbers.isLive(inode);
   }
 
   @Override

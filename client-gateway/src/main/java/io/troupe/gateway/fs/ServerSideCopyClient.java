@@ -3,7 +3,6 @@ package io.troupe.gateway.fs;
 import static io.troupe.actors.ask.AsyncResultCombinators.allOf;
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -57,8 +56,7 @@ record ServerSideCopyClient(
     }
     if (Math.min(length, from.content().sizeBytes() - fromOffset) < MIN_BYTES
         || mrc.isRelaxed() // a relaxed mount would not notice its own change
-        || cluster.isLimited() // the node would use its own permissions
-        || cluster.view().protocol() < ProtocolVersions.DELEGATIONS) {
+        || cluster.isLimited()) { // the node would use its own permissions
       return failed(Errno.EOPNOTSUPP);
     }
     // Flush first, so that no write replay can overwrite the copy.

@@ -1,7 +1,7 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.VolumeFeature;
@@ -16,7 +16,7 @@ public final class VolumeFeatureSwitch {
   /** See {@link DirServiceCommand.ChangeFeature}. */
   public static CompletionStage<Result<Done>> change(
       ClusterRpcClient cluster, String volume, VolumeFeature feature, boolean isOn) {
-    return cluster.view().protocol() < ProtocolVersions.GRANTS
+    return !ClusterFeature.ACCESS_CONTROL.isEnabled(cluster.view())
         ? UpgradeRequired.refusal()
         : cluster.askDirectory(r -> new DirServiceCommand.ChangeFeature(volume, feature, isOn, r));
   }

@@ -7,8 +7,8 @@ import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.audit.AuditPage;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -267,7 +267,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** Reads a page of a partition's audit log, starting at an entry number. */
   public CompletionStage<Result<AuditPage>> audit(int partition, long from) {
-    return cluster.view().protocol() < ProtocolVersions.GRANTS
+    return !ClusterFeature.ACCESS_CONTROL.isEnabled(cluster.view())
         ? UpgradeRequired.refusal()
         : parts.mrc.ask(
             new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
@@ -535,7 +535,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
           if (copies == 1 || known.isEmpty()) {
             return done();
           }
-          if (cluster.view().protocol() < protocolFor(copies, ProtocolVersions.MOVES)) {
+          if (needsUpgrade(copies)) {
             return UpgradeRequired.refusal();
           }
           int width = known.get().policy().striping().width();
@@ -574,15 +574,15 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * It must be {@linkplain #prepareReplicas prepared}.
    */
   public CompletionStage<Result<Attributes>> setNewFileReplicas(long directory, int copies) {
-    return cluster.view().protocol() < protocolFor(copies, ProtocolVersions.DIRECTORY_REPLICAS)
+    return needsUpgrade(copies)
         ? UpgradeRequired.refusal()
         : setAttributes(directory, AttributeChange.NONE.withNewFileReplicas(copies));
   }
 
-  private static int protocolFor(int redundancy, int protocolForCopies) {
-    return redundancy > Redundancy.MAX_COPIES && Redundancy.isValid(redundancy)
-        ? ProtocolVersions.CODES
-        : protocolForCopies;
+  private boolean needsUpgrade(int redundancy) {
+    return redundancy > Redundancy.MAX_COPIES
+        && Redundancy.isValid(redundancy)
+        && !ClusterFeature.CODES_AND_POLICIES.isEnabled(cluster.view());
   }
 
   // ---- open files
@@ -596,14 +596,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         () ->
             change(
                 () ->
-                    name.equals(Name.NONE)
-                            && cluster.view().protocol() < ProtocolVersions.UNNAMED_FILES
-                        ? failed(
-                            Errno.EOPNOTSUPP,
-                            "unnamed files (O_TMPFILE) require all nodes to be upgraded")
-                        : opened(
-                            parts.opener.create(
-                                parent, name, mode, caller, exclusive, truncate, gateway.memo()))));
+                    opened(
+                        parts.opener.create(
+                            parent, name, mode, caller, exclusive, truncate, gateway.memo()))));
   }
 
   @Override

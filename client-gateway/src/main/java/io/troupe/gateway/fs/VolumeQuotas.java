@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -68,7 +69,7 @@ public final class VolumeQuotas {
   }
 
   private VolumeRecord record() {
-    if (cluster.view().protocol() < ProtocolVersions.GRANTS) {
+    if (!ClusterFeature.ACCESS_CONTROL.isEnabled(cluster.view())) {
       await(UpgradeRequired.refusal());
     }
     return cluster
@@ -105,7 +106,7 @@ public final class VolumeQuotas {
                 + " moving files in it; try again");
       }
     }
-    if (cluster.view().protocol() >= ProtocolVersions.RESILIENCE) {
+    if (ClusterFeature.RESILIENCE.isEnabled(cluster.view())) {
       countLinks(directory);
     }
     sync();
@@ -118,7 +119,7 @@ public final class VolumeQuotas {
    */
   public void noteDirectories() {
     var unused = record();
-    if (cluster.view().protocol() < ProtocolVersions.RESILIENCE) {
+    if (!ClusterFeature.RESILIENCE.isEnabled(cluster.view())) {
       var unusedCount = markDescendants(FileId.ROOT_INODE);
       sync();
     }

@@ -2,7 +2,6 @@ package io.troupe.gateway.fs;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -14,7 +13,6 @@ import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.metadata.MetadataRpcClient;
-import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -23,11 +21,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** Implements the operations of {@link InodeFileSystem} on extended attributes. */
 record XattrOperations(
-    VolumeId volume,
-    ClusterRpcClient cluster,
-    MetadataRpcClient mrc,
-    DelegationClient holder,
-    CachingMetadataReader reads) {
+    VolumeId volume, MetadataRpcClient mrc, DelegationClient holder, CachingMetadataReader reads) {
+
   CompletionStage<Result<byte[]>> get(long inode, Name name) {
     return holder.misses(inode, name, isAcl(name))
         ? failed(Errno.ENODATA)
@@ -39,9 +34,6 @@ record XattrOperations(
   }
 
   CompletionStage<Result<Done>> set(long inode, Name name, byte[] value, XattrMode mode) {
-    if (isAcl(name) && cluster.view().protocol() < ProtocolVersions.ACLS) {
-      return failed(Errno.EOPNOTSUPP, "access control lists require all nodes to be upgraded");
-    }
     return once(inode, r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
   }
 

@@ -5,8 +5,8 @@ import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.NetworkDistance;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -282,7 +282,7 @@ public final class MetadataRpcClient {
 
   /** The attributes of a file under a delegation; empty also if the file can have no size mark. */
   public Optional<Attributes> heldForSizeMark(long inode) {
-    return syncsLater() && cluster.view().protocol() >= ProtocolVersions.SIZE_MARKS
+    return syncsLater() && ClusterFeature.BATCHES.isEnabled(cluster.view())
         ? holder.get().flatMap(h -> h.attributes(inode))
         : Optional.empty();
   }
@@ -304,7 +304,7 @@ public final class MetadataRpcClient {
 
   /** Whether all nodes support {@link io.troupe.actors.volume.AttributesAndLayout#gaplessBytes}. */
   public boolean recordsGaplessBytes() {
-    return cluster.view().protocol() >= ProtocolVersions.SAFE_WRITE_BACK;
+    return ClusterFeature.SAFE_WRITE_BACK.isEnabled(cluster.view());
   }
 
   /** See {@link DelegationClient#changes}; 0 for a client without delegations. */

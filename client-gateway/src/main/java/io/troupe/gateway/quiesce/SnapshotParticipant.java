@@ -1,7 +1,7 @@
 package io.troupe.gateway.quiesce;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -156,7 +156,7 @@ public final class SnapshotParticipant {
     if (!isPolling
         && !hasEnded
         && !isExempt
-        && cluster.view().protocol() >= ProtocolVersions.SNAPSHOTS) {
+        && ClusterFeature.SNAPSHOTS.isEnabled(cluster.view())) {
       isPolling = true;
       leaseEndNanos = timer.nanos();
       poll();

@@ -1,8 +1,8 @@
 package io.troupe.gateway.rpc;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -373,8 +373,8 @@ public final class ClientRequestRouter {
       return CompletableFuture.completedFuture(null);
     }
     List<String> withoutProxy = dialer.updateSessions(sessions, ended);
-    if (view.get().protocol()
-        < ProtocolVersions.RESILIENCE) { // durable sessions outlive their proxies
+    if (!ClusterFeature.RESILIENCE.isEnabled(
+        view.get())) { // durable sessions outlive their proxies
       onExpired.accept(withoutProxy);
     }
     return CompletableFuture.allOf(
@@ -389,7 +389,7 @@ public final class ClientRequestRouter {
                                     sessions,
                                     ended,
                                     r,
-                                    view.get().protocol() >= ProtocolVersions.RESILIENCE),
+                                    ClusterFeature.RESILIENCE.isEnabled(view.get())),
                             HEARTBEAT_TIMEOUT)
                         .thenAccept(answer -> onExpired.accept(answer.orThrow()))
                         .exceptionally(failure -> null))

@@ -2,9 +2,9 @@ package io.troupe.gateway.rpc;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Result;
@@ -90,7 +90,7 @@ public final class ClientSiteLocator {
 
   /** Called with each refreshed view, about every second. */
   void onView(DirectoryView view, Supplier<CompletionStage<Result<SiteTopology>>> fetch) {
-    if (view.protocol() >= ProtocolVersions.SITES && beginFetch(view)) {
+    if (ClusterFeature.SITES.isEnabled(view) && beginFetch(view)) {
       var unused =
           fetch
               .get()

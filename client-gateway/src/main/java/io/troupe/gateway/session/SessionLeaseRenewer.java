@@ -4,7 +4,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
@@ -137,7 +137,7 @@ public final class SessionLeaseRenewer {
 
   /** False while a node runs an earlier release; the session then ends with its actor. */
   public boolean isDurable() {
-    if (!isDurable && cluster.view().protocol() >= ProtocolVersions.RESILIENCE) {
+    if (!isDurable && ClusterFeature.RESILIENCE.isEnabled(cluster.view())) {
       isDurable = true;
     }
     return isDurable;

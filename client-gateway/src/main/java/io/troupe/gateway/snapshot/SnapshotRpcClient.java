@@ -1,6 +1,6 @@
 package io.troupe.gateway.snapshot;
 
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -33,12 +33,12 @@ public record SnapshotRpcClient(
     VolumeId volume, ClusterRpcClient cluster, MetadataRpcClient mrc, RetryExecutor retry) {
   /** Whether all nodes of the cluster know snapshots. */
   public boolean isSupported() {
-    return cluster.view().protocol() >= ProtocolVersions.SNAPSHOTS;
+    return ClusterFeature.SNAPSHOTS.isEnabled(cluster.view());
   }
 
   /** Whether all nodes can store a directory name, a time zone and a delay of the retention. */
   boolean supportsSettings() {
-    return cluster.view().protocol() >= ProtocolVersions.SAFE_WRITE_BACK;
+    return ClusterFeature.SAFE_WRITE_BACK.isEnabled(cluster.view());
   }
 
   <T> CompletionStage<Result<T>> askCoordinator(

@@ -2,7 +2,6 @@ package io.troupe.gateway.watch;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -25,9 +24,6 @@ public record Feeds(VolumeId volume, ClusterRpcClient cluster, MetadataRpcClient
 
   @Override
   public int partitions() {
-    if (cluster.view().protocol() < ProtocolVersions.DELEGATIONS) {
-      throw new FsException(Errno.EOPNOTSUPP, "watching requires all nodes to be upgraded");
-    }
     return cluster
         .view()
         .volume(volume)

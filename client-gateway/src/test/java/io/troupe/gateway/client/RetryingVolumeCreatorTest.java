@@ -131,6 +131,6 @@ final class RetryingVolumeCreatorTest {
 
   @Test
   void asksAnOlderDirOnlyOnce() {
-    assertThat(requests(ProtocolVersions.RESILIENCE - 1, Errno.EIO)).hasSize(1);
+    assertThat(requests(ProtocolVersions.RELEASE_0_2, Errno.EIO)).hasSize(1);
   }
 }

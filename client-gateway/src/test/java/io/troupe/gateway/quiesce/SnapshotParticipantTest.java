@@ -50,7 +50,7 @@ class SnapshotParticipantTest {
   private final List<SnapshotRequest> requests = new ArrayList<>();
   private final List<CompletableFuture<Result<Done>>> flushes = new ArrayList<>();
   private final List<String> started = new ArrayList<>();
-  private int protocol = ProtocolVersions.SNAPSHOTS;
+  private int protocol = ProtocolVersions.RELEASE_0_3;
   private boolean isDone;
   private long steps;
 

@@ -77,7 +77,7 @@ final class ClientSiteLocatorTest {
                 .toList(),
             List.of(),
             Optional.empty(),
-            ProtocolVersions.SITES);
+            ProtocolVersions.RELEASE_0_3);
     ClusterPolicies policies =
         ClusterPolicies.NONE.withNodes(
             sites.stream()

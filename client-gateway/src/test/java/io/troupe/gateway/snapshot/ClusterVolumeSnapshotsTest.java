@@ -37,7 +37,7 @@ final class ClusterVolumeSnapshotsTest {
 
   @Test
   void asksForAnUpgradeOfAnOlderCluster() {
-    cluster.protocol = ProtocolVersions.SNAPSHOTS - 1;
+    cluster.protocol = ProtocolVersions.RELEASE_0_2;
 
     assertThatThrownBy(() -> cluster.await(cluster.snapshots.list()).orThrow())
         .hasMessageContaining("upgrade all nodes");

@@ -81,7 +81,7 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
       new SnapshotDataReader(rpc, new StripedIo(new ThrottledObjectIo(this, retry)));
   final VolumeSnapshots snapshots = new ClusterVolumeSnapshots(rpc, data, 1);
 
-  int protocol = ProtocolVersions.SNAPSHOTS;
+  int protocol = ProtocolVersions.RELEASE_0_3;
   List<Integer> existing = List.of(1, 2);
   ReplicaLocationList xlocs =
       new ReplicaLocationList(1, List.of(new ReplicaLocation(STRIPING, OSDS.subList(0, 2))));

@@ -1,8 +1,8 @@
 package io.troupe.mrc.file;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -68,7 +68,7 @@ record FileMigrationDriver(
         file.describe(),
         Errno.ENOENT,
         missing ->
-            dirViewCache.view().protocol() < ProtocolVersions.SNAPSHOTS
+            !ClusterFeature.SNAPSHOTS.isEnabled(dirViewCache.view())
                 ? done(missing)
                 : file.askVolume(
                     r ->
@@ -124,11 +124,6 @@ record FileMigrationDriver(
   }
 
   private CompletionStage<Result<ReplicasStatus>> migrateTo(PlacementGoal goal) {
-    if (dirViewCache.view().protocol() < ProtocolVersions.MOVES) {
-      return failed(
-          Errno.EOPNOTSUPP,
-          "some nodes run an earlier version of Troupe; upgrade them to migrate data");
-    }
     return describe()
         .thenCompose(
             found ->

@@ -1,8 +1,8 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.NetworkDistance;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -84,7 +84,7 @@ record ActorBackedPartitionServices(
   @Override
   public void forgetSnapshotsInStores() {
     DirectoryView view = ClusterViewCache.get(context.getSystem()).view();
-    if (partition.number() == 0 && view.protocol() >= ProtocolVersions.SAFE_WRITE_BACK) {
+    if (partition.number() == 0 && ClusterFeature.SAFE_WRITE_BACK.isEnabled(view)) {
       for (OsdId store : view.stores()) {
         if (view.canServe(store)) {
           CompletionStage<Result<Done>> unused =

@@ -1,9 +1,9 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -75,7 +75,8 @@ final class ClusterViewFilePlacement implements FilePlacement {
     if (!(placed instanceof Result.Failed<ReplicaLocationList>(Errno errno, String detail))) {
       return placed;
     }
-    if (candidates.view().protocol() >= ProtocolVersions.CODES && candidates.lacksSets(replicas)) {
+    if (ClusterFeature.CODES_AND_POLICIES.isEnabled(candidates.view())
+        && candidates.lacksSets(replicas)) {
       requestSets(replicas, striping.width());
     }
     return candidates.placement().isEmpty()

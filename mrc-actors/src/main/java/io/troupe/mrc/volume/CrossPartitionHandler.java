@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -307,7 +307,7 @@ final class CrossPartitionHandler implements LocalTransactionServices {
   // ---- for transactions
 
   void useProtocol(int protocol) {
-    peersCheckLinks = protocol >= ProtocolVersions.RESILIENCE;
+    peersCheckLinks = ClusterFeature.RESILIENCE.isEnabled(protocol);
   }
 
   @Override

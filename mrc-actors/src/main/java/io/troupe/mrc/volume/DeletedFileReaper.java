@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -304,7 +303,7 @@ final class DeletedFileReaper {
 
   private CompletableFuture<Set<Long>> askInBulk(
       OsdId osd, int files, Function<ActorRef<Result<List<Long>>>, ReplicaCommand> command) {
-    if (files < MIN_BULK_DELETE || dirViewCache.view().protocol() < ProtocolVersions.BULK) {
+    if (files < MIN_BULK_DELETE) {
       return CompletableFuture.completedFuture(Set.of());
     }
     return entities

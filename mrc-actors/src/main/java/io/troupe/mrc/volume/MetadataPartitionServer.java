@@ -2,7 +2,7 @@ package io.troupe.mrc.volume;
 
 import io.troupe.actors.access.InodePermissions;
 import io.troupe.actors.delegation.WriteBackBatchAck;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -248,16 +248,16 @@ final class MetadataPartitionServer {
     policy.durability().ifPresent(changeBatcher::setDurability);
     quotaRequestHandler.setEnabled(policy.features().contains(VolumeFeature.QUOTAS));
     changeAuditor.setEnabled(policy.features().contains(VolumeFeature.AUDIT));
-    if (protocol >= ProtocolVersions.GRANTS) {
+    if (ClusterFeature.ACCESS_CONTROL.isEnabled(protocol)) {
       changeBatcher.recordParents(parents::relinked);
     }
-    if (protocol >= ProtocolVersions.RESILIENCE) {
+    if (ClusterFeature.RESILIENCE.isEnabled(protocol)) {
       delegations().claims().startRecording();
     }
-    if (protocol >= ProtocolVersions.SNAPSHOTS) {
+    if (ClusterFeature.SNAPSHOTS.isEnabled(protocol)) {
       changeBatcher.enableSnapshots(snapshots.rules());
     }
-    if (isUpgrade && protocol >= ProtocolVersions.RESILIENCE) {
+    if (isUpgrade && ClusterFeature.RESILIENCE.isEnabled(protocol)) {
       changeBatcher.whenRecovered(() -> runGuarded(parents::enable), Optional.empty());
     }
   }
@@ -381,7 +381,7 @@ final class MetadataPartitionServer {
                   .by(ChangeRecallPolicy.ANONYMOUS));
       case VolumeCommand.SetQuota c -> quotaRequestHandler.set(c);
       case VolumeCommand.Vouch c
-          when c.preallocates() && clusterProtocol >= ProtocolVersions.RESILIENCE ->
+          when c.preallocates() && ClusterFeature.RESILIENCE.isEnabled(clusterProtocol) ->
           quotaRequestHandler.preallocate(c);
       case VolumeCommand.Vouch c -> quotaRequestHandler.issueVoucher(c);
       case VolumeCommand.ReturnVoucher c -> quotaRequestHandler.returnVoucher(c);

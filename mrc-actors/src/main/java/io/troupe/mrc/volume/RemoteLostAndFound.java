@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -60,7 +60,7 @@ final class RemoteLostAndFound {
     if (removed.contains(parent)) {
       return Result.failed(Errno.ENOENT, "the directory of the client's key was removed");
     }
-    if (clusterProtocol.getAsInt() < ProtocolVersions.SAFE_WRITE_BACK) {
+    if (!ClusterFeature.SAFE_WRITE_BACK.isEnabled(clusterProtocol.getAsInt())) {
       // An older MRC ignores the name when it places the directory, so the search might not end.
       warn(parent, "some nodes run an older release; finish the upgrade");
     } else if (searching.add(parent)) {

@@ -514,13 +514,4 @@ final class DeletedFileReaperTest {
         .allMatch(e -> e.message() instanceof ReplicaCommand.Delete);
     entityProbes.volume.expectNoMessage(Duration.ofMillis(20));
   }
-
-  @Test
-  void olderOsdsGetIndividualDeletes() {
-    List<Long> files = garbageForBulkDelete();
-
-    begin();
-
-    files.forEach(file -> expectDelete(FIRST, file));
-  }
 }

@@ -38,7 +38,7 @@ final class ParentPointerBackfillSimTest {
   @Test
   void largePartitionIsScannedInStepsAndRecordsCompletion() {
     SimPartitionedVolume cluster =
-        new SimPartitionedVolume(new Random(1), 1, ProtocolVersions.GRANTS - 1);
+        new SimPartitionedVolume(new Random(1), 1, ProtocolVersions.FIRST);
     long directory = cluster.directoryIn(0);
     List<Long> files =
         Stream.generate(() -> cluster.file(directory, cluster.name()))
@@ -53,7 +53,7 @@ final class ParentPointerBackfillSimTest {
 
   private static void run(long seed, boolean invalidatesTallies) {
     Random random = new Random(seed);
-    SimPartitionedVolume cluster = new SimPartitionedVolume(random, 3, ProtocolVersions.GRANTS - 1);
+    SimPartitionedVolume cluster = new SimPartitionedVolume(random, 3, ProtocolVersions.FIRST);
     List<Long> directories =
         IntStream.range(0, 6).mapToObj(i -> cluster.directoryIn(i % 3)).toList();
     for (int i = 0; i < 12; i++) {

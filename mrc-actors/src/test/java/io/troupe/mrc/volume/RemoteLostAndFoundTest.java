@@ -26,7 +26,7 @@ final class RemoteLostAndFoundTest {
   private static final Name A = Name.of("a");
 
   private final SimPartitionedVolume volume =
-      new SimPartitionedVolume(new Random(1), 3, ProtocolVersions.SAFE_WRITE_BACK - 1);
+      new SimPartitionedVolume(new Random(1), 3, ProtocolVersions.RELEASE_0_3);
   private final long directory = volume.directoryIn(2);
   private final ReservedInodeRange reserved =
       volume.<ReservedInodeRange>askAndWait(directory, VolumeCommand.Reserve::new).orThrow();

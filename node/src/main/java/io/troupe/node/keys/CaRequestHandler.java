@@ -1,6 +1,7 @@
 package io.troupe.node.keys;
 
 import io.troupe.actors.access.ClientKeyPermissions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.security.CertificateSubject;
@@ -213,7 +214,7 @@ public final class CaRequestHandler {
       throws IOException {
     String name = certificateSubject.name();
     if (certificateSubject.grant().isPresent()
-        && clusterPeers.protocol() < ProtocolVersions.GRANTS) {
+        && !ClusterFeature.ACCESS_CONTROL.isEnabled(clusterPeers.protocol())) {
       // An older node would mistake the key for an externally issued one, and trust it fully.
       throw new IllegalArgumentException(
           "the cluster has not started yet, or some of its nodes run an earlier version"

@@ -1,7 +1,7 @@
 package io.troupe.node.keys;
 
 import io.troupe.actors.access.ClientKeyPermissions;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.CertificateSubject;
@@ -47,7 +47,7 @@ public final class LoginKeyIssuer {
   List<X509Certificate> certify(
       String user, UserIds account, int localUid, int localGid, PublicKey key, Instant now)
       throws LoginRefusedException {
-    if (clusterPeers.protocol() < ProtocolVersions.GRANTS) {
+    if (!ClusterFeature.ACCESS_CONTROL.isEnabled(clusterPeers.protocol())) {
       // An older node would mistake the key for an externally issued one, and trust it fully.
       throw new LoginRefusedException(
           "the cluster has not started yet, or some of its nodes run an earlier version of"

@@ -20,8 +20,6 @@ final class DataDirectoryFormat {
 
   static final int WITH_CODES = 5;
 
-  static final int WITH_SNAPSHOTS = 4;
-
   /** The format that a node writes whatever protocol its cluster uses. */
   static final int BEFORE_SNAPSHOTS = 3;
 

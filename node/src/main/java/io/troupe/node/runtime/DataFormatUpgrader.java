@@ -1,6 +1,6 @@
 package io.troupe.node.runtime;
 
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.sharding.ClusterViewCache;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ final class DataFormatUpgrader {
 
   /** Returns whether the directory now has the newest format. */
   static boolean upgrade(Path root, int clusterProtocol) {
-    if (clusterProtocol < ProtocolVersions.SNAPSHOTS) {
+    if (!ClusterFeature.SNAPSHOTS.isEnabled(clusterProtocol)) {
       return false;
     }
     try {
@@ -49,11 +49,8 @@ final class DataFormatUpgrader {
   }
 
   private static int formatOf(int clusterProtocol) {
-    if (clusterProtocol >= ProtocolVersions.SAFE_WRITE_BACK) {
-      return DataDirectoryFormat.NEWEST;
-    }
-    return clusterProtocol >= ProtocolVersions.CODES
-        ? DataDirectoryFormat.WITH_CODES
-        : DataDirectoryFormat.WITH_SNAPSHOTS;
+    return ClusterFeature.SAFE_WRITE_BACK.isEnabled(clusterProtocol)
+        ? DataDirectoryFormat.NEWEST
+        : DataDirectoryFormat.WITH_CODES;
   }
 }

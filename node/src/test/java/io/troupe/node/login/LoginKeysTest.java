@@ -202,11 +202,11 @@ final class LoginKeysTest {
   @Test
   void issuesNoKeyWithOldNodesOrAFullDisk() throws IOException {
     try (LoginServerFixture server = open("")) {
-      server.protocol = ProtocolVersions.GRANTS - 1;
+      server.protocol = ProtocolVersions.FIRST;
       assertThatThrownBy(() -> server.byPassword("alice", RIGHT))
           .hasMessageContaining("earlier version");
 
-      server.protocol = ProtocolVersions.GRANTS;
+      server.protocol = ProtocolVersions.RELEASE_0_2;
       server.isDiskFull = true;
       assertThatThrownBy(() -> server.byPassword("alice", RIGHT))
           .hasMessageContaining("cannot record the key");

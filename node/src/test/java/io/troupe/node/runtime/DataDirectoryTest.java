@@ -361,16 +361,13 @@ final class DataDirectoryTest {
   void getsEachNewFormatOnlyWithTheClusterAndKeepsIt() throws IOException {
     start(dir, true, "");
 
-    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.RESILIENCE)).isFalse();
+    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.RELEASE_0_2)).isFalse();
     assertThat(dir.resolve("format")).hasContent("3");
 
-    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.SNAPSHOTS)).isFalse();
-    assertThat(dir.resolve("format")).hasContent("4");
-
-    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.SITES)).isFalse();
+    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.RELEASE_0_3)).isFalse();
     assertThat(dir.resolve("format")).hasContent("5");
 
-    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.SAFE_WRITE_BACK)).isTrue();
+    assertThat(DataFormatUpgrader.upgrade(dir, ProtocolVersions.RELEASE_0_4)).isTrue();
     start(dir, true, "");
     assertThat(dir.resolve("format")).hasContent("6");
   }

@@ -48,8 +48,6 @@ public final class OsdDrainer {
 
   /** The requests that a drain sends to the MRCs. Each returns within seconds. */
   public interface MrcClient {
-    /** Returns why the MRCs cannot be asked at all. */
-    Optional<String> unavailableReason();
 
     List<PartitionId> partitions();
 
@@ -193,8 +191,7 @@ public final class OsdDrainer {
 
   private void round() {
     try {
-      Optional<String> unavailable = mrcClient.unavailableReason();
-      publish(unavailable.isPresent() ? new Outcome(false, unavailable) : moveAll());
+      publish(moveAll());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {

@@ -1,7 +1,5 @@
 package io.troupe.osd.migration;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -34,13 +32,6 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
 
   /** A search for a path may have to scan all names of a volume. */
   private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(3);
-
-  @Override
-  public Optional<String> unavailableReason() {
-    return dirViewCache.view().protocol() < ProtocolVersions.MOVES
-        ? Optional.of("some nodes run an earlier version of Troupe; upgrade them to migrate data")
-        : Optional.empty();
-  }
 
   @Override
   public List<PartitionId> partitions() {
@@ -82,8 +73,7 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
 
   @Override
   public Optional<VolumeRecord> volume(VolumeId id) {
-    DirectoryView view = dirViewCache.view();
-    return view.protocol() < ProtocolVersions.NAMES ? Optional.empty() : view.volume(id);
+    return dirViewCache.view().volume(id);
   }
 
   @Override

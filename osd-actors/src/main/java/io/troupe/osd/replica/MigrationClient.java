@@ -1,6 +1,6 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Done;
@@ -257,7 +257,7 @@ public final class MigrationClient {
 
   private boolean canSendLostBlocks() {
     Transports w = transports;
-    return w != null && w.dirViewCache().view().protocol() >= ProtocolVersions.RESILIENCE;
+    return w != null && ClusterFeature.RESILIENCE.isEnabled(w.dirViewCache().view());
   }
 
   static Result<Long> combine(Result<Long> one, Result<Long> other) {

@@ -1,8 +1,8 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -484,10 +484,9 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
                   new StreamShardClient(set, peers, dirViewCache, entities, placement),
                   shardBuffers,
                   pace));
-      serving.enableReplayWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.REWRITES);
-      serving.stageSyncsWhen(
-          () -> dirViewCache.view().protocol() >= ProtocolVersions.BULK_TRANSFERS);
-      serving.extendVersionsWhen(() -> dirViewCache.view().protocol() >= ProtocolVersions.CODES);
+      serving.stageSyncsWhen(() -> ClusterFeature.BATCHES.isEnabled(dirViewCache.view()));
+      serving.extendVersionsWhen(
+          () -> ClusterFeature.CODES_AND_POLICIES.isEnabled(dirViewCache.view()));
       served.put(set, serving);
       LOG.info("set={} epoch={} event=serves", set, serving.leadership().epoch().number());
     } catch (IOException | StoreException e) {

@@ -26,7 +26,6 @@ import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SegmentDisk;
-import io.troupe.osd.store.WriteSequenceNumberGenerator;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.io.IOException;
@@ -183,11 +182,6 @@ final class ReplicaSetMaster {
       leadership.end(); // waiting requests must retry at the new master
     }
     return closing.getCount() > 0 && !leadership.hasEnded();
-  }
-
-  /** See {@link WriteSequenceNumberGenerator#enableReplayWhen}. */
-  void enableReplayWhen(BooleanSupplier isSupported) {
-    store.sequencer().enableReplayWhen(isSupported);
   }
 
   /** See {@link ObjectStore#extendVersionsWhen}. */

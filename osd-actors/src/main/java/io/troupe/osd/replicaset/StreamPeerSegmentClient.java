@@ -3,7 +3,6 @@ package io.troupe.osd.replicaset;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.StreamEndpoint;
@@ -352,9 +351,7 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
 
   @Override
   public void free(NodeId member, int segment, List<ByteRange> ranges) {
-    int rangesPerMessage =
-        dirViewCache.view().protocol() < ProtocolVersions.BULK ? 1 : MAX_RANGES_PER_FREE;
-    for (ReplicaCommand.Free freeCommand : ReplicaCommand.Free.of(ranges, rangesPerMessage)) {
+    for (ReplicaCommand.Free freeCommand : ReplicaCommand.Free.of(ranges, MAX_RANGES_PER_FREE)) {
       entities.tell(OsdId.of(member), new ReplicaSetSegmentId(set, segment).file(), freeCommand);
     }
   }

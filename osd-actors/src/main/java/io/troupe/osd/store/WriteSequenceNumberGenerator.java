@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +43,6 @@ public final class WriteSequenceNumberGenerator {
 
   private final AtomicLong last;
   private final AtomicInteger ranges = new AtomicInteger();
-  private volatile BooleanSupplier isReplaySupported = () -> true;
 
   /**
    * Creates a sequencer.
@@ -126,14 +124,7 @@ public final class WriteSequenceNumberGenerator {
    * a rank.
    */
   public long rankForClient(long rank) {
-    return isUnique(rank) && isReplaySupported.getAsBoolean() ? rank : 0;
-  }
-
-  /**
-   * Enables replay only while every node or release that may open the store next supports ranks.
-   */
-  public void enableReplayWhen(BooleanSupplier isSupported) {
-    isReplaySupported = isSupported;
+    return isUnique(rank) ? rank : 0;
   }
 
   /**

@@ -13,7 +13,6 @@ import io.troupe.testkit.TestConditionPoller;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -41,11 +40,6 @@ final class OsdDrainerTest {
     volatile Runnable onRound = () -> {};
 
     final Set<PartitionId> known = ConcurrentHashMap.newKeySet();
-
-    @Override
-    public Optional<String> unavailableReason() {
-      return Optional.empty();
-    }
 
     @Override
     public String describe(FileId file) {

@@ -1,6 +1,7 @@
 package io.troupe.sharding.directory;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.KeepersStatus;
@@ -9,7 +10,6 @@ import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.VolumePolicyNames;
@@ -330,12 +330,13 @@ final class ClusterCatalogBehavior
   }
 
   private void answer(ClusterCatalogState state, DirServiceCommand.Heartbeat beat) {
-    if (state.protocol() >= ProtocolVersions.CODES && beat.updateTo().isPresent()) {
+    if (ClusterFeature.CODES_AND_POLICIES.isEnabled(state.protocol())
+        && beat.updateTo().isPresent()) {
       ClusterUpdate update = core.updateSince(state, beat.known(), time.instant());
       beat.updateTo()
           .get()
           .tell(
-              state.protocol() < ProtocolVersions.SITES
+              !ClusterFeature.SITES.isEnabled(state.protocol())
                   ? update
                   : new ClusterUpdate(
                       update.news(),

@@ -1,5 +1,6 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.OsdSet;
@@ -172,32 +173,24 @@ public record ClusterCatalogState(
 
   /** Changes a volume's durability; empty if it is unchanged. */
   Result<Optional<ClusterCatalogState>> changed(String name, MetadataDurability durability) {
-    return changed(
-        name,
-        ProtocolVersions.DURABILITY,
-        "changing the durability",
-        policy -> policy.with(durability));
+    return changed(name, policy -> policy.with(durability));
   }
 
   /** Switches a volume's feature on or off; empty if it is unchanged. */
   Result<Optional<ClusterCatalogState>> changed(String name, VolumeFeature feature, boolean isOn) {
-    return changed(
-        name,
-        ProtocolVersions.GRANTS,
-        "changing this feature",
-        policy -> policy.with(feature, isOn));
+    if (!ClusterFeature.ACCESS_CONTROL.isEnabled(protocol)) {
+      return Result.failed(
+          Errno.EAGAIN,
+          "changing this feature needs a newer version of Troupe than some of the registered nodes run");
+    }
+    return changed(name, policy -> policy.with(feature, isOn));
   }
 
   private Result<Optional<ClusterCatalogState>> changed(
-      String name, int needed, String what, UnaryOperator<VolumePolicy> change) {
+      String name, UnaryOperator<VolumePolicy> change) {
     Optional<VolumeRecord> found = volume(name).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
     if (found.isEmpty()) {
       return Result.failed(Errno.ENOENT, "no volume " + name);
-    }
-    if (protocol < needed) {
-      return Result.failed(
-          Errno.EAGAIN,
-          what + " needs a newer version of Troupe than some of the registered nodes run");
     }
     return Result.ok(
         found

@@ -1,7 +1,6 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -36,11 +35,6 @@ final class OsdDrainPlanner {
       ClusterCatalogState state, NodeId node, boolean drains, Instant now) {
     if (state.services().stream().noneMatch(s -> s.node().equals(node) && s.has(Role.OSD))) {
       return Result.failed(Errno.ENOENT, "no OSD " + node);
-    }
-    if (state.protocol() < ProtocolVersions.DRAINING) {
-      return Result.failed(
-          Errno.EAGAIN,
-          "draining an OSD needs a newer version of Troupe than some of the registered nodes run");
     }
     if (state.draining().contains(node) == drains) {
       return Result.ok(Optional.empty());

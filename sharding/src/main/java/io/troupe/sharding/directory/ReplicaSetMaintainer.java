@@ -1,7 +1,6 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
@@ -102,7 +101,7 @@ final class ReplicaSetMaintainer {
         state.sets(),
         online,
         leaving::contains,
-        !limits.balanceInterval().isZero() && state.protocol() >= ProtocolVersions.DRAINING,
+        !limits.balanceInterval().isZero(),
         bytes);
   }
 

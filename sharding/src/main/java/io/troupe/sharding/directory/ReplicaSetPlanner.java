@@ -1,9 +1,9 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.SiteList;
@@ -102,15 +102,11 @@ final class ReplicaSetPlanner {
       return invalidReplicas(replicas);
     }
     Redundancy redundancy = new Redundancy(replicas);
-    if (redundancy.code().isPresent() && state.protocol() < ProtocolVersions.CODES) {
+    if (redundancy.code().isPresent()
+        && !ClusterFeature.CODES_AND_POLICIES.isEnabled(state.protocol())) {
       return Result.failed(
           Errno.EAGAIN,
           "erasure codes need a newer version of Troupe than some of the registered nodes run");
-    }
-    if (state.protocol() < ProtocolVersions.SETS) {
-      return Result.failed(
-          Errno.EAGAIN,
-          "replicas need a newer version of Troupe than some of the registered nodes run");
     }
     List<ServiceRecord> online = liveness.eligibleOsds(state, now);
     SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);

@@ -1,8 +1,8 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.errors.Errno;
@@ -85,7 +85,8 @@ final class ServiceRegistrar {
 
   private Optional<ClusterCatalogState> recordReport(
       ClusterCatalogState state, NodePolicies report) {
-    if (state.protocol() < ProtocolVersions.CODES || !liveness.hasHeartbeat(report.node())) {
+    if (!ClusterFeature.CODES_AND_POLICIES.isEnabled(state.protocol())
+        || !liveness.hasHeartbeat(report.node())) {
       return Optional.empty();
     }
     reports.put(report.node(), report);
@@ -110,7 +111,7 @@ final class ServiceRegistrar {
    * after the object stream, so one that has given up role osd is registered a moment later.
    */
   private static boolean omitsOsdRoleAtStart(ClusterCatalogState state, ServiceRecord beat) {
-    return beat.protocol() < ProtocolVersions.RESILIENCE
+    return !ClusterFeature.RESILIENCE.isEnabled(beat.protocol())
         && beat.requestPort() == 0
         && state.services().stream()
             .anyMatch(s -> s.node().equals(beat.node()) && s.has(Role.OSD) && s.requestPort() != 0);

@@ -1,6 +1,6 @@
 package io.troupe.sharding.directory;
 
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.SiteList;
@@ -53,7 +53,7 @@ final class VolumePolicyValidator {
     if (policy.isEmpty() || policy.equals(defaultName)) {
       return Result.ok("");
     }
-    if (state.protocol() < ProtocolVersions.CODES) {
+    if (!ClusterFeature.CODES_AND_POLICIES.isEnabled(state.protocol())) {
       return Result.failed(
           Errno.EAGAIN,
           "policies need a newer version of Troupe than some of the registered nodes run");
@@ -94,7 +94,7 @@ final class VolumePolicyValidator {
 
   /** Checks that the sites exist. */
   static Result<SiteList> check(ClusterCatalogState state, SiteList sites) {
-    if (!sites.isEmpty() && state.protocol() < ProtocolVersions.SITES) {
+    if (!sites.isEmpty() && !ClusterFeature.SITES.isEnabled(state.protocol())) {
       return Result.failed(
           Errno.EAGAIN,
           "sites need a newer version of Troupe than some of the registered nodes run");

@@ -1,8 +1,8 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
@@ -37,7 +37,7 @@ final class WitnessPlacement {
       ClusterCatalogState state,
       List<OsdSet> created,
       List<ServiceRecord> eligible) {
-    if (state.protocol() < ProtocolVersions.RESILIENCE) {
+    if (!ClusterFeature.RESILIENCE.isEnabled(state.protocol())) {
       return created;
     }
     Map<NodeId, Integer> load = load(state.sets());
@@ -66,7 +66,7 @@ final class WitnessPlacement {
       List<ServiceRecord> eligible,
       Predicate<NodeId> needsReplacement,
       Instant now) {
-    if (state.protocol() < ProtocolVersions.RESILIENCE) {
+    if (!ClusterFeature.RESILIENCE.isEnabled(state.protocol())) {
       return List.of();
     }
     List<OsdSet> sets = state.sets().stream().filter(OsdSet::needsWitness).toList();

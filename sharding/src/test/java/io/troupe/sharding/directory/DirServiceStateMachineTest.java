@@ -511,8 +511,8 @@ final class DirServiceStateMachineTest {
   }
 
   @Test
-  void durabilityChangeRequiresProtocolSupport() {
-    beat(withProtocol(1, ProtocolVersions.DURABILITY - 1));
+  void changesTheDurabilityOfAVolume() {
+    beat(withProtocol(1, ProtocolVersions.RELEASE_0_2));
     state =
         state.with(
             new VolumeRecord(
@@ -521,8 +521,6 @@ final class DirServiceStateMachineTest {
                 POLICY.with(MetadataDurability.ALWAYS),
                 List.of(PartitionRecord.first(List.of(withProtocol(1, 1).node()))),
                 VolumeRecord.State.ACTIVE));
-    assertThat(errno(state.changed("v", MetadataDurability.INTERVAL))).isEqualTo(Errno.EAGAIN);
-    beat(withProtocol(1, ProtocolVersions.DURABILITY));
 
     state = state.changed("v", MetadataDurability.INTERVAL).orThrow().orElseThrow();
 

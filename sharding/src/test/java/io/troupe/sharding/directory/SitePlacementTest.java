@@ -268,7 +268,7 @@ final class SitePlacementTest {
 
   @Test
   void sitesWaitForTheUpgradeOfAllNodes() {
-    protocol = ProtocolVersions.CODES;
+    protocol = ProtocolVersions.RELEASE_0_2;
     start("a", 1, 2, 3);
 
     assertThatThrownBy(() -> create("a", 3)).hasMessageContaining("newer version");

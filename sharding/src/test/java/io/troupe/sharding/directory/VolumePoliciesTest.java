@@ -236,12 +236,12 @@ final class VolumePoliciesTest {
 
   @Test
   void nothingIsStoredBeforeAllNodesAreUpgraded() {
-    protocol = ProtocolVersions.SNAPSHOTS;
+    protocol = ProtocolVersions.RELEASE_0_2;
     start("disk=ssd", 1, 2, 3);
     assertThat(state.storedPolicies()).isEmpty();
     assertThat(refusal(change(PolicyKind.PLACEMENT, SSD, 0))).startsWith("EAGAIN");
 
-    protocol = ProtocolVersions.CODES;
+    protocol = ProtocolVersions.RELEASE_0_3;
     run(2);
 
     assertThat(state.policies().nodes()).hasSize(3);

@@ -118,7 +118,7 @@ final class WitnessPlacementTest {
 
   @Test
   void existingSetsGainAWitnessAfterTheUpgrade() {
-    protocol = ProtocolVersions.RESILIENCE - 1;
+    protocol = ProtocolVersions.RELEASE_0_2;
     createOn(10, 20, 30);
     run(10, 20, 30);
     assertThat(state.sets()).allMatch(s -> s.keepers().members().size() == 2);

@@ -19,7 +19,7 @@ record ClusterSimSettings(
   static final ClusterSimSettings DEFAULT = withProtocol(ProtocolVersions.NEWEST);
 
   /** The protocol of a cluster that still has a node of release 0.2: no session is durable. */
-  static final int RELEASE_0_2 = ProtocolVersions.GRANTS;
+  static final int RELEASE_0_2 = ProtocolVersions.RELEASE_0_2;
 
   ClusterSimSettings(
       int protocol, Duration metadataTimeout, Duration dataTimeout, Duration slowOsdTimeout) {

@@ -1,9 +1,9 @@
 package io.troupe.node.cli.cluster;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.VolumeRecord;
@@ -108,7 +108,7 @@ public final class FaultToleranceSummary {
     if (view.online(Role.OSD).stream().filter(s -> !s.drains()).count() < 3) {
       return Optional.of("start a third node with role osd");
     }
-    return view.protocol() < ProtocolVersions.RESILIENCE
+    return !ClusterFeature.RESILIENCE.isEnabled(view)
         ? Optional.of("upgrade all nodes")
         : Optional.empty();
   }

@@ -1,7 +1,7 @@
 package io.troupe.node.cli.cluster;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -42,7 +42,7 @@ final class LostAndFoundWarnings {
 
   /** Skips the partitions that lack a majority, which have a warning of their own. */
   static List<String> fetch(CliConnection troupe, DirectoryView view) throws InterruptedException {
-    if (view.protocol() < ProtocolVersions.SAFE_WRITE_BACK) {
+    if (!ClusterFeature.SAFE_WRITE_BACK.isEnabled(view)) {
       return List.of();
     }
     List<List<Partition>> groups =

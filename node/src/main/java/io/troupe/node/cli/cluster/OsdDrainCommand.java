@@ -1,7 +1,6 @@
 package io.troupe.node.cli.cluster;
 
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
@@ -50,9 +49,7 @@ final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
 
   /** Whether no further files will be migrated off the OSD. */
   static boolean hasNoPendingMigrations(ServiceRecord osd) {
-    return OsdTableRow.reportsNoFiles(osd)
-        || osd.stays().isPresent()
-        || osd.protocol() < ProtocolVersions.MOVES;
+    return OsdTableRow.reportsNoFiles(osd) || osd.stays().isPresent();
   }
 
   @Override

@@ -1,10 +1,10 @@
 package io.troupe.node.cli.plugins;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.policy.PolicyStatus;
 import io.troupe.node.cli.connection.CliConnection;
@@ -40,7 +40,7 @@ final class PluginListCommand implements Callable<Integer> {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
       DirectoryView view = troupe.await(troupe.admin().status());
-      if (view.protocol() < ProtocolVersions.CODES) {
+      if (!ClusterFeature.CODES_AND_POLICIES.isEnabled(view)) {
         throw new CommandFailedException(
             "nodes report their plug-ins only once all of them are upgraded; troupe status shows their versions");
       }

@@ -1,7 +1,7 @@
 package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -99,8 +99,8 @@ final class ReplicaTree implements AutoCloseable {
     if (!top.isDirectory() && !top.isRegular()) {
       throw new CommandFailedException(options.path + " is neither a regular file nor a directory");
     }
-    SetReplicaCountCommand.requireProtocol(
-        troupe.awaitWithRetry(troupe.client()::status), ProtocolVersions.SITES);
+    SetReplicaCountCommand.requireFeature(
+        troupe.awaitWithRetry(troupe.client()::status), ClusterFeature.SITES);
     this.fs = troupe.await(troupe.client().openFileSystem(named.volume()));
     this.sites = select(options.sites, troupe.await(fs.readOnlyReplicas().sites()).orThrow());
   }

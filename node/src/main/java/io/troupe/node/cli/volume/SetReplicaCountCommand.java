@@ -1,8 +1,8 @@
 package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
@@ -108,11 +108,9 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
         VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(mount.volume()))) {
       Attributes top = mounted.verifyAndStat(troupe, volume);
       DirectoryView view = troupe.awaitWithRetry(troupe.client()::status);
-      requireProtocol(
-          view,
-          code != null
-              ? ProtocolVersions.CODES
-              : top.isDirectory() ? ProtocolVersions.DIRECTORY_REPLICAS : ProtocolVersions.MOVES);
+      if (code != null) {
+        requireFeature(view, ClusterFeature.CODES_AND_POLICIES);
+      }
       var unused = troupe.awaitWithRetry(() -> fs.prepareReplicas(redundancy.number())).orThrow();
       FaultToleranceSummary.warning(redundancy.copies(), view).ifPresent(System.err::println);
       if (!top.isDirectory()) {
@@ -136,14 +134,15 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
    * Fails before any file is processed, and names the outdated nodes. A stopped mount stays
    * registered and is easily overlooked.
    */
-  public static void requireProtocol(DirectoryView view, int needed) {
-    if (view.protocol() < needed) {
+  public static void requireFeature(DirectoryView view, ClusterFeature needed) {
+    if (!needed.isEnabled(view)) {
       throw new CommandFailedException(
           ("some nodes run an earlier version of Troupe: %s; upgrade them, or run troupe"
                   + " decommission for those that are permanently lost")
               .formatted(
                   view.services().stream()
-                      .filter(s -> !s.record().isGivenUp() && s.record().protocol() < needed)
+                      .filter(
+                          s -> !s.record().isGivenUp() && !needed.isEnabled(s.record().protocol()))
                       .map(s -> s.record().address() + (s.online() ? "" : " (offline)"))
                       .collect(Collectors.joining(", "))));
     }

@@ -1,7 +1,7 @@
 package io.troupe.node.cli.volume;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.id.FileId;
 import io.troupe.gateway.cache.ReplicaCompleteness;
 import io.troupe.node.cli.output.JsonOutput;
@@ -57,8 +57,8 @@ public final class UnpinReplicasCommand implements Callable<Integer> {
    */
   private static void unpinDeletedFiles(ReplicaTree tree) throws InterruptedException {
     if (tree.top.inode() == FileId.ROOT_INODE
-        && tree.troupe.awaitWithRetry(tree.troupe.client()::status).protocol()
-            >= ProtocolVersions.SAFE_WRITE_BACK) {
+        && ClusterFeature.SAFE_WRITE_BACK.isEnabled(
+            tree.troupe.awaitWithRetry(tree.troupe.client()::status))) {
       for (String site : tree.sites) {
         var unused =
             tree.troupe

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
@@ -141,8 +142,15 @@ final class OsdAdminCommandTest {
   void replicaChangeNamesNodesThatNeedAnUpgrade() {
     DirectoryView view = view(with(osd(1, false, 0, 0), 2));
 
-    SetReplicaCountCommand.requireProtocol(view, view.protocol());
-    assertThatThrownBy(() -> SetReplicaCountCommand.requireProtocol(view, view.protocol() + 1))
+    SetReplicaCountCommand.requireFeature(
+        new DirectoryView(
+            view.version(),
+            view.services(),
+            List.of(),
+            Optional.empty(),
+            ProtocolVersions.RELEASE_0_3),
+        ClusterFeature.SITES);
+    assertThatThrownBy(() -> SetReplicaCountCommand.requireFeature(view, ClusterFeature.SITES))
         .hasMessageContaining(
             "h1:2551 (offline), h2:2551; upgrade them, or run troupe decommission");
   }
@@ -284,15 +292,12 @@ final class OsdAdminCommandTest {
   @Test
   void drainWaitsForPendingMigrations() {
     Build newest = new Build("1", ProtocolVersions.NEWEST, Instant.EPOCH);
-    Build earlier = new Build("1", ProtocolVersions.MOVES - 1, Instant.EPOCH);
 
     assertThat(OsdDrainCommand.hasNoPendingMigrations(record(7, 2, newest, Optional.empty())))
         .isFalse();
     assertThat(OsdDrainCommand.hasNoPendingMigrations(record(7, 2, newest, Optional.of("full"))))
         .isTrue();
     assertThat(OsdDrainCommand.hasNoPendingMigrations(record(0, 0, newest, Optional.empty())))
-        .isTrue();
-    assertThat(OsdDrainCommand.hasNoPendingMigrations(record(7, 2, earlier, Optional.empty())))
         .isTrue();
   }
 
