@@ -8,12 +8,15 @@ import io.troupe.lsm.pekko.DurableStateFormat.StoredState;
 import io.troupe.lsm.pekko.follow.Signals;
 import io.troupe.lsm.pekko.follow.Topic;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
 
 /**
@@ -26,6 +29,7 @@ import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
  */
 final class DurableStateStorage {
   private static final Executor INLINE = Runnable::run;
+  private static final StoredState ABSENT = new StoredState(Header.NONE, 0, Optional.empty());
 
   private final Store store;
   private final DurableStateIndexLayout indices;
@@ -37,6 +41,7 @@ final class DurableStateStorage {
   private final boolean indexed;
   private final PerEntityTaskQueue perEntityTaskQueue;
   private final LatestRevisionCache<Header> latestRevisionCache = new LatestRevisionCache<>();
+  private final Map<String, StateMapping> mappings = new ConcurrentHashMap<>();
 
   /**
    * Creates the storage.
@@ -62,20 +67,44 @@ final class DurableStateStorage {
     this.perEntityTaskQueue = new PerEntityTaskQueue(blocking);
   }
 
+  void map(String entityType, StateMapping mapping) {
+    mappings.put(entityType, mapping);
+  }
+
+  private Optional<StateMapping> mappingOf(String id) {
+    int end = id.indexOf('|');
+    return end < 0 ? Optional.empty() : Optional.ofNullable(mappings.get(id.substring(0, end)));
+  }
+
   /** Reads a state after the id's in-flight operations complete. */
   CompletionStage<StoredState> get(String id) {
     return perEntityTaskQueue.submit(
         id,
         executorOf(id),
         () -> {
-          Optional<CommitRoute> route = commitRouteRegistry.of(id);
-          return CompletableFuture.supplyAsync(() -> read(id, route), executorOf(id));
+          Optional<StateMapping> mapping = mappingOf(id);
+          boolean hasOwnRecord = mapping.map(StateMapping::hasOwnRecord).orElse(true);
+          Optional<CommitRoute> route =
+              hasOwnRecord ? commitRouteRegistry.of(id) : Optional.empty();
+          return CompletableFuture.supplyAsync(
+              () -> {
+                StoredState own = hasOwnRecord ? read(id, route) : ABSENT;
+                return mapping
+                    .map(m -> new StoredState(own.head(), 0, m.read(id, own.value())))
+                    .orElse(own);
+              },
+              executorOf(id));
         });
   }
 
   /** Returns the executor for an id's reads and queued operations. */
   private Executor executorOf(String id) {
-    return work -> (commitRouteRegistry.readsStateInline(id) ? INLINE : blocking).execute(work);
+    return work -> (readsInline(id) ? INLINE : blocking).execute(work);
+  }
+
+  private boolean readsInline(String id) {
+    return mappingOf(id).filter(StateMapping::readsInline).isPresent()
+        || commitRouteRegistry.readsStateInline(id);
   }
 
   private Index indexOf(Optional<CommitRoute> route) {
@@ -87,7 +116,7 @@ final class DurableStateStorage {
         store
             .get(indexOf(route), PersistenceKeyCodec.plain(id))
             .map(record -> format.decode(id, record))
-            .orElse(new StoredState(Header.NONE, 0, Optional.empty()));
+            .orElse(ABSENT);
     if (route.isEmpty()) {
       latestRevisionCache.put(id, stored.head());
     }
@@ -96,6 +125,20 @@ final class DurableStateStorage {
 
   /** Writes a state. Fails with the serializer's exception if it cannot be serialized. */
   CompletionStage<Void> put(String id, long revision, Object value, String tag) {
+    Optional<StateMapping> mapping = mappingOf(id);
+    return inOrder(
+        id,
+        () ->
+            mapping
+                .flatMap(m -> m.write(id, value))
+                .orElseGet(() -> putOwn(id, revision, value, tag)));
+  }
+
+  private CompletionStage<Void> inOrder(String id, Supplier<CompletionStage<Void>> write) {
+    return perEntityTaskQueue.submit(id, executorOf(id), write);
+  }
+
+  private CompletionStage<Void> putOwn(String id, long revision, Object value, String tag) {
     byte[] record;
     RecordChangeSet changes = new RecordChangeSet(store);
     try {
@@ -123,18 +166,22 @@ final class DurableStateStorage {
 
   /** Deletes the value and advances the revision. Change streams emit the deletion. */
   CompletionStage<Void> delete(String id, long revision) {
-    return withHead(
+    return inOrder(
         id,
-        (route, head) -> {
-          if (head.revision() + 1 != revision) {
-            return CompletableFuture.failedFuture(
-                new DeleteRevisionException(conflictMessage("delete", id, head, revision)));
-          }
-          byte[] record =
-              format.encode(revision, head.tag(), System.currentTimeMillis(), Optional.empty());
-          Header next = new Header(revision, 0, head.tag());
-          return commit(id, route, head, next, record, new RecordChangeSet(store));
-        });
+        () ->
+            withHead(
+                id,
+                (route, head) -> {
+                  if (head.revision() + 1 != revision) {
+                    return CompletableFuture.failedFuture(
+                        new DeleteRevisionException(conflictMessage("delete", id, head, revision)));
+                  }
+                  byte[] record =
+                      format.encode(
+                          revision, head.tag(), System.currentTimeMillis(), Optional.empty());
+                  Header next = new Header(revision, 0, head.tag());
+                  return commit(id, route, head, next, record, new RecordChangeSet(store));
+                }));
   }
 
   private static String conflictMessage(String what, String id, Header head, long revision) {
@@ -150,37 +197,34 @@ final class DurableStateStorage {
 
   /** Unconditionally removes a state, its revision and its index entries. */
   CompletionStage<Void> purge(String id) {
-    return withHead(
+    return inOrder(
         id,
-        (route, head) -> {
-          WriteBatch batch = new WriteBatch().delete(indexOf(route), PersistenceKeyCodec.plain(id));
-          deleteIndexEntries(batch, head);
-          return route.isPresent()
-              ? route.get().commit(batch.reclaiming()).thenAccept(sequence -> {})
-              : updateCacheOnCommit(id, Header.NONE, order.delete(batch));
-        });
+        () ->
+            withHead(
+                id,
+                (route, head) -> {
+                  WriteBatch batch =
+                      new WriteBatch().delete(indexOf(route), PersistenceKeyCodec.plain(id));
+                  deleteIndexEntries(batch, head);
+                  return route.isPresent()
+                      ? route.get().commit(batch.reclaiming()).thenAccept(sequence -> {})
+                      : updateCacheOnCommit(id, Header.NONE, order.delete(batch));
+                }));
   }
 
-  /** Runs a write, serialized per id, with the id's route and stored header. */
+  /** Runs a write with the id's route and stored header. */
   private CompletionStage<Void> withHead(
       String id, BiFunction<Optional<CommitRoute>, Header, CompletionStage<Void>> write) {
-    return perEntityTaskQueue.submit(
+    return commitRouteRegistry.write(
         id,
-        executorOf(id),
-        () ->
-            commitRouteRegistry.write(
-                id,
-                route -> {
-                  Optional<Header> known =
-                      route.isPresent() ? Optional.empty() : latestRevisionCache.get(id);
-                  return known
-                      .map(
-                          head -> (CompletionStage<Header>) CompletableFuture.completedFuture(head))
-                      .orElseGet(
-                          () ->
-                              CompletableFuture.supplyAsync(() -> head(id, route), executorOf(id)))
-                      .thenCompose(head -> write.apply(route, head));
-                }));
+        route -> {
+          Optional<Header> known =
+              route.isPresent() ? Optional.empty() : latestRevisionCache.get(id);
+          return known
+              .map(head -> (CompletionStage<Header>) CompletableFuture.completedFuture(head))
+              .orElseGet(() -> CompletableFuture.supplyAsync(() -> head(id, route), executorOf(id)))
+              .thenCompose(head -> write.apply(route, head));
+        });
   }
 
   private Header head(String id, Optional<CommitRoute> route) {

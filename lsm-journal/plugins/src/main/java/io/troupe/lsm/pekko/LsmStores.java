@@ -85,6 +85,14 @@ public final class LsmStores implements Extension {
   }
 
   /**
+   * Maps the durable states with the ids {@code entityType|...} onto records of {@link #store}.
+   * Call it before such an entity starts. It replaces an earlier mapping of that type.
+   */
+  public void mapStates(String entityType, StateMapping mapping) {
+    shared(settings.getString("directory")).durableStateStorage().map(entityType, mapping);
+  }
+
+  /**
    * Completes when the writes that looked up their route before this call have finished. From then
    * on, a newly routed id is written only through its route.
    */
