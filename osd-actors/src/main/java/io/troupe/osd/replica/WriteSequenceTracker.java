@@ -197,56 +197,65 @@ final class WriteSequenceTracker {
     this.incarnation = incarnation;
     this.rankAtOpen = writeSequencer.next();
     this.last = rankAtOpen;
-    this.spans = new ArrayList<>();
-    long unknown = 0;
-    long begun = rankAtOpen;
-    boolean isReadable = note.isEmpty() || note.get()[0] == FORMAT;
-    this.unwritten = unwrittenIn(note, isLast);
-    if (note.isPresent() && isReadable) {
-      ByteBuffer in = ByteBuffer.wrap(note.get()).position(1);
-      boolean isSameIncarnation = in.getLong() == incarnation;
-      unknown = in.getLong();
-      for (int left = in.get(); left > 0; left--) {
-        spans.add(new CommittedSpan(in.getLong(), in.getLong()));
-      }
-      for (int left = in.getShort(); left > 0; left--) {
-        long begin = in.getLong();
-        WrittenRange r =
-            new WrittenRange(in.getLong(), in.getLong(), in.getLong(), CHANGE_KINDS[in.get()]);
-        ranges.put(begin, r);
-        if (r.kind() == ChangeKind.CUT) { // release 0.2 stores a truncate only as a range
-          recordTruncate(begin, r.high());
-        }
-      }
-      for (int left = in.hasRemaining() ? in.get() : 0; left > 0; left--) {
-        recordTruncate(in.getLong(), in.getLong());
-      }
-      if (isSameIncarnation) { // nothing was lost in between
-        begun = spans.removeLast().first();
+    StoredState stored = decode(note, isLast);
+    this.spans = new ArrayList<>(stored.spans());
+    this.unwritten = stored.unwritten();
+    for (Map.Entry<Long, WrittenRange> e : stored.ranges()) {
+      ranges.put(e.getKey(), e.getValue());
+      if (e.getValue().kind() == ChangeKind.CUT) { // release 0.2 stores a truncate only as a range
+        recordTruncate(e.getKey(), e.getValue().high());
       }
     }
-    this.first = begun;
-    this.unknownUpTo = isLast && isReadable ? Math.min(unknown, rankAtOpen) : rankAtOpen;
+    stored.truncates().forEach(t -> recordTruncate(t.getKey(), t.getValue()));
+    boolean lostNothing = !spans.isEmpty() && stored.incarnation() == incarnation;
+    this.first = lostNothing ? spans.removeLast().first() : rankAtOpen;
+    this.unknownUpTo = Math.min(stored.unknownUpTo(), rankAtOpen);
     updateReservation();
   }
 
-  /** Decodes only the last row of a commit's state. The parameters are those of the constructor. */
+  /** Returns the last row of a commit's state. The parameters are those of the constructor. */
   static UnwrittenBytes unwrittenIn(Optional<byte[]> note, boolean isLast) {
-    if (!isLast || (note.isPresent() && note.get()[0] != FORMAT)) {
-      return UnwrittenBytes.unknown();
-    }
-    if (note.isEmpty()) {
-      return UnwrittenBytes.ofNewFile();
-    }
-    ByteBuffer in = ByteBuffer.wrap(note.get()).position(1 + 2 * Long.BYTES);
-    skip(in, in.get() * SPAN_BYTES);
-    skip(in, in.getShort() * RANGE_BYTES);
-    skip(in, in.hasRemaining() ? in.get() * TRUNCATE_BYTES : 0);
-    return in.hasRemaining() ? UnwrittenBytes.decode(in) : UnwrittenBytes.unknown();
+    return decode(note, isLast).unwritten();
   }
 
-  private static void skip(ByteBuffer in, int bytes) {
-    in.position(in.position() + bytes);
+  /** What is known from the last commit. It has no spans if the record is absent or unreadable. */
+  private record StoredState(
+      long incarnation,
+      long unknownUpTo,
+      List<CommittedSpan> spans,
+      List<Map.Entry<Long, WrittenRange>> ranges,
+      List<Map.Entry<Long, Long>> truncates,
+      UnwrittenBytes unwritten) {}
+
+  private static StoredState decode(Optional<byte[]> note, boolean isLast) {
+    if (note.isEmpty() || note.get()[0] != FORMAT) {
+      return note.isEmpty() && isLast
+          ? new StoredState(0, 0, List.of(), List.of(), List.of(), UnwrittenBytes.ofNewFile())
+          : new StoredState(
+              0, Long.MAX_VALUE, List.of(), List.of(), List.of(), UnwrittenBytes.unknown());
+    }
+    ByteBuffer in = ByteBuffer.wrap(note.get()).position(1);
+    long incarnation = in.getLong();
+    long unknownUpTo = in.getLong();
+    List<CommittedSpan> spans = new ArrayList<>();
+    for (int left = in.get(); left > 0; left--) {
+      spans.add(new CommittedSpan(in.getLong(), in.getLong()));
+    }
+    List<Map.Entry<Long, WrittenRange>> ranges = new ArrayList<>();
+    for (int left = in.getShort(); left > 0; left--) {
+      long begin = in.getLong();
+      var range =
+          new WrittenRange(in.getLong(), in.getLong(), in.getLong(), CHANGE_KINDS[in.get()]);
+      ranges.add(Map.entry(begin, range));
+    }
+    List<Map.Entry<Long, Long>> truncates = new ArrayList<>();
+    for (int left = in.hasRemaining() ? in.get() : 0; left > 0; left--) {
+      truncates.add(Map.entry(in.getLong(), in.getLong()));
+    }
+    UnwrittenBytes unwritten =
+        isLast && in.hasRemaining() ? UnwrittenBytes.decode(in) : UnwrittenBytes.unknown();
+    return new StoredState(
+        incarnation, isLast ? unknownUpTo : Long.MAX_VALUE, spans, ranges, truncates, unwritten);
   }
 
   /** Encodes the state for a commit that starts now and covers all writes so far. */
