@@ -69,7 +69,8 @@ public final class BatchSyncPolicy {
     durability = nextDurability;
     isSkippingSerials = false;
     if (!hasSkippedSerials && change.isInitialized()) {
-      isSkippingSerials = change.skipLostSerials(durability == MetadataDurability.INTERVAL);
+      isSkippingSerials =
+          change.lifecycle().skipLostSerials(durability == MetadataDurability.INTERVAL);
       hasSkippedSerials = !isSkippingSerials;
     }
     return isSkippingSerials;

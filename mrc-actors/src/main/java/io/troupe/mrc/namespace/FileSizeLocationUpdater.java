@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  * Updates the metadata of a file's data: reported sizes, both phases of a truncate, and its
  * location.
  */
-record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
+public record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
   /** A range that one client has written completely in one truncate epoch. */
   record WrittenRun(int epoch, long from, long end) {
     boolean extendsGaplessLength(InodeRecord r) {
@@ -28,7 +28,13 @@ record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime now) {
     }
   }
 
-  Result<Attributes> reportSize(
+  /**
+   * Applies a writer's size report.
+   *
+   * @param mtime the time of the write; empty if the mtime has been set explicitly since
+   * @param gaplessFrom see {@link io.troupe.actors.volume.VolumeCommand.ReportSize}
+   */
+  public Result<Attributes> reportSize(
       long inode,
       int epoch,
       long sizeBytes,

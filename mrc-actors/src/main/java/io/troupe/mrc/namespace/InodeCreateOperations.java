@@ -28,7 +28,7 @@ import java.util.OptionalLong;
  *
  * @param reserved the number of the new inode, if a mount has chosen it
  */
-record InodeCreateOperations(
+public record InodeCreateOperations(
     PartitionMetadataWriter tree,
     FileTime now,
     FilePlacement placement,
@@ -49,11 +49,11 @@ record InodeCreateOperations(
         (scope, wanted) -> tree.accounts().checkQuota(scope.accounts(), wanted));
   }
 
-  InodeCreateOperations with(DirectoryPlacement others) {
+  public InodeCreateOperations with(DirectoryPlacement others) {
     return new InodeCreateOperations(tree, now, placement, others);
   }
 
-  Result<CreateFileReply> createFile(
+  public Result<CreateFileReply> createFile(
       long parent, Name name, int mode, Caller caller, boolean exclusive) {
     Result<InodeRecord> directory = NamespaceReader.directory(tree, parent);
     if (!(directory instanceof Result.Ok<InodeRecord>)) {
@@ -106,7 +106,7 @@ record InodeCreateOperations(
   }
 
   /** Fails with EXDEV if the directory is placed in another partition. */
-  Result<Attributes> makeDirectory(long parent, Name name, int mode, Caller caller) {
+  public Result<Attributes> makeDirectory(long parent, Name name, int mode, Caller caller) {
     return make(
             parent,
             name,
@@ -295,7 +295,7 @@ record InodeCreateOperations(
   }
 
   /** Fails with EXDEV if the local checks pass and the inode is in another partition. */
-  Result<Attributes> link(long inode, long newParent, Name newName) {
+  public Result<Attributes> link(long inode, long newParent, Name newName) {
     if (!tree.isLocal(inode)
         && checkNewName(newParent, newName) instanceof Result.Failed<InodeRecord> f) {
       return f.as();

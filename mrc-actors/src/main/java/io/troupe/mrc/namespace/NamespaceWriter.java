@@ -7,28 +7,20 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.notice.Notices;
-import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
-import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributesAndLayout;
-import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.actors.volume.OperationId;
-import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.SubtreeHardLinkCount;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.actors.volume.XattrMode;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import java.util.List;
@@ -42,22 +34,17 @@ import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 
 /**
- * The operations that change a partition's namespace, with the semantics of the POSIX system calls.
- * A failed operation changes nothing. Several operations may share an overlay and be committed
- * together.
+ * Changes a partition's namespace, with the semantics of the POSIX system calls. Clients' changes,
+ * direct or buffered, pass {@link #apply(VolumeCommand.Change, ChangeOrigin)}. A failed operation
+ * changes nothing. Several operations may share an overlay and be committed together.
  */
 public final class NamespaceWriter {
-  private final PartitionLifecycle lifecycle;
   private final InodeCreateOperations createOperations;
   private final UnlinkOperations unlinkOperations;
-  private final RenameOperation renameOperation;
-  private final SetAttributesOperation attributes;
-  private final FileSizeLocationUpdater fileSizeOperations;
-  private final XattrRecordOperations xattrOperations;
-  private final TwoPhaseCommitRecords twoPhaseCommitRecords;
   private final PartitionMetadataWriter tables;
   private final ChangeFeedLog feed;
   private final UncommittedRecordOverlay overlay;
+  private final ExplicitMtimeTracker explicitMtimes;
   private final FileTime now;
 
   /** Creates a writer that treats every file as possibly open, and keeps directories local. */
@@ -72,7 +59,8 @@ public final class NamespaceWriter {
         now,
         (inode, replicas) -> placement.apply(inode),
         DirectoryPlacement.WITH_PARENT,
-        inode -> true);
+        inode -> true,
+        new ExplicitMtimeTracker());
   }
 
   /**
@@ -89,19 +77,26 @@ public final class NamespaceWriter {
       FileTime now,
       FilePlacement placement,
       DirectoryPlacement directories,
-      LongPredicate mayBeOpen) {
+      LongPredicate mayBeOpen,
+      ExplicitMtimeTracker explicitMtimes) {
+    this.explicitMtimes = explicitMtimes;
     this.tables = new PartitionMetadataWriter(partition, overlay);
     this.now = now;
     this.overlay = overlay;
     this.feed = new ChangeFeedLog(partition, overlay, now);
-    this.lifecycle = new PartitionLifecycle(tables, now);
     this.createOperations = new InodeCreateOperations(tables, now, placement, directories);
     this.unlinkOperations = new UnlinkOperations(tables, now, mayBeOpen);
-    this.renameOperation = new RenameOperation(tables, now, unlinkOperations);
-    this.attributes = new SetAttributesOperation(tables, now);
-    this.fileSizeOperations = new FileSizeLocationUpdater(tables, now);
-    this.xattrOperations = new XattrRecordOperations(tables, now);
-    this.twoPhaseCommitRecords = new TwoPhaseCommitRecords(tables, now, unlinkOperations);
+  }
+
+  /** Creates the view of a batch for a change that has its own time. */
+  private NamespaceWriter(NamespaceWriter batch, FileTime time, InodeCreateOperations creates) {
+    this.tables = batch.tables;
+    this.overlay = batch.overlay;
+    this.feed = batch.feed;
+    this.explicitMtimes = batch.explicitMtimes;
+    this.now = time;
+    this.createOperations = creates;
+    this.unlinkOperations = batch.unlinkOperations.at(time);
   }
 
   /** Returns the striping policy of new files. Throws if the volume is not initialized. */
@@ -109,14 +104,95 @@ public final class NamespaceWriter {
     return new PartitionMetadataReader(partition, records).head().orElseThrow().policy().striping();
   }
 
-  /** Regular files that lost their last name in these operations and wait for their last close. */
-  public List<Long> unlinked() {
-    return unlinkOperations.unlinked();
+  // ---- clients' changes
+
+  /** Applies a direct change at the time of the batch. The result is of its reply's type. */
+  public Result<?> apply(VolumeCommand.Change change, Optional<RequestAttemptContext> attempt) {
+    boolean usesMrcClock = attempt.filter(a -> a.untilMicros() != 0).isPresent();
+    return apply(change, new ChangeOrigin.Direct(usesMrcClock));
   }
 
-  /** Returns the files whose objects these operations have queued for deletion. */
-  public List<PartitionMetadataReader.DeletedFile> discarded() {
-    return unlinkOperations.discarded();
+  /** Applies an authorized change: a direct one now, and a buffered one at its own time. */
+  Result<?> apply(VolumeCommand.Change change, ChangeOrigin origin) {
+    NamespaceWriter n =
+        origin instanceof ChangeOrigin.Buffered b
+            ? new NamespaceWriter(this, b.change().at(), b.creates(tables))
+            : this;
+    return switch (change) {
+      case VolumeCommand.CreateFile c ->
+          n.creates().createFile(c.parent(), c.name(), c.mode(), c.caller(), c.exclusive());
+      case VolumeCommand.MakeNode c ->
+          n.creates().makeNode(c.parent(), c.name(), c.mode(), c.rdev(), c.caller());
+      case VolumeCommand.MakeDirectory c ->
+          n.creates().makeDirectory(c.parent(), c.name(), c.mode(), c.caller());
+      case VolumeCommand.MakeSymlink c ->
+          n.creates().makeSymlink(c.parent(), c.name(), c.target(), c.caller());
+      case VolumeCommand.Link c -> n.creates().link(c.inode(), c.newParent(), c.newName());
+      case VolumeCommand.Unlink c -> n.unlinks().unlink(c.parent(), c.name());
+      case VolumeCommand.RemoveDirectory c -> n.unlinks().removeDirectory(c.parent(), c.name());
+      case VolumeCommand.Rename c ->
+          n.renames().rename(c.parent(), c.name(), c.newParent(), c.newName(), c.mode());
+      case VolumeCommand.SetAttributes c -> n.attributes().setAttributes(c.inode(), c.change());
+      case VolumeCommand.ReportSize c ->
+          n.sizes()
+              .reportSize(
+                  c.inode(),
+                  c.truncateEpoch(),
+                  c.sizeBytes(),
+                  reportedMtime(c, origin),
+                  c.clearPrivileges(),
+                  c.gaplessFrom());
+      case VolumeCommand.SetXattr c ->
+          n.xattrs().setXattr(c.inode(), c.name(), c.value(), c.mode());
+      case VolumeCommand.RemoveXattr c -> n.xattrs().removeXattr(c.inode(), c.name());
+      case VolumeCommand.Retire _ -> n.lifecycle().retire();
+    };
+  }
+
+  /** Only a direct report can be overtaken: a mount buffers its changes in order. */
+  private Optional<FileTime> reportedMtime(VolumeCommand.ReportSize c, ChangeOrigin origin) {
+    return origin instanceof ChangeOrigin.Direct d && d.usesMrcClock()
+        ? mtimeOfWrite(c.inode(), c.mtime())
+        : Optional.of(c.mtime());
+  }
+
+  /** Returns the time of a write, unless the file's mtime has been set explicitly since. */
+  public Optional<FileTime> mtimeOfWrite(long inode, FileTime written) {
+    return explicitMtimes.wasSetSince(inode, written) ? Optional.empty() : Optional.of(written);
+  }
+
+  // ---- the operations, by subject
+
+  public InodeCreateOperations creates() {
+    return createOperations;
+  }
+
+  public UnlinkOperations unlinks() {
+    return unlinkOperations;
+  }
+
+  public RenameOperation renames() {
+    return new RenameOperation(tables, now, unlinkOperations);
+  }
+
+  SetAttributesOperation attributes() {
+    return new SetAttributesOperation(tables, now, explicitMtimes);
+  }
+
+  XattrRecordOperations xattrs() {
+    return new XattrRecordOperations(tables, now);
+  }
+
+  public FileSizeLocationUpdater sizes() {
+    return new FileSizeLocationUpdater(tables, now);
+  }
+
+  public TwoPhaseCommitRecords transactions() {
+    return new TwoPhaseCommitRecords(tables, now, unlinkOperations);
+  }
+
+  public PartitionLifecycle lifecycle() {
+    return new PartitionLifecycle(tables, now);
   }
 
   // ---- delegations and the change feed
@@ -134,15 +210,11 @@ public final class NamespaceWriter {
     return tables.footprint().takeReadInodes();
   }
 
-  /** See {@link VolumeCommand.Reserve}. */
-  public Result<ReservedInodeRange> reserve(int count) {
-    return createOperations.reserve(count);
-  }
-
-  /** Reserves numbers for a restricted key, and remembers them. */
+  /** See {@link VolumeCommand.Reserve}. The numbers of a restricted key are recorded. */
   public Result<ReservedInodeRange> reserve(int count, String grant, long previous) {
     Result<ReservedInodeRange> result = createOperations.reserve(count);
-    if (result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange granted)) {
+    if (!grant.isEmpty()
+        && result instanceof Result.Ok<ReservedInodeRange>(ReservedInodeRange granted)) {
       new InodeNumberReservations(tables.partition, overlay, grant).add(granted, previous);
     }
     return result;
@@ -161,7 +233,7 @@ public final class NamespaceWriter {
         new LostAndFound(tables, overlay, now, owner, changes.restriction().isPresent());
     WriteBackChangePipeline pipeline =
         new WriteBackChangePipeline(
-            tables, overlay, unlinkOperations, lostAndFound, now, changes, auditedClient);
+            tables, overlay, this, lostAndFound, now, changes, auditedClient);
     return new WriteBackBatchReplay(
             tables, pipeline, lostAndFound, unlinkOperations, feed, now, owner, changes)
         .replay();
@@ -333,17 +405,6 @@ public final class NamespaceWriter {
 
   // ---- cross-partition transactions
 
-  /** Prepares a transaction's operations, so that they can be committed or aborted. */
-  public Result<PrepareVote> prepare(
-      TransactionId id, List<TransactionParticipantOperation> operations, long ticket) {
-    return twoPhaseCommitRecords.prepare(id, operations, ticket);
-  }
-
-  /** Commits or aborts a prepared transaction. */
-  public Result<Done> conclude(TransactionId id, long ticket, boolean commit) {
-    return twoPhaseCommitRecords.conclude(id, ticket, commit);
-  }
-
   /**
    * Applies the coordinator's own operations and records the commit decision. Idempotent.
    *
@@ -363,58 +424,18 @@ public final class NamespaceWriter {
             // Only a commit is stored here; the coordinator handles all other outcomes.
             new RequestAttemptContext(operation.get(), false),
             ReplyCacheCodec.DECIDED,
-            n -> twoPhaseCommitRecords.decide(id, operations, decision, answer))
-        : twoPhaseCommitRecords.decide(id, operations, decision, answer);
+            n -> transactions().decide(id, operations, decision, answer))
+        : transactions().decide(id, operations, decision, answer);
   }
 
   public boolean isDecided(TransactionId id) {
     return tables.decision(id).isPresent();
   }
 
-  /** Checks the operations' preconditions, to confirm that a read-only result is valid now. */
-  public Result<PrepareVote> confirm(
-      TransactionId id, List<TransactionParticipantOperation> operations) {
-    return twoPhaseCommitRecords.validate(id, operations);
-  }
-
-  /** Deletes a decision that all participants have applied. */
-  public Result<Done> deleteDecision(TransactionId id) {
-    return twoPhaseCommitRecords.deleteDecision(id);
-  }
-
   // ---- volume lifecycle
-
-  public Result<Done> initialize(VolumePolicy policy) {
-    return lifecycle.initialize(policy);
-  }
 
   public boolean isInitialized() {
     return tables.head().isPresent();
-  }
-
-  /**
-   * Skips the inode numbers of files that a power failure may have lost.
-   *
-   * @param mayLose whether future changes may be lost
-   * @return whether a record was changed
-   */
-  public boolean skipLostSerials(boolean mayLose) {
-    return lifecycle.skipLostSerials(mayLose);
-  }
-
-  /** Blocks further creates in an empty volume. Fails with ENOTEMPTY otherwise. */
-  public Result<Done> retire() {
-    return lifecycle.retire();
-  }
-
-  /**
-   * Deletes some of the partition's records.
-   *
-   * @return where to continue; empty if no record was left from that position on, apart from
-   *     garbage
-   */
-  public Optional<PurgePosition> destroyStep(PurgePosition from, int maxRecords) {
-    return lifecycle.destroyStep(from, maxRecords);
   }
 
   public void removeHead() {
@@ -443,49 +464,7 @@ public final class NamespaceWriter {
     return tables.snapshots().trim(removed, position, unlinkOperations::releaseRetained);
   }
 
-  // ---- creation
-
-  public Result<CreateFileReply> createFile(
-      long parent, Name name, int mode, Caller caller, boolean exclusive) {
-    return createOperations.createFile(parent, name, mode, caller, exclusive);
-  }
-
-  public Result<Attributes> makeNode(long parent, Name name, int mode, int rdev, Caller caller) {
-    return createOperations.makeNode(parent, name, mode, rdev, caller);
-  }
-
-  public Result<Attributes> makeDirectory(long parent, Name name, int mode, Caller caller) {
-    return createOperations.makeDirectory(parent, name, mode, caller);
-  }
-
-  /** Makes a directory in the partition of its parent, whatever the policy wants. */
-  public Result<Attributes> makeLocalDirectory(long parent, Name name, int mode, Caller caller) {
-    return createOperations
-        .with(DirectoryPlacement.WITH_PARENT)
-        .makeDirectory(parent, name, mode, caller);
-  }
-
-  public Result<Attributes> makeSymlink(long parent, Name name, byte[] target, Caller caller) {
-    return createOperations.makeSymlink(parent, name, target, caller);
-  }
-
-  public Result<Attributes> link(long inode, long newParent, Name newName) {
-    return createOperations.link(inode, newParent, newName);
-  }
-
-  // ---- removing and renaming
-
-  public Result<Done> unlink(long parent, Name name) {
-    return unlinkOperations.unlink(parent, name);
-  }
-
-  public Result<Done> removeDirectory(long parent, Name name) {
-    return unlinkOperations.removeDirectory(parent, name);
-  }
-
-  public Result<Done> releaseOrphan(long inode) {
-    return unlinkOperations.releaseOrphan(inode);
-  }
+  // ---- opens and locks
 
   /** Records that the File entity may count opens, so that it is consulted before deletion. */
   public void markEntityCountsOpens(long inode) {
@@ -497,33 +476,7 @@ public final class NamespaceWriter {
     unlinkOperations.markLocked(inode, locked);
   }
 
-  public Result<Done> rename(
-      long parent, Name name, long newParent, Name newName, RenameMode mode) {
-    return renameOperation.rename(parent, name, newParent, newName, mode);
-  }
-
-  // ---- attributes and sizes
-
-  public Result<Attributes> setAttributes(long inode, AttributeChange change) {
-    return attributes.setAttributes(inode, change);
-  }
-
-  /**
-   * Applies a writer's size report.
-   *
-   * @param mtime the time of the write; empty if the mtime has been set explicitly since
-   * @param gaplessFrom see {@link VolumeCommand.ReportSize}
-   */
-  public Result<Attributes> reportSize(
-      long inode,
-      int epoch,
-      long sizeBytes,
-      Optional<FileTime> mtime,
-      boolean clearPrivileges,
-      Optional<Long> gaplessFrom) {
-    return fileSizeOperations.reportSize(
-        inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom);
-  }
+  // ---- sizes and locations
 
   public Optional<DirtyFileSizeRecords.Mark> sizeMark(long inode) {
     return DirtyFileSizeRecords.find(tables.partition, overlay, inode);
@@ -559,23 +512,24 @@ public final class NamespaceWriter {
    * @param writtenBytes how far clients may have written beyond the recorded size
    */
   public Result<AttributesAndLayout> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
-    return fileSizeOperations.beginTruncate(inode, sizeBytes, writtenBytes, Optional.empty());
+    return sizes().beginTruncate(inode, sizeBytes, writtenBytes, Optional.empty());
   }
 
   /** Starts a truncate, and adds the unreported writes that it keeps to the gapless length. */
   public Result<AttributesAndLayout> beginTruncate(
       VolumeCommand.BeginTruncate c, long writtenBytes) {
     long end = Math.min(c.sizeBytes(), c.writtenBytes());
-    return fileSizeOperations.beginTruncate(
-        c.inode(),
-        c.sizeBytes(),
-        writtenBytes,
-        c.gaplessFrom()
-            .map(from -> new FileSizeLocationUpdater.WrittenRun(c.gaplessEpoch(), from, end)));
+    return sizes()
+        .beginTruncate(
+            c.inode(),
+            c.sizeBytes(),
+            writtenBytes,
+            c.gaplessFrom()
+                .map(from -> new FileSizeLocationUpdater.WrittenRun(c.gaplessEpoch(), from, end)));
   }
 
   public Result<Attributes> endTruncate(long inode, int epoch) {
-    return fileSizeOperations.endTruncate(inode, epoch);
+    return sizes().endTruncate(inode, epoch);
   }
 
   /**
@@ -583,16 +537,6 @@ public final class NamespaceWriter {
    * deleted on the source or its location version differs, and with ENOENT if it no longer exists.
    */
   public Result<Done> relocate(long inode, int view, OsdId from, OsdId to) {
-    return fileSizeOperations.relocate(inode, view, from, to);
-  }
-
-  // ---- extended attributes
-
-  public Result<Done> setXattr(long inode, Name name, byte[] value, XattrMode mode) {
-    return xattrOperations.setXattr(inode, name, value, mode);
-  }
-
-  public Result<Done> removeXattr(long inode, Name name) {
-    return xattrOperations.removeXattr(inode, name);
+    return sizes().relocate(inode, view, from, to);
   }
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Initializes, reopens and removes a volume's partition. */
-record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
+public record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
   /**
    * Exceeds the number of files that can be created within the longest sync interval. The 2^48
    * serials last for 67 million starts.
@@ -20,7 +20,7 @@ record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
   static final long SKIPPED_SERIALS = 1L << 22;
 
   /** The first partition has the root directory; the others begin empty. */
-  Result<Done> initialize(VolumePolicy policy) {
+  public Result<Done> initialize(VolumePolicy policy) {
     Optional<MetadataPartitionHeader> head = tables.head();
     if (head.isPresent()) {
       return head.get().removing()
@@ -59,7 +59,7 @@ record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
    * @param mayLose whether future changes may be lost
    * @return whether a record was changed
    */
-  boolean skipLostSerials(boolean mayLose) {
+  public boolean skipLostSerials(boolean mayLose) {
     Optional<MetadataPartitionHeader> head = tables.head();
     if (head.isEmpty() || !(mayLose || head.get().mayLoseCommits())) {
       return false;
@@ -69,7 +69,7 @@ record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
   }
 
   /** Marks an empty volume for removal. If the root has no entries, nothing is reachable. */
-  Result<Done> retire() {
+  public Result<Done> retire() {
     Optional<MetadataPartitionHeader> head = tables.head();
     if (head.isEmpty() || tables.inode(FileId.ROOT_INODE).isEmpty()) {
       return Result.failed(Errno.ENOENT, "no root directory in partition " + tables.partition);
@@ -99,7 +99,7 @@ record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
    * @return where to continue; empty if no record was left from that position on, apart from
    *     garbage
    */
-  Optional<PurgePosition> destroyStep(PurgePosition from, int maxRecords) {
+  public Optional<PurgePosition> destroyStep(PurgePosition from, int maxRecords) {
     Optional<MetadataPartitionHeader> head = tables.head();
     if (head.isEmpty()) {
       return Optional.empty();

@@ -15,9 +15,10 @@ import java.util.OptionalLong;
  * Implements rename(2) with the flags of renameat2(2). Fails with EXDEV if another partition is
  * involved.
  */
-record RenameOperation(
+public record RenameOperation(
     PartitionMetadataWriter tables, FileTime now, UnlinkOperations unlinkOperations) {
-  Result<Done> rename(long parent, Name name, long newParent, Name newName, RenameMode mode) {
+  public Result<Done> rename(
+      long parent, Name name, long newParent, Name newName, RenameMode mode) {
     Result<UnlinkOperations.ResolvedEntry> source =
         unlinkOperations.find(parent, name, Errno.EINVAL);
     if (!(source

@@ -10,7 +10,8 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributeUpdateRules;
 
 /** Applies chmod, chown and utimens to an inode. */
-record SetAttributesOperation(PartitionMetadataWriter tree, FileTime now) {
+record SetAttributesOperation(
+    PartitionMetadataWriter tree, FileTime now, ExplicitMtimeTracker explicitMtimes) {
 
   Result<Attributes> setAttributes(long inode, AttributeChange change) {
     Result<InodeRecord> found = NamespaceReader.existing(tree, inode);
@@ -38,6 +39,9 @@ record SetAttributesOperation(PartitionMetadataWriter tree, FileTime now) {
             : changed.withNewFileReplicas(change.newFileReplicas()));
     if (change.ctime().isEmpty()) { // otherwise the file was only read
       tree.footprint().attributesChanged(inode);
+    }
+    if (change.mtime().isPresent()) {
+      explicitMtimes.add(inode, next.ctime());
     }
     return Result.ok(next);
   }

@@ -22,14 +22,14 @@ import java.util.function.Function;
  * affected names and inodes. Conflicting changes are refused until the transaction ends, so the
  * preconditions still hold at commit.
  */
-record TwoPhaseCommitRecords(
+public record TwoPhaseCommitRecords(
     PartitionMetadataWriter tables, FileTime now, UnlinkOperations unlinkOperations) {
   /**
    * Validates, locks and records a transaction's operations.
    *
    * @param ticket a new random number for each request
    */
-  Result<PrepareVote> prepare(
+  public Result<PrepareVote> prepare(
       TransactionId id, List<TransactionParticipantOperation> operations, long ticket) {
     Optional<TransactionPrepareRecord> existing = tables.prepareRecord(id);
     if (existing.isPresent()) {
@@ -55,7 +55,7 @@ record TwoPhaseCommitRecords(
   }
 
   /** Commits or aborts a prepared transaction. */
-  Result<Done> conclude(TransactionId id, long ticket, boolean commit) {
+  public Result<Done> conclude(TransactionId id, long ticket, boolean commit) {
     Optional<TransactionPrepareRecord> intent = tables.prepareRecord(id);
     if (intent.isEmpty() || (commit && intent.get().ticket() != ticket)) {
       // Already completed. A different ticket belongs to a delayed prepare request.
@@ -92,7 +92,7 @@ record TwoPhaseCommitRecords(
   }
 
   /** Deletes a decision that all participants have applied. */
-  Result<Done> deleteDecision(TransactionId id) {
+  public Result<Done> deleteDecision(TransactionId id) {
     tables.removeDecision(id);
     return NamespaceReader.done();
   }
@@ -100,7 +100,8 @@ record TwoPhaseCommitRecords(
   // ---- validation
 
   /** Checks the operations' preconditions without changing anything. */
-  Result<PrepareVote> validate(TransactionId id, List<TransactionParticipantOperation> operations) {
+  public Result<PrepareVote> validate(
+      TransactionId id, List<TransactionParticipantOperation> operations) {
     for (TransactionParticipantOperation share : operations) {
       Optional<TransactionId> other = tables.conflictingTransaction(share, id);
       if (other.isPresent()) {

@@ -16,7 +16,7 @@ import java.util.function.LongPredicate;
  * Implements unlink and rmdir. An inode is deleted with its last link, but a regular file that may
  * be open remains as an orphan until its last close.
  */
-final class UnlinkOperations {
+public final class UnlinkOperations {
   private final PartitionMetadataWriter tables;
   private final FileTime now;
   private final LongPredicate mayBeOpen;
@@ -51,16 +51,16 @@ final class UnlinkOperations {
   }
 
   /** Regular files that lost their last name so far and may be open. */
-  List<Long> unlinked() {
+  public List<Long> unlinked() {
     return List.copyOf(unlinked);
   }
 
   /** Returns the files whose objects have been queued for deletion so far. */
-  List<PartitionMetadataReader.DeletedFile> discarded() {
+  public List<PartitionMetadataReader.DeletedFile> discarded() {
     return List.copyOf(discarded);
   }
 
-  Result<Done> unlink(long parent, Name name) {
+  public Result<Done> unlink(long parent, Name name) {
     Result<ResolvedEntry> found = find(parent, name, Errno.EISDIR);
     if (!(found instanceof Result.Ok<ResolvedEntry>(ResolvedEntry f))) {
       return NamespaceReader.failure(found);
@@ -74,7 +74,7 @@ final class UnlinkOperations {
     return NamespaceReader.done();
   }
 
-  Result<Done> removeDirectory(long parent, Name name) {
+  public Result<Done> removeDirectory(long parent, Name name) {
     Errno dotsError = name.length() == 1 ? Errno.EINVAL : Errno.ENOTEMPTY;
     Result<ResolvedEntry> found = find(parent, name, dotsError);
     if (!(found instanceof Result.Ok<ResolvedEntry>(ResolvedEntry f))) {
@@ -179,7 +179,7 @@ final class UnlinkOperations {
     tables.put(tables.head().orElseThrow().plusUsage(-1, -bytes));
   }
 
-  Result<Done> releaseOrphan(long inode) {
+  public Result<Done> releaseOrphan(long inode) {
     Optional<InodeRecord> r = tables.inode(inode);
     if (tables.hasTransactionLock(inode)) {
       return NamespaceReader.lockedByTransaction("inode " + inode); // it may be about to get a name

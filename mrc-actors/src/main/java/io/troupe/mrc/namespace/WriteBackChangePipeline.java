@@ -8,17 +8,14 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.permission.UserIdTranslator;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.placement.DirectoryPlacement;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.function.BiFunction;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -40,7 +37,7 @@ final class WriteBackChangePipeline {
 
   private final PartitionMetadataWriter tree;
   private final UncommittedRecordOverlay overlay;
-  private final UnlinkOperations unlinkOperations;
+  private final NamespaceWriter writer;
   private final LostAndFound lostAndFound;
   private final FileTime now;
   private final ActorRef<?> unanswered;
@@ -57,14 +54,14 @@ final class WriteBackChangePipeline {
   WriteBackChangePipeline(
       PartitionMetadataWriter tree,
       UncommittedRecordOverlay overlay,
-      UnlinkOperations unlinkOperations,
+      NamespaceWriter writer,
       LostAndFound lostAndFound,
       FileTime now,
       VolumeCommand.HandOver batch,
       Optional<String> auditedClient) {
     this.tree = tree;
     this.overlay = overlay;
-    this.unlinkOperations = unlinkOperations;
+    this.writer = writer;
     this.lostAndFound = lostAndFound;
     this.now = now;
     this.unanswered = batch.session();
@@ -126,7 +123,7 @@ final class WriteBackChangePipeline {
     if (!(allowed instanceof Result.Ok<VolumeCommand.Change>(VolumeCommand.Change change))) {
       return new Step(requested, allowed);
     }
-    Result<?> result = apply(change, deferred, quota);
+    Result<?> result = writer.apply(change, new ChangeOrigin.Buffered(deferred, quota));
     if (result instanceof Result.Ok<?>) {
       authorizer.ifPresent(a -> a.applied(deferred));
     }
@@ -248,61 +245,6 @@ final class WriteBackChangePipeline {
     return authorizer
         .map(a -> a.authorize(deferred.uid(), requested))
         .orElseGet(() -> Result.ok(requested));
-  }
-
-  private Result<?> apply(
-      VolumeCommand.Change change, BufferedMetadataChange.Mutation deferred, QuotaCharger quota) {
-    FileTime at = deferred.at();
-    return switch (change) {
-      case VolumeCommand.MakeNode c ->
-          creation(deferred, quota).makeNode(c.parent(), c.name(), c.mode(), c.rdev(), c.caller());
-      case VolumeCommand.MakeDirectory c ->
-          creation(deferred, quota).makeDirectory(c.parent(), c.name(), c.mode(), c.caller());
-      case VolumeCommand.MakeSymlink c ->
-          creation(deferred, quota).makeSymlink(c.parent(), c.name(), c.target(), c.caller());
-      case VolumeCommand.Link c ->
-          creation(deferred, quota).link(c.inode(), c.newParent(), c.newName());
-      case VolumeCommand.Unlink c -> unlinkOperations.at(at).unlink(c.parent(), c.name());
-      case VolumeCommand.RemoveDirectory c ->
-          unlinkOperations.at(at).removeDirectory(c.parent(), c.name());
-      case VolumeCommand.Rename c ->
-          new RenameOperation(tree, at, unlinkOperations.at(at))
-              .rename(c.parent(), c.name(), c.newParent(), c.newName(), c.mode());
-      case VolumeCommand.SetAttributes c ->
-          new SetAttributesOperation(tree, at).setAttributes(c.inode(), c.change());
-      case VolumeCommand.ReportSize c ->
-          new FileSizeLocationUpdater(tree, at)
-              .reportSize(
-                  c.inode(),
-                  c.truncateEpoch(),
-                  c.sizeBytes(),
-                  Optional.of(c.mtime()),
-                  c.clearPrivileges(),
-                  c.gaplessFrom());
-      case VolumeCommand.CreateFile _,
-          VolumeCommand.SetXattr _,
-          VolumeCommand.RemoveXattr _,
-          VolumeCommand.Retire _ ->
-          throw new IllegalArgumentException(
-              "metadata write-back does not support the operation " + change);
-    };
-  }
-
-  private InodeCreateOperations creation(
-      BufferedMetadataChange.Mutation deferred, QuotaCharger quota) {
-    Optional<BufferedMetadataChange.Make> make =
-        deferred instanceof BufferedMetadataChange.Make c ? Optional.of(c) : Optional.empty();
-    Result<ReplicaLocationList> place =
-        make.flatMap(BufferedMetadataChange.Make::xlocs)
-            .<Result<ReplicaLocationList>>map(Result::ok)
-            .orElseGet(() -> Result.failed(Errno.EINVAL));
-    return new InodeCreateOperations(
-        tree,
-        deferred.at(),
-        (inode, replicas) -> place,
-        DirectoryPlacement.WITH_PARENT,
-        make.map(c -> OptionalLong.of(c.inode())).orElseGet(OptionalLong::empty),
-        quota);
   }
 
   /** Moves bytes from the allowance to a voucher of the file. */

@@ -7,6 +7,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
+import io.troupe.mrc.placement.DirectoryPlacement;
 
 /** A client's change that may concern several partitions. */
 public sealed interface CrossPartitionChange {
@@ -41,15 +42,17 @@ public sealed interface CrossPartitionChange {
     public Result<ReplyCacheEntry.Value> apply(NamespaceWriter n) {
       return answer(
           withParent
-              ? n.makeLocalDirectory(parent, name, mode, caller)
-              : n.makeDirectory(parent, name, mode, caller));
+              ? n.creates()
+                  .with(DirectoryPlacement.WITH_PARENT)
+                  .makeDirectory(parent, name, mode, caller)
+              : n.creates().makeDirectory(parent, name, mode, caller));
     }
   }
 
   record Link(long inode, long newParent, Name newName) implements CrossPartitionChange {
     @Override
     public Result<ReplyCacheEntry.Value> apply(NamespaceWriter n) {
-      return answer(n.link(inode, newParent, newName));
+      return answer(n.creates().link(inode, newParent, newName));
     }
   }
 
@@ -61,7 +64,7 @@ public sealed interface CrossPartitionChange {
 
     @Override
     public Result<ReplyCacheEntry.Value> apply(NamespaceWriter n) {
-      return n.unlink(parent, name).map(d -> ReplyCacheEntry.Value.DONE);
+      return n.unlinks().unlink(parent, name).map(d -> ReplyCacheEntry.Value.DONE);
     }
   }
 
@@ -73,7 +76,7 @@ public sealed interface CrossPartitionChange {
 
     @Override
     public Result<ReplyCacheEntry.Value> apply(NamespaceWriter n) {
-      return n.removeDirectory(parent, name).map(d -> ReplyCacheEntry.Value.DONE);
+      return n.unlinks().removeDirectory(parent, name).map(d -> ReplyCacheEntry.Value.DONE);
     }
   }
 
@@ -81,7 +84,9 @@ public sealed interface CrossPartitionChange {
       implements CrossPartitionChange {
     @Override
     public Result<ReplyCacheEntry.Value> apply(NamespaceWriter n) {
-      return n.rename(parent, name, newParent, newName, mode).map(d -> ReplyCacheEntry.Value.DONE);
+      return n.renames()
+          .rename(parent, name, newParent, newName, mode)
+          .map(d -> ReplyCacheEntry.Value.DONE);
     }
   }
 }

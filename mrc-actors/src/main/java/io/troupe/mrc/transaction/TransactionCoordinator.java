@@ -194,6 +194,6 @@ public final class TransactionCoordinator {
   }
 
   private void deleteDecision(TransactionId id) {
-    local.change(n -> n.deleteDecision(id), result -> concluding.remove(id));
+    local.change(n -> n.transactions().deleteDecision(id), result -> concluding.remove(id));
   }
 }

@@ -53,7 +53,7 @@ public final class TransactionParticipant {
     long ticket = local.random();
     local.change(
         new ChangeRecallPolicy(holder, ChangeRecallPolicy.RecallWaitPolicy.FOR_ANY),
-        n -> n.prepare(id, shares, ticket),
+        n -> n.transactions().prepare(id, shares, ticket),
         answer);
   }
 
@@ -76,7 +76,7 @@ public final class TransactionParticipant {
             commit
                 ? ChangeRecallPolicy.RecallWaitPolicy.FOR_ANY
                 : ChangeRecallPolicy.RecallWaitPolicy.FOR_ITS_OWN),
-        n -> n.conclude(id, ticket, commit),
+        n -> n.transactions().conclude(id, ticket, commit),
         result -> {
           answer.accept(result);
           released.run();

@@ -336,7 +336,7 @@ final class TwoPhaseCommitAttempt {
           if (isFinished) {
             return Result.failed(Errno.ESTALE, "aborted transaction " + id);
           }
-          Result<PrepareVote> seen = n.confirm(id, plan.withDecision());
+          Result<PrepareVote> seen = n.transactions().validate(id, plan.withDecision());
           if (seen instanceof Result.Ok<PrepareVote>(PrepareVote.Ready ready)) {
             listener.storeResult(n, readOnlyResult);
           }

@@ -43,7 +43,6 @@ final class FileSizeRecovery {
   private final NamespaceReader namespace;
   private final DelegationTable delegations;
   private final PartitionRuntimeServices context;
-  private final ExplicitMtimeTracker touched;
   private final Consumer<QueuedMetadataChange<?>> changes;
   private final Consumer<Runnable> guarded;
   private final Map<Long, Mark> marks = new LinkedHashMap<>();
@@ -58,13 +57,11 @@ final class FileSizeRecovery {
       NamespaceReader namespace,
       DelegationTable delegations,
       PartitionRuntimeServices context,
-      ExplicitMtimeTracker touched,
       Consumer<QueuedMetadataChange<?>> changes,
       Consumer<Runnable> guarded) {
     this.namespace = namespace;
     this.delegations = delegations;
     this.context = context;
-    this.touched = touched;
     this.changes = changes;
     this.guarded = guarded;
   }
@@ -219,11 +216,11 @@ final class FileSizeRecovery {
     }
     int objectSizeBytes = file.xlocs().orElseThrow().first().striping().objectSizeBytes();
     long sizeBytes = PackedFileOffsetCodec.offset(end.position(), objectSizeBytes);
-    Optional<FileTime> mtime = Optional.of(end.mtime()).filter(t -> !touched.wasSetSince(inode, t));
+    Optional<FileTime> mtime = n.mtimeOfWrite(inode, end.mtime());
     // A writer leaves no gap under its mark. One of release 0.3 may, but its files have no gapless
     // start.
     Optional<Long> gaplessFrom = Optional.of(file.gaplessBytes()).filter(bytes -> bytes > 0);
-    return n.reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false, gaplessFrom)
+    return n.sizes().reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false, gaplessFrom)
         instanceof Result.Ok<?>;
   }
 }

@@ -12,6 +12,7 @@ import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.journal.BatchSyncPolicy;
 import io.troupe.mrc.journal.MetadataBatchEvent;
+import io.troupe.mrc.namespace.ExplicitMtimeTracker;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceWriter;
@@ -108,6 +109,7 @@ final class MetadataChangeBatcher {
   private final CommitSink commitSink;
   private final BatchSyncPolicy syncPolicy;
   private final CorruptRecordReporter corruptRecordReporter;
+  private final ExplicitMtimeTracker explicitMtimes = new ExplicitMtimeTracker();
   private final Deque<QueuedMetadataChange<?>> pending = new ArrayDeque<>();
   private List<QueuedMetadataChange<?>> inFlight = List.of();
   private List<Runnable> replies = List.of();
@@ -335,7 +337,8 @@ final class MetadataChangeBatcher {
               FileTime.of(now),
               placement,
               directories,
-              openFileHooks::mayBeOpen);
+              openFileHooks::mayBeOpen,
+              explicitMtimes);
       if (relinked.isPresent()) {
         change.recordParents(relinked.get());
       }
@@ -399,11 +402,11 @@ final class MetadataChangeBatcher {
       if (!delegationTable.isSaved()) {
         saveDelegationRecords(change, batchAnswers);
       }
-      for (long inode : change.unlinked()) {
+      for (long inode : change.unlinks().unlinked()) {
         quotaSource.orphaned(inode);
         batchAnswers.add(() -> openFileHooks.unlinked(inode));
       }
-      List<PartitionMetadataReader.DeletedFile> discarded = change.discarded();
+      List<PartitionMetadataReader.DeletedFile> discarded = change.unlinks().discarded();
       if (!discarded.isEmpty()) {
         batchAnswers.add(() -> commitSink.discarded(discarded));
       }

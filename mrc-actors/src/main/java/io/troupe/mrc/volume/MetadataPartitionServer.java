@@ -148,7 +148,6 @@ final class MetadataPartitionServer {
             () -> disk.diskSpace() != DiskSpaceStatus.NONE,
             changeAuditor,
             clock);
-    ExplicitMtimeTracker touched = new ExplicitMtimeTracker();
     this.delegationHandler =
         new PartitionDelegationService(
             partition,
@@ -156,7 +155,6 @@ final class MetadataPartitionServer {
             context,
             this::change,
             () -> batches().inFlightBatch(),
-            touched,
             this::runGuarded,
             incarnation,
             settings.claimTimeout(),
@@ -166,8 +164,7 @@ final class MetadataPartitionServer {
         new PartitionClientAdministration(
             delegationHandler.delegations(), partitionOpenFileTracker);
     this.changes =
-        new QueuedMetadataChangeFactory(
-            partitionOpenFileTracker, crossPartitionHandler, touched, sizes);
+        new QueuedMetadataChangeFactory(partitionOpenFileTracker, crossPartitionHandler, sizes);
     this.quotaRebalancer =
         new QuotaRebalancer(
             partition,
@@ -191,7 +188,6 @@ final class MetadataPartitionServer {
             placement,
             delegationHandler,
             partitionOpenFileTracker,
-            touched,
             this::change,
             disk::diskSpace,
             quotaRequestHandler,
@@ -418,7 +414,8 @@ final class MetadataPartitionServer {
 
       case VolumeCommand.Initialize c ->
           change(
-              QueuedMetadataChange.growing(n -> n.initialize(c.policy()), c.replyTo()::tell)
+              QueuedMetadataChange.growing(
+                      n -> n.lifecycle().initialize(c.policy()), c.replyTo()::tell)
                   .synced());
       case VolumeCommand.Change c -> change(operation(c, Optional.empty()));
       case VolumeCommand.Durable(VolumeCommand.Change c) ->
@@ -469,7 +466,7 @@ final class MetadataPartitionServer {
             QueuedMetadataChange.<Done>reclaiming(
                 n ->
                     partitionOpenFileTracker.mayDelete(c.inode())
-                        ? n.releaseOrphan(c.inode())
+                        ? n.unlinks().releaseOrphan(c.inode())
                         : Result.failed(
                             Errno.EAGAIN,
                             "cannot delete unlinked file " + c.inode() + ": it may be open"),

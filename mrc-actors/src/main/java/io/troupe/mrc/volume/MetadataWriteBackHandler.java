@@ -40,7 +40,6 @@ final class MetadataWriteBackHandler {
   private final PartitionDelegationService delegationHandler;
   private final DelegationTable delegations;
   private final PartitionOpenFileTracker partitionOpenFileTracker;
-  private final ExplicitMtimeTracker touched;
   private final Consumer<QueuedMetadataChange<?>> changes;
   private final Supplier<DiskSpaceStatus> diskSpace;
   private final Clock clock;
@@ -54,7 +53,6 @@ final class MetadataWriteBackHandler {
       FilePlacement placement,
       PartitionDelegationService delegationHandler,
       PartitionOpenFileTracker partitionOpenFileTracker,
-      ExplicitMtimeTracker touched,
       Consumer<QueuedMetadataChange<?>> changes,
       Supplier<DiskSpaceStatus> diskSpace,
       MrcQuotaService quotaRequestHandler,
@@ -70,7 +68,6 @@ final class MetadataWriteBackHandler {
     this.delegationHandler = delegationHandler;
     this.delegations = delegationHandler.delegations();
     this.partitionOpenFileTracker = partitionOpenFileTracker;
-    this.touched = touched;
     this.changes = changes;
     this.diskSpace = diskSpace;
     this.clock = clock;
@@ -113,9 +110,7 @@ final class MetadataWriteBackHandler {
           Errno.ENOSPC,
           "cannot reserve inode numbers: the MRC has too many open files or a full disk");
     }
-    return c.grant().isEmpty()
-        ? n.reserve(INODES_PER_RESERVATION)
-        : n.reserve(INODES_PER_RESERVATION, c.grant(), c.previous());
+    return n.reserve(INODES_PER_RESERVATION, c.grant(), c.previous());
   }
 
   /**
@@ -213,9 +208,6 @@ final class MetadataWriteBackHandler {
         delegations.claims().created(holder, c.inode());
       } else if (change instanceof BufferedMetadataChange.Vouch c) {
         filesWithVouchers.add(c.writer().inode());
-      } else if (change instanceof BufferedMetadataChange.SetAttributes c
-          && c.change().mtime().isPresent()) {
-        touched.add(c.inode(), c.at());
       }
     }
   }

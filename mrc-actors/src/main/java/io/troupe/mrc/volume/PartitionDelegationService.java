@@ -55,7 +55,6 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
       PartitionRuntimeServices context,
       Consumer<QueuedMetadataChange<?>> changes,
       Supplier<OptionalLong> inFlightBatch,
-      ExplicitMtimeTracker touched,
       Consumer<Runnable> guarded,
       PartitionServerIncarnation incarnation,
       Duration claimTimeout,
@@ -71,7 +70,7 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
     this.delegations =
         new DelegationTable(
             this, exclusiveDelegationTable, clock::millis, incarnation.number(), rules);
-    this.sizes = new FileSizeRecovery(namespace, delegations, context, touched, changes, guarded);
+    this.sizes = new FileSizeRecovery(namespace, delegations, context, changes, guarded);
   }
 
   FileSizeRecovery sizes() {

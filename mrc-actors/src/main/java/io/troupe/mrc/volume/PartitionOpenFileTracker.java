@@ -16,7 +16,6 @@ import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceReader;
-import io.troupe.mrc.namespace.NamespaceWriter;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -335,9 +334,9 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
 
   // ---- creates that open what they create
 
-  Result<CreateFileReply> create(VolumeCommand.CreateFile c, NamespaceWriter n) {
-    Result<CreateFileReply> result =
-        n.createFile(c.parent(), c.name(), c.mode(), c.caller(), c.exclusive());
+  /** Records a create that has been applied but not yet committed, and returns its result. */
+  Result<CreateFileReply> createApplied(
+      VolumeCommand.CreateFile c, Result<CreateFileReply> result) {
     if (result instanceof Result.Ok<CreateFileReply>(CreateFileReply reply)) {
       long inode = reply.file().attributes().inode();
       // Recorded here because created() also sees the cached replies of an earlier MRC, whose files
@@ -481,7 +480,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   private void release(long inode) {
     changes.accept(
         QueuedMetadataChange.<Done>reclaiming(
-            n -> isOpenOrReserved(inode) ? Result.ok(Done.DONE) : n.releaseOrphan(inode),
+            n -> isOpenOrReserved(inode) ? Result.ok(Done.DONE) : n.unlinks().releaseOrphan(inode),
             result -> {}));
   }
 
@@ -611,7 +610,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
                 if (isOpenOrReserved(inode)) {
                   open.add(inode);
                 } else if (grace.isDeferred(inode)) {
-                  n.releaseOrphan(inode);
+                  n.unlinks().releaseOrphan(inode);
                 }
               }
               return Result.ok(Done.DONE);

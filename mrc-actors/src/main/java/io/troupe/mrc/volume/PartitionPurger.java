@@ -52,7 +52,7 @@ final class PartitionPurger {
     PurgePosition from = position;
     changes.accept(
         QueuedMetadataChange.<Optional<PurgePosition>>reclaiming(
-            n -> Result.ok(n.destroyStep(from, STEP)),
+            n -> Result.ok(n.lifecycle().destroyStep(from, STEP)),
             result -> context.schedule(Duration.ZERO, () -> onStepDone(from, result))));
   }
 

@@ -1,9 +1,12 @@
 package io.troupe.mrc.volume;
 
+import static io.troupe.mrc.namespace.ReplyCacheCodec.ATTRIBUTES;
+import static io.troupe.mrc.namespace.ReplyCacheCodec.CREATED;
+import static io.troupe.mrc.namespace.ReplyCacheCodec.DONE;
+
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
@@ -22,16 +25,13 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class QueuedMetadataChangeFactory {
   private final PartitionOpenFileTracker partitionOpenFileTracker;
   private final CrossPartitionHandler crossPartitionHandler;
-  private final ExplicitMtimeTracker touched;
   private final FileSizeRecovery sizes;
 
   QueuedMetadataChangeFactory(
       PartitionOpenFileTracker partitionOpenFileTracker,
       CrossPartitionHandler crossPartitionHandler,
-      ExplicitMtimeTracker touched,
       FileSizeRecovery sizes) {
     this.sizes = sizes;
-    this.touched = touched;
     this.partitionOpenFileTracker = partitionOpenFileTracker;
     this.crossPartitionHandler = crossPartitionHandler;
   }
@@ -48,7 +48,7 @@ final class QueuedMetadataChangeFactory {
       case VolumeCommand.CreateFile c ->
           once(
               QueuedMetadataChange.<CreateFileReply>opening(
-                      n -> partitionOpenFileTracker.create(c, n),
+                      n -> partitionOpenFileTracker.createApplied(c, apply(n, c, attempt)),
                       (result, recalled) -> {
                         if (!crossPartitionHandler.takesOver(c, attempt, requestedMillis, result)) {
                           partitionOpenFileTracker.created(c, attempt, result, recalled);
@@ -56,81 +56,26 @@ final class QueuedMetadataChangeFactory {
                       })
                   .writing(createReply -> createReply.file().attributes().inode()),
               attempt,
-              ReplyCacheCodec.CREATED);
-      case VolumeCommand.MakeNode c ->
-          growing(
-              n -> n.makeNode(c.parent(), c.name(), c.mode(), c.rdev(), c.caller()),
-              c,
-              c.replyTo(),
-              attempt,
-              ReplyCacheCodec.ATTRIBUTES);
-      case VolumeCommand.MakeDirectory c ->
-          growing(
-              n -> n.makeDirectory(c.parent(), c.name(), c.mode(), c.caller()),
-              c,
-              c.replyTo(),
-              attempt,
-              ReplyCacheCodec.ATTRIBUTES);
-      case VolumeCommand.MakeSymlink c ->
-          growing(
-              n -> n.makeSymlink(c.parent(), c.name(), c.target(), c.caller()),
-              c,
-              c.replyTo(),
-              attempt,
-              ReplyCacheCodec.ATTRIBUTES);
-      case VolumeCommand.Link c ->
-          growing(
-              n -> n.link(c.inode(), c.newParent(), c.newName()),
-              c,
-              c.replyTo(),
-              attempt,
-              ReplyCacheCodec.ATTRIBUTES);
-      case VolumeCommand.Rename c ->
-          growing(
-              n -> n.rename(c.parent(), c.name(), c.newParent(), c.newName(), c.mode()),
-              c,
-              c.replyTo(),
-              attempt,
-              ReplyCacheCodec.DONE);
-      case VolumeCommand.SetAttributes c ->
-          growing(n -> setAttributes(c, n), c, c.replyTo(), attempt, ReplyCacheCodec.ATTRIBUTES);
+              CREATED);
+      case VolumeCommand.MakeNode c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.MakeDirectory c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.MakeSymlink c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.Link c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.SetAttributes c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.Rename c -> growing(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.SetXattr c -> growing(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.Unlink c -> reclaiming(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.RemoveDirectory c -> reclaiming(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.RemoveXattr c -> reclaiming(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.Retire c -> reclaiming(c, c.replyTo(), attempt, DONE).synced();
       case VolumeCommand.ReportSize c -> report(c, attempt);
-      case VolumeCommand.SetXattr c ->
-          growing(
-              n -> n.setXattr(c.inode(), c.name(), c.value(), c.mode()),
-              c,
-              c.replyTo(),
-              attempt,
-              ReplyCacheCodec.DONE);
-      case VolumeCommand.Unlink c ->
-          reclaiming(
-              n -> n.unlink(c.parent(), c.name()), c, c.replyTo(), attempt, ReplyCacheCodec.DONE);
-      case VolumeCommand.RemoveDirectory c ->
-          reclaiming(
-              n -> n.removeDirectory(c.parent(), c.name()),
-              c,
-              c.replyTo(),
-              attempt,
-              ReplyCacheCodec.DONE);
-      case VolumeCommand.RemoveXattr c ->
-          reclaiming(
-              n -> n.removeXattr(c.inode(), c.name()),
-              c,
-              c.replyTo(),
-              attempt,
-              ReplyCacheCodec.DONE);
-      case VolumeCommand.Retire c ->
-          reclaiming(NamespaceWriter::retire, c, c.replyTo(), attempt, ReplyCacheCodec.DONE)
-              .synced();
     };
   }
 
-  private Result<Attributes> setAttributes(VolumeCommand.SetAttributes c, NamespaceWriter n) {
-    Result<Attributes> result = n.setAttributes(c.inode(), c.change());
-    if (result instanceof Result.Ok<Attributes>(Attributes a) && c.change().mtime().isPresent()) {
-      touched.add(c.inode(), a.ctime());
-    }
-    return result;
+  @SuppressWarnings("unchecked") // a change's result is of the type that its replyTo accepts
+  private static <T> Result<T> apply(
+      NamespaceWriter n, VolumeCommand.Change change, Optional<RequestAttemptContext> attempt) {
+    return (Result<T>) n.apply(change, attempt);
   }
 
   private QueuedMetadataChange<Attributes> report(
@@ -138,12 +83,13 @@ final class QueuedMetadataChangeFactory {
     long holder = attempt.map(RequestAttemptContext::holder).orElse(0L);
     Function<NamespaceWriter, Result<Attributes>> report =
         n -> reportAndMark(c, attempt, holder, n);
+    Consumer<Result<Attributes>> reply = replyHandler(c, attempt, c.replyTo());
     QueuedMetadataChange<Attributes> change =
         c.handsBack()
-            ? reclaiming(report, c, c.replyTo(), attempt, ReplyCacheCodec.ATTRIBUTES)
+            ? once(QueuedMetadataChange.reclaiming(report, reply), attempt, ATTRIBUTES)
                 .by(new ChangeRecallPolicy(holder, ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE))
                 .ignoringExclusiveHolders()
-            : growing(report, c, c.replyTo(), attempt, ReplyCacheCodec.ATTRIBUTES)
+            : once(QueuedMetadataChange.growing(report, reply), attempt, ATTRIBUTES)
                 .writing(a -> c.inode());
     return c.setsMark().isEmpty() && c.removesMark().isEmpty() && c.deadHolder() == 0
         ? change
@@ -174,20 +120,7 @@ final class QueuedMetadataChangeFactory {
 
   private Result<Attributes> reportSize(
       VolumeCommand.ReportSize c, Optional<RequestAttemptContext> attempt, NamespaceWriter n) {
-    // A client that does not know the MRC's clock stamps its writes with a different one.
-    boolean isComparable = attempt.filter(a -> a.untilMicros() != 0).isPresent();
-    Optional<FileTime> mtime =
-        isComparable && touched.wasSetSince(c.inode(), c.mtime())
-            ? Optional.empty()
-            : Optional.of(c.mtime());
-    Result<Attributes> result =
-        n.reportSize(
-            c.inode(),
-            c.truncateEpoch(),
-            c.sizeBytes(),
-            mtime,
-            c.clearPrivileges(),
-            c.gaplessFrom());
+    Result<Attributes> result = apply(n, c, attempt);
     if (result instanceof Result.Failed<Attributes> f && f.errno() == Errno.EAGAIN) {
       if (c.handsBack()) { // the truncate waits for this report, and has set the size
         return Result.failed(Errno.ESTALE, "inode " + c.inode() + " is being truncated");
@@ -198,25 +131,25 @@ final class QueuedMetadataChangeFactory {
   }
 
   private <T> QueuedMetadataChange<T> growing(
-      Function<NamespaceWriter, Result<T>> change,
       VolumeCommand.Change command,
       ActorRef<Result<T>> replyTo,
       Optional<RequestAttemptContext> attempt,
       ReplyCacheCodec<T> replyCacheCodec) {
     return once(
-        QueuedMetadataChange.growing(change, replyHandler(command, attempt, replyTo)),
+        QueuedMetadataChange.growing(
+            n -> apply(n, command, attempt), replyHandler(command, attempt, replyTo)),
         attempt,
         replyCacheCodec);
   }
 
   private <T> QueuedMetadataChange<T> reclaiming(
-      Function<NamespaceWriter, Result<T>> change,
       VolumeCommand.Change command,
       ActorRef<Result<T>> replyTo,
       Optional<RequestAttemptContext> attempt,
       ReplyCacheCodec<T> replyCacheCodec) {
     return once(
-        QueuedMetadataChange.reclaiming(change, replyHandler(command, attempt, replyTo)),
+        QueuedMetadataChange.reclaiming(
+            n -> apply(n, command, attempt), replyHandler(command, attempt, replyTo)),
         attempt,
         replyCacheCodec);
   }

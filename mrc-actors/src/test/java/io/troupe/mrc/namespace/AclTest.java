@@ -45,7 +45,7 @@ class AclTest {
   }
 
   private void set(long inode, Name name, String text) {
-    volume.commit(n -> n.setXattr(inode, name, acl(text), XattrMode.SET));
+    volume.commit(n -> n.xattrs().setXattr(inode, name, acl(text), XattrMode.SET));
   }
 
   private int permissions(long inode) {
@@ -83,14 +83,14 @@ class AclTest {
     set(file, Acl.ACCESS, "u::6 u:5:7 g::4 m::5 o::1");
     assertThat(permissions(file)).isEqualTo(0651);
 
-    volume.commit(n -> n.setAttributes(file, AttributeChange.NONE.withMode(04720)));
+    volume.commit(n -> n.attributes().setAttributes(file, AttributeChange.NONE.withMode(04720)));
     assertThat(permissions(file)).isEqualTo(04720);
     assertAcl(file, Acl.ACCESS, "u::7 u:5:7 g::4 m::2 o::0");
 
     set(file, Acl.ACCESS, "u::6 g::4 o::4");
     assertThat(permissions(file)).isEqualTo(04644);
     assertThat(volume.namespace().xattrs(file).orThrow()).as("the mode says all").isEmpty();
-    volume.commit(n -> n.removeXattr(file, Acl.ACCESS));
+    volume.commit(n -> n.xattrs().removeXattr(file, Acl.ACCESS));
   }
 
   @Test
@@ -103,13 +103,16 @@ class AclTest {
 
     long file =
         volume
-            .commit(n -> n.createFile(directory, Name.of("f"), 0644, maker, true))
+            .commit(n -> n.creates().createFile(directory, Name.of("f"), 0644, maker, true))
             .file()
             .attributes()
             .inode();
-    long below = volume.commit(n -> n.makeDirectory(directory, Name.of("d"), 0750, maker)).inode();
+    long below =
+        volume.commit(n -> n.creates().makeDirectory(directory, Name.of("d"), 0750, maker)).inode();
     long link =
-        volume.commit(n -> n.makeSymlink(directory, Name.of("l"), new byte[] {'x'}, maker)).inode();
+        volume
+            .commit(n -> n.creates().makeSymlink(directory, Name.of("l"), new byte[] {'x'}, maker))
+            .inode();
 
     assertThat(permissions(file)).isEqualTo(0664);
     assertAcl(file, Acl.ACCESS, "u::6 u:5:7 g::5 m::6 o::4");
@@ -120,7 +123,9 @@ class AclTest {
 
     set(directory, Acl.DEFAULT, "u::6 g::4 o::0");
     long plain =
-        volume.commit(n -> n.makeNode(directory, Name.of("p"), 0010777, 0, Caller.ROOT)).inode();
+        volume
+            .commit(n -> n.creates().makeNode(directory, Name.of("p"), 0010777, 0, Caller.ROOT))
+            .inode();
     assertThat(permissions(plain)).isEqualTo(0640);
     assertThat(volume.namespace().xattrs(plain).orThrow()).isEmpty();
   }
@@ -131,11 +136,11 @@ class AclTest {
     long directory = volume.directory("d");
     volume.spreads = true;
     volume.assertRefused(
-        Errno.EXDEV, n -> n.makeDirectory(directory, Name.of("away"), 0755, Caller.ROOT));
+        Errno.EXDEV, n -> n.creates().makeDirectory(directory, Name.of("away"), 0755, Caller.ROOT));
 
     set(directory, Acl.DEFAULT, "u::7 g::5 o::5");
 
-    volume.commit(n -> n.makeDirectory(directory, Name.of("here"), 0755, Caller.ROOT));
+    volume.commit(n -> n.creates().makeDirectory(directory, Name.of("here"), 0755, Caller.ROOT));
   }
 
   @ParameterizedTest
@@ -150,7 +155,8 @@ class AclTest {
       })
   void invalidAclIsRefused(String text) {
     long file = volume.file("f");
-    volume.assertRefused(Errno.EINVAL, n -> n.setXattr(file, Acl.ACCESS, acl(text), XattrMode.SET));
+    volume.assertRefused(
+        Errno.EINVAL, n -> n.xattrs().setXattr(file, Acl.ACCESS, acl(text), XattrMode.SET));
   }
 
   @Test
@@ -158,8 +164,10 @@ class AclTest {
     long file = volume.file("f");
     byte[] good = acl("u::7 g::7 o::7");
     for (byte[] bad : List.of(new byte[0], Arrays.copyOf(good, good.length - 1), new byte[28])) {
-      volume.assertRefused(Errno.EINVAL, n -> n.setXattr(file, Acl.ACCESS, bad, XattrMode.SET));
+      volume.assertRefused(
+          Errno.EINVAL, n -> n.xattrs().setXattr(file, Acl.ACCESS, bad, XattrMode.SET));
     }
-    volume.assertRefused(Errno.EACCES, n -> n.setXattr(file, Acl.DEFAULT, good, XattrMode.SET));
+    volume.assertRefused(
+        Errno.EACCES, n -> n.xattrs().setXattr(file, Acl.DEFAULT, good, XattrMode.SET));
   }
 }

@@ -32,12 +32,13 @@ class BusyDirectoryTest {
     TransactionParticipantOperation.Entry entry =
         new TransactionParticipantOperation.Entry(
             done, Name.of("f" + number), 0, (1L << 48) | (number + 1), 0);
-    PrepareVote vote = volume.commit(n -> n.prepare(id(number), List.of(entry), number));
+    PrepareVote vote =
+        volume.commit(n -> n.transactions().prepare(id(number), List.of(entry), number));
     assertThat(vote).isInstanceOf(PrepareVote.Ready.class);
   }
 
   private void commit(int number) {
-    volume.commit(n -> n.conclude(id(number), number, true));
+    volume.commit(n -> n.transactions().conclude(id(number), number, true));
   }
 
   @Test
@@ -61,26 +62,30 @@ class BusyDirectoryTest {
       prepare(i);
     }
     volume.assertRefused(
-        Errno.EBUSY, n -> n.removeDirectory(NamespaceFixture.ROOT, Name.of("done")));
+        Errno.EBUSY, n -> n.unlinks().removeDirectory(NamespaceFixture.ROOT, Name.of("done")));
     commit(7);
 
     volume.assertRefused(
-        Errno.ENOTEMPTY, n -> n.removeDirectory(NamespaceFixture.ROOT, Name.of("done")));
+        Errno.ENOTEMPTY, n -> n.unlinks().removeDirectory(NamespaceFixture.ROOT, Name.of("done")));
     long other = volume.directory("other");
     volume.assertRefused(
         Errno.ENOTEMPTY,
         n ->
-            n.rename(
-                NamespaceFixture.ROOT,
-                Name.of("other"),
-                NamespaceFixture.ROOT,
-                Name.of("done"),
-                RenameMode.REPLACE));
+            n.renames()
+                .rename(
+                    NamespaceFixture.ROOT,
+                    Name.of("other"),
+                    NamespaceFixture.ROOT,
+                    Name.of("done"),
+                    RenameMode.REPLACE));
     volume.assertRefused(
         Errno.ENOTEMPTY,
         n ->
-            n.prepare(
-                id(99), List.of(new TransactionParticipantOperation.RemoveDirectory(done)), 99));
+            n.transactions()
+                .prepare(
+                    id(99),
+                    List.of(new TransactionParticipantOperation.RemoveDirectory(done)),
+                    99));
     assertThat(volume.namespace().attributes(other)).isInstanceOf(Result.Ok.class);
   }
 }

@@ -18,19 +18,21 @@ class EmptyVolumeRemovalTest {
   void nonEmptyVolumeStaysUsable() {
     volume.file("a");
 
-    volume.assertRefused(Errno.ENOTEMPTY, NamespaceWriter::retire);
+    volume.assertRefused(Errno.ENOTEMPTY, n -> n.lifecycle().retire());
     volume.file("b");
   }
 
   @Test
   void retiredVolumeRefusesCreates() {
-    volume.commit(NamespaceWriter::retire);
+    volume.commit(n -> n.lifecycle().retire());
 
     volume.assertRefused(
-        Errno.ENOENT, n -> n.createFile(NamespaceFixture.ROOT, NAME, 0644, Caller.ROOT, true));
+        Errno.ENOENT,
+        n -> n.creates().createFile(NamespaceFixture.ROOT, NAME, 0644, Caller.ROOT, true));
     volume.assertRefused(
-        Errno.ENOENT, n -> n.makeDirectory(NamespaceFixture.ROOT, NAME, 0755, Caller.ROOT));
-    volume.commit(NamespaceWriter::retire);
+        Errno.ENOENT,
+        n -> n.creates().makeDirectory(NamespaceFixture.ROOT, NAME, 0755, Caller.ROOT));
+    volume.commit(n -> n.lifecycle().retire());
   }
 
   @Test
@@ -39,11 +41,11 @@ class EmptyVolumeRemovalTest {
     TransactionParticipantOperation entry =
         new TransactionParticipantOperation.Entry(
             NamespaceFixture.ROOT, NAME, 0, (1L << 48) | 1, 0);
-    volume.commit(n -> n.prepare(id, List.of(entry), 5));
+    volume.commit(n -> n.transactions().prepare(id, List.of(entry), 5));
 
-    volume.assertRefused(Errno.EBUSY, NamespaceWriter::retire);
-    volume.commit(n -> n.conclude(id, 5, true));
+    volume.assertRefused(Errno.EBUSY, n -> n.lifecycle().retire());
+    volume.commit(n -> n.transactions().conclude(id, 5, true));
 
-    volume.assertRefused(Errno.ENOTEMPTY, NamespaceWriter::retire);
+    volume.assertRefused(Errno.ENOTEMPTY, n -> n.lifecycle().retire());
   }
 }

@@ -63,14 +63,16 @@ class FileSizeLocationUpdaterTest {
   }
 
   private long gaplessAfterReport(int epoch, long sizeBytes, Optional<Long> gaplessFrom) {
-    volume.commit(n -> n.reportSize(file, epoch, sizeBytes, Optional.empty(), false, gaplessFrom));
+    volume.commit(
+        n -> n.sizes().reportSize(file, epoch, sizeBytes, Optional.empty(), false, gaplessFrom));
     return volume.namespace().describe(file).orThrow().gaplessBytes();
   }
 
   @Test
   void reportAfterLostTruncateFails() {
     volume.assertRefused(
-        Errno.EIO, n -> n.reportSize(file, 1, 4_096, Optional.empty(), false, Optional.empty()));
+        Errno.EIO,
+        n -> n.sizes().reportSize(file, 1, 4_096, Optional.empty(), false, Optional.empty()));
   }
 
   @Test
@@ -99,7 +101,7 @@ class FileSizeLocationUpdaterTest {
 
     volume.assertRefused(
         Errno.EAGAIN,
-        n -> n.reportSize(file, 0, 20_000, Optional.empty(), false, Optional.empty()));
+        n -> n.sizes().reportSize(file, 0, 20_000, Optional.empty(), false, Optional.empty()));
   }
 
   @Test
@@ -134,7 +136,8 @@ class FileSizeLocationUpdaterTest {
     FileTime later = new FileTime(1_000_000, 0);
     Attributes answered =
         volume.commit(
-            n -> n.reportSize(file, 0, 20_000, Optional.of(later), false, Optional.empty()));
+            n ->
+                n.sizes().reportSize(file, 0, 20_000, Optional.of(later), false, Optional.empty()));
 
     assertThat(answered).isEqualTo(before);
     assertThat(attributes()).isEqualTo(before);
@@ -145,9 +148,11 @@ class FileSizeLocationUpdaterTest {
     FileTime earlier = volume.now();
     volume.file("another");
     FileTime later = volume.now();
-    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(later), false, Optional.empty()));
+    volume.commit(
+        n -> n.sizes().reportSize(file, 0, 20, Optional.of(later), false, Optional.empty()));
 
-    volume.commit(n -> n.reportSize(file, 0, 10, Optional.of(earlier), false, Optional.empty()));
+    volume.commit(
+        n -> n.sizes().reportSize(file, 0, 10, Optional.of(earlier), false, Optional.empty()));
 
     assertThat(attributes().mtime()).isEqualTo(later);
   }
@@ -158,10 +163,12 @@ class FileSizeLocationUpdaterTest {
     FileTime behind = volume.now();
     volume.file("another");
     FileTime ahead = new FileTime(volume.now().seconds() + 1, 0);
-    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(ahead), false, Optional.empty()));
+    volume.commit(
+        n -> n.sizes().reportSize(file, 0, 20, Optional.of(ahead), false, Optional.empty()));
     Attributes copied = attributes();
 
-    volume.commit(n -> n.reportSize(file, 0, 20, Optional.of(behind), false, Optional.empty()));
+    volume.commit(
+        n -> n.sizes().reportSize(file, 0, 20, Optional.of(behind), false, Optional.empty()));
 
     assertThat(attributes().mtime()).isEqualTo(copied.mtime());
     assertThat(attributes().ctime()).isGreaterThan(copied.ctime());
@@ -169,13 +176,14 @@ class FileSizeLocationUpdaterTest {
     Attributes after = attributes();
     volume.commit(
         n ->
-            n.reportSize(
-                file,
-                0,
-                30,
-                Optional.of(after.mtime()),
-                false,
-                Optional.empty())); // changes only the size
+            n.sizes()
+                .reportSize(
+                    file,
+                    0,
+                    30,
+                    Optional.of(after.mtime()),
+                    false,
+                    Optional.empty())); // changes only the size
     assertThat(attributes()).isEqualTo(after.withSize(30, 0));
   }
 
@@ -186,9 +194,12 @@ class FileSizeLocationUpdaterTest {
     Attributes copied = attributes();
 
     volume.commit(
-        n -> n.reportSize(file, 0, 20, Optional.of(copied.mtime()), false, Optional.empty()));
+        n ->
+            n.sizes()
+                .reportSize(file, 0, 20, Optional.of(copied.mtime()), false, Optional.empty()));
     Attributes sameTime = attributes();
-    volume.commit(n -> n.reportSize(file, 0, 20, Optional.empty(), false, Optional.empty()));
+    volume.commit(
+        n -> n.sizes().reportSize(file, 0, 20, Optional.empty(), false, Optional.empty()));
 
     assertThat(sameTime.mtime()).isEqualTo(copied.mtime());
     assertThat(sameTime.ctime()).isGreaterThan(copied.ctime());
@@ -200,12 +211,14 @@ class FileSizeLocationUpdaterTest {
   void writeResetsFutureMtime() {
     volume.commit(
         n ->
-            n.setAttributes(
-                file,
-                AttributeChange.NONE.withMtime(new FileTime(volume.now().seconds() + 99, 0))));
+            n.attributes()
+                .setAttributes(
+                    file,
+                    AttributeChange.NONE.withMtime(new FileTime(volume.now().seconds() + 99, 0))));
     FileTime written = volume.now();
 
-    volume.commit(n -> n.reportSize(file, 0, 10, Optional.of(written), false, Optional.empty()));
+    volume.commit(
+        n -> n.sizes().reportSize(file, 0, 10, Optional.of(written), false, Optional.empty()));
 
     assertThat(attributes().mtime()).isEqualTo(written);
   }
@@ -214,7 +227,7 @@ class FileSizeLocationUpdaterTest {
   void staleReportStillClearsPrivileges() {
     long program =
         volume
-            .commit(n -> n.createFile(ROOT, Name.of("program"), 06755, Caller.ROOT, true))
+            .commit(n -> n.creates().createFile(ROOT, Name.of("program"), 06755, Caller.ROOT, true))
             .file()
             .attributes()
             .inode();
@@ -225,8 +238,9 @@ class FileSizeLocationUpdaterTest {
     Attributes a =
         volume.commit(
             n ->
-                n.reportSize(
-                    program, 0, 9, Optional.of(new FileTime(1, 0)), true, Optional.empty()));
+                n.sizes()
+                    .reportSize(
+                        program, 0, 9, Optional.of(new FileTime(1, 0)), true, Optional.empty()));
 
     assertThat(a.mode()).isEqualTo(0100755);
     assertThat(a.mtime()).isEqualTo(truncated);
@@ -237,11 +251,14 @@ class FileSizeLocationUpdaterTest {
   void lateAtimeUpdateDoesNotRewindCtime() {
     Attributes read = attributes();
     Attributes changed =
-        volume.commit(n -> n.setAttributes(file, AttributeChange.NONE.withMode(0600)));
+        volume.commit(n -> n.attributes().setAttributes(file, AttributeChange.NONE.withMode(0600)));
 
     FileTime access = volume.now();
     volume.commit(
-        n -> n.setAttributes(file, AttributeChange.NONE.withAtime(access).withCtime(read.ctime())));
+        n ->
+            n.attributes()
+                .setAttributes(
+                    file, AttributeChange.NONE.withAtime(access).withCtime(read.ctime())));
 
     assertThat(attributes().atime()).isEqualTo(access);
     assertThat(attributes().ctime()).isEqualTo(changed.ctime());
@@ -250,10 +267,12 @@ class FileSizeLocationUpdaterTest {
   @Test
   void setGidIsClearedOnRequestWithoutGroupExecute() {
     AttributeChange taking = AttributeChange.NONE.withClearPrivileges();
-    volume.commit(n -> n.setAttributes(file, AttributeChange.NONE.withMode(02644)));
+    volume.commit(n -> n.attributes().setAttributes(file, AttributeChange.NONE.withMode(02644)));
 
-    assertThat(volume.commit(n -> n.setAttributes(file, taking)).mode()).isEqualTo(0102644);
-    assertThat(volume.commit(n -> n.setAttributes(file, taking.withClearSetGid())).mode())
+    assertThat(volume.commit(n -> n.attributes().setAttributes(file, taking)).mode())
+        .isEqualTo(0102644);
+    assertThat(
+            volume.commit(n -> n.attributes().setAttributes(file, taking.withClearSetGid())).mode())
         .isEqualTo(0100644);
   }
 
@@ -272,12 +291,12 @@ class FileSizeLocationUpdaterTest {
     volume.grow(file, 10_000);
     volume.grow(volume.file("other"), 500);
 
-    volume.commit(n -> n.unlink(ROOT, FILE));
+    volume.commit(n -> n.unlinks().unlink(ROOT, FILE));
     assertThat(volume.usedBytes()).as("it may still be open").isEqualTo(10_500);
 
-    volume.commit(n -> n.releaseOrphan(file));
+    volume.commit(n -> n.unlinks().releaseOrphan(file));
     assertThat(volume.usedBytes()).isEqualTo(500);
-    volume.commit(n -> n.releaseOrphan(file));
+    volume.commit(n -> n.unlinks().releaseOrphan(file));
     assertThat(volume.usedBytes()).as("of a repeated release").isEqualTo(500);
   }
 
@@ -286,8 +305,8 @@ class FileSizeLocationUpdaterTest {
     volume.grow(file, 10_000);
     volume.grow(volume.file("other"), 500);
 
-    volume.commit(n -> n.rename(ROOT, Name.of("other"), ROOT, FILE, RenameMode.REPLACE));
-    volume.commit(n -> n.releaseOrphan(file));
+    volume.commit(n -> n.renames().rename(ROOT, Name.of("other"), ROOT, FILE, RenameMode.REPLACE));
+    volume.commit(n -> n.unlinks().releaseOrphan(file));
 
     assertThat(volume.usedBytes()).isEqualTo(500);
   }
@@ -295,10 +314,10 @@ class FileSizeLocationUpdaterTest {
   @Test
   void targetsOfSymlinksAreNotCounted() {
     Name name = Name.of("link");
-    volume.commit(n -> n.makeSymlink(ROOT, name, new byte[100], Caller.ROOT));
+    volume.commit(n -> n.creates().makeSymlink(ROOT, name, new byte[100], Caller.ROOT));
     volume.grow(file, 7);
 
-    volume.commit(n -> n.unlink(ROOT, name));
+    volume.commit(n -> n.unlinks().unlink(ROOT, name));
 
     assertThat(volume.usedBytes()).isEqualTo(7);
   }

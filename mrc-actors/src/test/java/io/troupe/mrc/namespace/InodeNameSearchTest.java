@@ -38,7 +38,7 @@ final class InodeNameSearchTest {
       Name name = Name.of("f" + i);
       files[i] =
           volume
-              .commit(n -> n.createFile(directory, name, 0644, Caller.ROOT, true))
+              .commit(n -> n.creates().createFile(directory, name, 0644, Caller.ROOT, true))
               .file()
               .attributes()
               .inode();
@@ -55,15 +55,17 @@ final class InodeNameSearchTest {
   void findsRemainingLink() {
     long directory = volume.directory("d");
     long file = volume.file("first");
-    volume.commit(n -> n.link(file, directory, Name.of("second")));
-    volume.commit(n -> n.unlink(NamespaceFixture.ROOT, Name.of("first")));
+    volume.commit(n -> n.creates().link(file, directory, Name.of("second")));
+    volume.commit(n -> n.unlinks().unlink(NamespaceFixture.ROOT, Name.of("first")));
     assertName(file, directory, "second");
 
     volume.commit(
-        n -> n.rename(directory, Name.of("second"), directory, Name.of("x"), RenameMode.REPLACE));
+        n ->
+            n.renames()
+                .rename(directory, Name.of("second"), directory, Name.of("x"), RenameMode.REPLACE));
     assertName(file, directory, "x");
 
-    volume.commit(n -> n.unlink(directory, Name.of("x")));
+    volume.commit(n -> n.unlinks().unlink(directory, Name.of("x")));
     assertThat(search(file)).extracting(InodeNameLookupResult::name).isEqualTo(Optional.empty());
   }
 }

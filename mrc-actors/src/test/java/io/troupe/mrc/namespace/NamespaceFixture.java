@@ -39,7 +39,7 @@ final class NamespaceFixture {
   boolean spreads;
 
   NamespaceFixture() {
-    commit(n -> n.initialize(POLICY));
+    commit(n -> n.lifecycle().initialize(POLICY));
   }
 
   NamespaceReader namespace() {
@@ -66,8 +66,8 @@ final class NamespaceFixture {
     assertThat(result).isInstanceOf(Result.Failed.class);
     assertThat(((Result.Failed<?>) result).errno()).isEqualTo(errno);
     assertThat(overlay.isEmpty()).as("changed nothing").isTrue();
-    assertThat(change.unlinked()).isEmpty();
-    assertThat(change.discarded()).isEmpty();
+    assertThat(change.unlinks().unlinked()).isEmpty();
+    assertThat(change.unlinks().discarded()).isEmpty();
   }
 
   private NamespaceWriter changeOf(UncommittedRecordOverlay overlay) {
@@ -77,7 +77,8 @@ final class NamespaceFixture {
         new FileTime(++clock, 0),
         this::place,
         spreads ? (depth, parent, name) -> 1 : DirectoryPlacement.WITH_PARENT,
-        inode -> true);
+        inode -> true,
+        new ExplicitMtimeTracker());
   }
 
   private Result<ReplicaLocationList> place(long inode, int replicas) {
@@ -91,19 +92,22 @@ final class NamespaceFixture {
   }
 
   long file(String name) {
-    return commit(n -> n.createFile(ROOT, Name.of(name), 0644, Caller.ROOT, true))
+    return commit(n -> n.creates().createFile(ROOT, Name.of(name), 0644, Caller.ROOT, true))
         .file()
         .attributes()
         .inode();
   }
 
   long directory(String name) {
-    return commit(n -> n.makeDirectory(ROOT, Name.of(name), 0755, Caller.ROOT)).inode();
+    return commit(n -> n.creates().makeDirectory(ROOT, Name.of(name), 0755, Caller.ROOT)).inode();
   }
 
   void grow(long inode, long sizeBytes) {
     int epoch = namespace().attributes(inode).orThrow().truncateEpoch();
-    commit(n -> n.reportSize(inode, epoch, sizeBytes, Optional.of(now()), false, Optional.empty()));
+    commit(
+        n ->
+            n.sizes()
+                .reportSize(inode, epoch, sizeBytes, Optional.of(now()), false, Optional.empty()));
   }
 
   long usedBytes() {

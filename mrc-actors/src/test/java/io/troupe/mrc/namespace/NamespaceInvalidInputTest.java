@@ -50,19 +50,19 @@ class NamespaceInvalidInputTest {
   private Map<String, Function<NamespaceWriter, Result<?>>> createOperations(
       long parent, Name name) {
     return Map.of(
-        "create", n -> n.createFile(parent, name, 0644, Caller.ROOT, true),
-        "mknod", n -> n.makeNode(parent, name, FileType.FIFO.bits(), 0, Caller.ROOT),
-        "mkdir", n -> n.makeDirectory(parent, name, 0755, Caller.ROOT),
-        "symlink", n -> n.makeSymlink(parent, name, new byte[] {'t'}, Caller.ROOT),
-        "link", n -> n.link(file, parent, name));
+        "create", n -> n.creates().createFile(parent, name, 0644, Caller.ROOT, true),
+        "mknod", n -> n.creates().makeNode(parent, name, FileType.FIFO.bits(), 0, Caller.ROOT),
+        "mkdir", n -> n.creates().makeDirectory(parent, name, 0755, Caller.ROOT),
+        "symlink", n -> n.creates().makeSymlink(parent, name, new byte[] {'t'}, Caller.ROOT),
+        "link", n -> n.creates().link(file, parent, name));
   }
 
   private Map<String, Function<NamespaceWriter, Result<?>>> removeOperations(
       long parent, Name name) {
     return Map.of(
-        "unlink", n -> n.unlink(parent, name),
-        "rmdir", n -> n.removeDirectory(parent, name),
-        "rename", n -> n.rename(parent, name, ROOT, NEW, RenameMode.REPLACE));
+        "unlink", n -> n.unlinks().unlink(parent, name),
+        "rmdir", n -> n.unlinks().removeDirectory(parent, name),
+        "rename", n -> n.renames().rename(parent, name, ROOT, NEW, RenameMode.REPLACE));
   }
 
   private void allRefused(Errno errno, Map<String, Function<NamespaceWriter, Result<?>>> ops) {
@@ -71,7 +71,7 @@ class NamespaceInvalidInputTest {
 
   private void renameTo(Errno errno, long parent, Name name) {
     for (RenameMode mode : RenameMode.values()) {
-      volume.assertRefused(errno, n -> n.rename(ROOT, FILE, parent, name, mode));
+      volume.assertRefused(errno, n -> n.renames().rename(ROOT, FILE, parent, name, mode));
     }
   }
 
@@ -80,7 +80,7 @@ class NamespaceInvalidInputTest {
     allRefused(Errno.ENAMETOOLONG, createOperations(ROOT, LONG));
     allRefused(Errno.ENAMETOOLONG, removeOperations(ROOT, LONG));
     volume.assertRefused(
-        Errno.ENAMETOOLONG, n -> n.createFile(ROOT, LONG, 0644, Caller.ROOT, false));
+        Errno.ENAMETOOLONG, n -> n.creates().createFile(ROOT, LONG, 0644, Caller.ROOT, false));
     renameTo(Errno.ENAMETOOLONG, ROOT, LONG);
     assertThat(volume.namespace().lookup(ROOT, LONG)).isEqualTo(Result.failed(Errno.ENAMETOOLONG));
   }
@@ -93,7 +93,8 @@ class NamespaceInvalidInputTest {
     others.remove("create");
     allRefused(Errno.EINVAL, others);
     volume.assertRefused(
-        Errno.EINVAL, n -> n.makeNode(ROOT, Name.NONE, FileType.REGULAR.bits(), 0, Caller.ROOT));
+        Errno.EINVAL,
+        n -> n.creates().makeNode(ROOT, Name.NONE, FileType.REGULAR.bits(), 0, Caller.ROOT));
     renameTo(Errno.EINVAL, ROOT, Name.NONE);
   }
 
@@ -102,7 +103,8 @@ class NamespaceInvalidInputTest {
     for (Name name : UNPRINTABLE) {
       allRefused(Errno.EINVAL, createOperations(ROOT, name));
       allRefused(Errno.ENOENT, removeOperations(ROOT, name));
-      volume.assertRefused(Errno.EINVAL, n -> n.createFile(ROOT, name, 0644, Caller.ROOT, false));
+      volume.assertRefused(
+          Errno.EINVAL, n -> n.creates().createFile(ROOT, name, 0644, Caller.ROOT, false));
       renameTo(Errno.EINVAL, ROOT, name);
       assertThat(volume.namespace().lookup(ROOT, name)).isEqualTo(Result.failed(Errno.ENOENT));
     }
@@ -112,7 +114,8 @@ class NamespaceInvalidInputTest {
   void rejectsEmptyName() {
     allRefused(Errno.ENOENT, createOperations(ROOT, EMPTY));
     allRefused(Errno.ENOENT, removeOperations(ROOT, EMPTY));
-    volume.assertRefused(Errno.ENOENT, n -> n.createFile(ROOT, EMPTY, 0644, Caller.ROOT, false));
+    volume.assertRefused(
+        Errno.ENOENT, n -> n.creates().createFile(ROOT, EMPTY, 0644, Caller.ROOT, false));
     renameTo(Errno.ENOENT, ROOT, EMPTY);
     assertThat(volume.namespace().lookup(ROOT, EMPTY)).isEqualTo(Result.failed(Errno.ENOENT));
   }
@@ -122,14 +125,14 @@ class NamespaceInvalidInputTest {
     for (Name name : List.of(DOT, DOTS)) {
       allRefused(Errno.EEXIST, createOperations(directory, name));
       volume.assertRefused(
-          Errno.EISDIR, n -> n.createFile(directory, name, 0644, Caller.ROOT, false));
-      volume.assertRefused(Errno.EISDIR, n -> n.unlink(directory, name));
+          Errno.EISDIR, n -> n.creates().createFile(directory, name, 0644, Caller.ROOT, false));
+      volume.assertRefused(Errno.EISDIR, n -> n.unlinks().unlink(directory, name));
       volume.assertRefused(
-          Errno.EINVAL, n -> n.rename(directory, name, ROOT, NEW, RenameMode.REPLACE));
+          Errno.EINVAL, n -> n.renames().rename(directory, name, ROOT, NEW, RenameMode.REPLACE));
       renameTo(Errno.EINVAL, directory, name);
     }
-    volume.assertRefused(Errno.EINVAL, n -> n.removeDirectory(directory, DOT));
-    volume.assertRefused(Errno.ENOTEMPTY, n -> n.removeDirectory(directory, DOTS));
+    volume.assertRefused(Errno.EINVAL, n -> n.unlinks().removeDirectory(directory, DOT));
+    volume.assertRefused(Errno.ENOTEMPTY, n -> n.unlinks().removeDirectory(directory, DOTS));
   }
 
   @Test
@@ -162,22 +165,24 @@ class NamespaceInvalidInputTest {
   void rejectsMissingInodes() {
     Name name = Name.of("user.a");
     Optional<FileTime> t = Optional.of(volume.now());
-    volume.assertRefused(Errno.ENOENT, n -> n.link(MISSING_INODE, ROOT, NEW));
+    volume.assertRefused(Errno.ENOENT, n -> n.creates().link(MISSING_INODE, ROOT, NEW));
     volume.assertRefused(
-        Errno.ENOENT, n -> n.setAttributes(MISSING_INODE, AttributeChange.NONE.withMode(0)));
+        Errno.ENOENT,
+        n -> n.attributes().setAttributes(MISSING_INODE, AttributeChange.NONE.withMode(0)));
     volume.assertRefused(
-        Errno.ENOENT, n -> n.reportSize(MISSING_INODE, 0, 1, t, true, Optional.empty()));
+        Errno.ENOENT, n -> n.sizes().reportSize(MISSING_INODE, 0, 1, t, true, Optional.empty()));
     volume.assertRefused(Errno.ENOENT, n -> n.beginTruncate(MISSING_INODE, 0, Long.MAX_VALUE));
     volume.assertRefused(Errno.ENOENT, n -> n.endTruncate(MISSING_INODE, 1));
     volume.assertRefused(
-        Errno.ENOENT, n -> n.setXattr(MISSING_INODE, name, new byte[1], XattrMode.SET));
-    volume.assertRefused(Errno.ENOENT, n -> n.removeXattr(MISSING_INODE, name));
+        Errno.ENOENT, n -> n.xattrs().setXattr(MISSING_INODE, name, new byte[1], XattrMode.SET));
+    volume.assertRefused(Errno.ENOENT, n -> n.xattrs().removeXattr(MISSING_INODE, name));
   }
 
   @Test
   void rejectsInvalidSizesAndResizingNonRegularFiles() {
     Optional<FileTime> t = Optional.of(volume.now());
-    long link = volume.commit(n -> n.makeSymlink(ROOT, NEW, new byte[3], Caller.ROOT)).inode();
+    long link =
+        volume.commit(n -> n.creates().makeSymlink(ROOT, NEW, new byte[3], Caller.ROOT)).inode();
     Map<Long, Errno> bad =
         Map.of(
             -1L,
@@ -191,22 +196,24 @@ class NamespaceInvalidInputTest {
     bad.forEach(
         (size, errno) -> {
           volume.assertRefused(errno, n -> n.beginTruncate(file, size, Long.MAX_VALUE));
-          volume.assertRefused(errno, n -> n.reportSize(file, 0, size, t, true, Optional.empty()));
+          volume.assertRefused(
+              errno, n -> n.sizes().reportSize(file, 0, size, t, true, Optional.empty()));
         });
     for (long size : new long[] {-1, 0, 5, Long.MAX_VALUE}) {
       volume.assertRefused(Errno.EISDIR, n -> n.beginTruncate(directory, size, Long.MAX_VALUE));
       volume.assertRefused(
-          Errno.EISDIR, n -> n.reportSize(directory, 0, size, t, true, Optional.empty()));
+          Errno.EISDIR, n -> n.sizes().reportSize(directory, 0, size, t, true, Optional.empty()));
       volume.assertRefused(Errno.EINVAL, n -> n.beginTruncate(link, size, Long.MAX_VALUE));
       volume.assertRefused(
-          Errno.EINVAL, n -> n.reportSize(link, 0, size, t, true, Optional.empty()));
+          Errno.EINVAL, n -> n.sizes().reportSize(link, 0, size, t, true, Optional.empty()));
     }
   }
 
   @Test
   void mknodRejectsUnsupportedTypes() {
     for (int mode : new int[] {0644, FileType.MASK, FileType.DIRECTORY.bits() | 0755, 0120777}) {
-      volume.assertRefused(Errno.EINVAL, n -> n.makeNode(ROOT, NEW, mode, 0, Caller.ROOT));
+      volume.assertRefused(
+          Errno.EINVAL, n -> n.creates().makeNode(ROOT, NEW, mode, 0, Caller.ROOT));
     }
   }
 
@@ -214,7 +221,10 @@ class NamespaceInvalidInputTest {
   void dropsUnknownModeBits() {
     long fifo =
         volume
-            .commit(n -> n.makeNode(ROOT, NEW, 0x7fff_0000 | FileType.FIFO.bits(), 0, Caller.ROOT))
+            .commit(
+                n ->
+                    n.creates()
+                        .makeNode(ROOT, NEW, 0x7fff_0000 | FileType.FIFO.bits(), 0, Caller.ROOT))
             .inode();
 
     assertThat(volume.namespace().attributes(fifo).orThrow().mode())
@@ -223,20 +233,22 @@ class NamespaceInvalidInputTest {
 
   @Test
   void limitsSymlinkTargetLength() {
-    volume.assertRefused(Errno.ENOENT, n -> n.makeSymlink(ROOT, NEW, new byte[0], Caller.ROOT));
     volume.assertRefused(
-        Errno.ENAMETOOLONG, n -> n.makeSymlink(ROOT, NEW, new byte[4096], Caller.ROOT));
-    volume.commit(n -> n.makeSymlink(ROOT, NEW, new byte[4095], Caller.ROOT));
+        Errno.ENOENT, n -> n.creates().makeSymlink(ROOT, NEW, new byte[0], Caller.ROOT));
+    volume.assertRefused(
+        Errno.ENAMETOOLONG, n -> n.creates().makeSymlink(ROOT, NEW, new byte[4096], Caller.ROOT));
+    volume.commit(n -> n.creates().makeSymlink(ROOT, NEW, new byte[4095], Caller.ROOT));
   }
 
   @Test
   void rejectsWrongFileType() {
-    volume.assertRefused(Errno.EISDIR, n -> n.unlink(ROOT, DIRECTORY));
-    volume.assertRefused(Errno.ENOTDIR, n -> n.removeDirectory(ROOT, FILE));
-    volume.assertRefused(Errno.EPERM, n -> n.link(directory, ROOT, NEW));
+    volume.assertRefused(Errno.EISDIR, n -> n.unlinks().unlink(ROOT, DIRECTORY));
+    volume.assertRefused(Errno.ENOTDIR, n -> n.unlinks().removeDirectory(ROOT, FILE));
+    volume.assertRefused(Errno.EPERM, n -> n.creates().link(directory, ROOT, NEW));
     volume.assertRefused(
-        Errno.EISDIR, n -> n.createFile(ROOT, DIRECTORY, 0644, Caller.ROOT, false));
-    volume.assertRefused(Errno.EEXIST, n -> n.createFile(ROOT, FILE, 0644, Caller.ROOT, true));
+        Errno.EISDIR, n -> n.creates().createFile(ROOT, DIRECTORY, 0644, Caller.ROOT, false));
+    volume.assertRefused(
+        Errno.EEXIST, n -> n.creates().createFile(ROOT, FILE, 0644, Caller.ROOT, true));
   }
 
   @Test

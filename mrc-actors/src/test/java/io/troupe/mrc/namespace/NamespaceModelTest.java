@@ -135,7 +135,7 @@ class NamespaceModelTest {
       FileTime now = new FileTime(clock, 0);
       NamespaceWriter change =
           new NamespaceWriter(PARTITION, overlay, now, i -> Result.failed(Errno.EIO));
-      assertThat(change.initialize(new VolumePolicy(STRIPING, 0755, 3, 4)))
+      assertThat(change.lifecycle().initialize(new VolumePolicy(STRIPING, 0755, 3, 4)))
           .isInstanceOf(Result.Ok.class);
       model = ModelFileSystem.withRoot(0755, 3, 4, now);
       durable = model.copy();
@@ -201,7 +201,7 @@ class NamespaceModelTest {
         case CREATE ->
             assertSameResult(
                 op,
-                real.createFile(x, name, permissions, caller, flag),
+                real.creates().createFile(x, name, permissions, caller, flag),
                 model.createFile(x, name, permissions, caller, flag));
         case NODE -> {
           FileType type =
@@ -215,39 +215,43 @@ class NamespaceModelTest {
           int mode = type.bits() | permissions;
           assertSameResult(
               op,
-              real.makeNode(x, name, mode, op.bits(), caller),
+              real.creates().makeNode(x, name, mode, op.bits(), caller),
               model.make(x, name, mode, op.bits(), caller, Optional.empty()));
         }
         case DIRECTORY ->
             assertSameResult(
                 op,
-                real.makeDirectory(x, name, permissions, caller),
+                real.creates().makeDirectory(x, name, permissions, caller),
                 model.make(
                     x, name, FileType.DIRECTORY.bits() | permissions, 0, caller, Optional.empty()));
         case SYMLINK ->
             assertSameResult(
                 op,
-                real.makeSymlink(x, name, bytes, caller),
+                real.creates().makeSymlink(x, name, bytes, caller),
                 model.make(x, name, FileType.SYMLINK.bits() | 0777, 0, caller, Optional.of(bytes)));
-        case LINK -> assertSameResult(op, real.link(x, y, name), model.link(x, y, name));
-        case UNLINK -> assertSameResult(op, real.unlink(x, name), model.unlink(x, name));
+        case LINK -> assertSameResult(op, real.creates().link(x, y, name), model.link(x, y, name));
+        case UNLINK -> assertSameResult(op, real.unlinks().unlink(x, name), model.unlink(x, name));
         case RMDIR ->
-            assertSameResult(op, real.removeDirectory(x, name), model.removeDirectory(x, name));
+            assertSameResult(
+                op, real.unlinks().removeDirectory(x, name), model.removeDirectory(x, name));
         case RENAME -> {
           RenameMode mode = List.of(RenameMode.values()).get(op.bits() % 3);
           assertSameResult(
-              op, real.rename(x, name, y, other, mode), model.rename(x, name, y, other, mode));
+              op,
+              real.renames().rename(x, name, y, other, mode),
+              model.rename(x, name, y, other, mode));
         }
         case ATTRIBUTES -> {
           AttributeChange change = change(op);
-          assertSameResult(op, real.setAttributes(x, change), model.setAttributes(x, change));
+          assertSameResult(
+              op, real.attributes().setAttributes(x, change), model.setAttributes(x, change));
         }
         case SIZE -> {
           Optional<FileTime> mtime =
               Optional.of(new FileTime(clock + (op.y() % 3) - 1, 0)).filter(t -> op.bits() % 5 > 0);
           assertSameResult(
               op,
-              real.reportSize(x, epoch, size, mtime, flag, Optional.empty()),
+              real.sizes().reportSize(x, epoch, size, mtime, flag, Optional.empty()),
               model.reportSize(x, epoch, size, mtime, flag));
         }
         case BEGIN_TRUNCATE ->
@@ -258,19 +262,23 @@ class NamespaceModelTest {
         case SET_XATTR -> {
           XattrMode mode = List.of(XattrMode.values()).get(op.bits() % 3);
           assertSameResult(
-              op, real.setXattr(x, name, bytes, mode), model.setXattr(x, name, bytes, mode));
+              op,
+              real.xattrs().setXattr(x, name, bytes, mode),
+              model.setXattr(x, name, bytes, mode));
         }
         case REMOVE_XATTR ->
-            assertSameResult(op, real.removeXattr(x, name), model.removeXattr(x, name));
-        case RELEASE -> assertSameResult(op, real.releaseOrphan(x), model.releaseOrphan(x));
+            assertSameResult(op, real.xattrs().removeXattr(x, name), model.removeXattr(x, name));
+        case RELEASE ->
+            assertSameResult(op, real.unlinks().releaseOrphan(x), model.releaseOrphan(x));
         case COMMIT, LOSE -> throw new AssertionError(op);
       }
       if (failed) {
         assertThat(overlay.bytes()).as("%s failed and changed nothing", op).isEqualTo(before);
         assertThat(model.nodes).hasSize(known);
       }
-      assertThat(real.unlinked()).as("%s", op).allMatch(i -> model.orphans().contains(i));
-      assertThat(real.discarded()).allMatch(g -> g.xlocs().equals(model.garbage.get(g.inode())));
+      assertThat(real.unlinks().unlinked()).as("%s", op).allMatch(i -> model.orphans().contains(i));
+      assertThat(real.unlinks().discarded())
+          .allMatch(g -> g.xlocs().equals(model.garbage.get(g.inode())));
     }
 
     private boolean failed;

@@ -14,18 +14,23 @@ final class NewFileReplicasTest {
   private final NamespaceFixture volume = new NamespaceFixture();
 
   private long makeDirectory(long parent, String name) {
-    return volume.commit(n -> n.makeDirectory(parent, Name.of(name), 0755, Caller.ROOT)).inode();
+    return volume
+        .commit(n -> n.creates().makeDirectory(parent, Name.of(name), 0755, Caller.ROOT))
+        .inode();
   }
 
   /** Creates a file in the directory, and returns the replica count requested for it. */
   private int replicasOfNewFile(long directory) {
     String name = "file" + volume.now().seconds();
-    volume.commit(n -> n.createFile(directory, Name.of(name), 0644, Caller.ROOT, true));
+    volume.commit(n -> n.creates().createFile(directory, Name.of(name), 0644, Caller.ROOT, true));
     return volume.requestedReplicas();
   }
 
   private void set(long inode, int replicas) {
-    volume.commit(n -> n.setAttributes(inode, AttributeChange.NONE.withNewFileReplicas(replicas)));
+    volume.commit(
+        n ->
+            n.attributes()
+                .setAttributes(inode, AttributeChange.NONE.withNewFileReplicas(replicas)));
   }
 
   @Test
@@ -51,10 +56,13 @@ final class NewFileReplicasTest {
     long other = makeDirectory(NamespaceFixture.ROOT, "other");
     set(directory, 3);
 
-    volume.commit(n -> n.setAttributes(directory, AttributeChange.NONE.withMode(0700)));
+    volume.commit(
+        n -> n.attributes().setAttributes(directory, AttributeChange.NONE.withMode(0700)));
     volume.commit(
         n ->
-            n.rename(NamespaceFixture.ROOT, Name.of("d"), other, Name.of("e"), RenameMode.REPLACE));
+            n.renames()
+                .rename(
+                    NamespaceFixture.ROOT, Name.of("d"), other, Name.of("e"), RenameMode.REPLACE));
 
     assertThat(replicasOfNewFile(directory)).isEqualTo(3);
   }
@@ -64,13 +72,15 @@ final class NewFileReplicasTest {
     long file = volume.file("f");
 
     volume.assertRefused(
-        Errno.EINVAL, n -> n.setAttributes(file, AttributeChange.NONE.withNewFileReplicas(3)));
+        Errno.EINVAL,
+        n -> n.attributes().setAttributes(file, AttributeChange.NONE.withNewFileReplicas(3)));
     for (int replicas : new int[] {-1, 8}) {
       volume.assertRefused(
           Errno.EINVAL,
           n ->
-              n.setAttributes(
-                  NamespaceFixture.ROOT, AttributeChange.NONE.withNewFileReplicas(replicas)));
+              n.attributes()
+                  .setAttributes(
+                      NamespaceFixture.ROOT, AttributeChange.NONE.withNewFileReplicas(replicas)));
     }
   }
 }

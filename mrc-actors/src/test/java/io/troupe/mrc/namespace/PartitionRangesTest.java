@@ -142,6 +142,7 @@ class PartitionRangesTest {
   private static void begin(PartitionId partition, UncommittedRecordOverlay overlay) {
     if (partition.number() == 0) {
       new NamespaceWriter(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS))
+          .lifecycle()
           .initialize(POLICY)
           .orThrow();
       return;
@@ -180,7 +181,7 @@ class PartitionRangesTest {
   /** Continues a removal, which excludes other changes and ends by deleting the header. */
   private static void remove(PartitionId partition, UncommittedRecordOverlay overlay, int more) {
     var n = new NamespaceWriter(partition, overlay, FileTime.EPOCH, i -> Result.ok(XLOCS));
-    if (n.destroyStep(PurgePosition.START, 1 + more).isEmpty()) {
+    if (n.lifecycle().destroyStep(PurgePosition.START, 1 + more).isEmpty()) {
       n.removeHead();
     }
   }
@@ -194,33 +195,34 @@ class PartitionRangesTest {
     OperationId id = new OperationId(CLIENTS.get(op.y() % CLIENTS.size()), op.x() * 13107, 1);
     Object unused =
         switch (op.kind()) {
-          case CREATE -> n.createFile(x, name, 0644, Caller.ROOT, true);
-          case DIRECTORY -> n.makeDirectory(x, name, 0755, Caller.ROOT);
-          case SYMLINK -> n.makeSymlink(x, name, new byte[] {'l'}, Caller.ROOT);
-          case LINK -> n.link(x, y, name);
-          case UNLINK -> n.unlink(x, name);
-          case RMDIR -> n.removeDirectory(x, name);
-          case RENAME -> n.rename(x, name, y, NAMES.getFirst(), RenameMode.REPLACE);
-          case SIZE -> n.reportSize(x, 0, 10_000, Optional.of(now), false, Optional.empty());
+          case CREATE -> n.creates().createFile(x, name, 0644, Caller.ROOT, true);
+          case DIRECTORY -> n.creates().makeDirectory(x, name, 0755, Caller.ROOT);
+          case SYMLINK -> n.creates().makeSymlink(x, name, new byte[] {'l'}, Caller.ROOT);
+          case LINK -> n.creates().link(x, y, name);
+          case UNLINK -> n.unlinks().unlink(x, name);
+          case RMDIR -> n.unlinks().removeDirectory(x, name);
+          case RENAME -> n.renames().rename(x, name, y, NAMES.getFirst(), RenameMode.REPLACE);
+          case SIZE ->
+              n.sizes().reportSize(x, 0, 10_000, Optional.of(now), false, Optional.empty());
           case TRUNCATE -> n.beginTruncate(x, 10, Long.MAX_VALUE);
-          case SET_XATTR -> n.setXattr(x, name, new byte[] {1}, XattrMode.SET);
-          case REMOVE_XATTR -> n.removeXattr(x, name);
+          case SET_XATTR -> n.xattrs().setXattr(x, name, new byte[] {1}, XattrMode.SET);
+          case REMOVE_XATTR -> n.xattrs().removeXattr(x, name);
           case HAND -> {
             n.markEntityCountsOpens(x);
             yield x;
           }
-          case RELEASE -> n.releaseOrphan(x);
+          case RELEASE -> n.unlinks().releaseOrphan(x);
           case ONCE ->
               n.applyOnce(
                   new RequestAttemptContext(id, op.y() > 2),
                   ReplyCacheCodec.ATTRIBUTES,
-                  change -> change.makeDirectory(x, name, 0755, Caller.ROOT));
+                  change -> change.creates().makeDirectory(x, name, 0755, Caller.ROOT));
           case FORGET -> n.expireOutcomes(Optional.empty(), 1_003, 2);
           case REMOVE_GARBAGE -> {
             n.removeGarbage(x);
             yield x;
           }
-          case DESTROY -> n.destroyStep(PurgePosition.START, op.x());
+          case DESTROY -> n.lifecycle().destroyStep(PurgePosition.START, op.x());
         };
     assertThat(unused).isNotNull();
   }

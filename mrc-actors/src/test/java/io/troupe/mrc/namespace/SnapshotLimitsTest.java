@@ -49,7 +49,7 @@ class SnapshotLimitsTest {
 
   @BeforeEach
   void initialize() {
-    commit(n -> n.initialize(NamespaceFixture.POLICY));
+    commit(n -> n.lifecycle().initialize(NamespaceFixture.POLICY));
   }
 
   /** Commits a change, which has to fit twice into a proposal. */
@@ -64,7 +64,8 @@ class SnapshotLimitsTest {
                     NOW,
                     (inode, replicas) -> Result.ok(NamespaceFixture.XLOCS),
                     DirectoryPlacement.WITH_PARENT,
-                    inode -> false))
+                    inode -> false,
+                    new ExplicitMtimeTracker()))
             .orThrow();
     long[] bytes = {OTHER_CHANGES_BYTES};
     overlay.forEach(
@@ -93,7 +94,7 @@ class SnapshotLimitsTest {
   }
 
   private long file(int number) {
-    return commit(n -> n.createFile(ROOT, name(number), 0644, Caller.ROOT, true))
+    return commit(n -> n.creates().createFile(ROOT, name(number), 0644, Caller.ROOT, true))
         .file()
         .attributes()
         .inode();
@@ -150,7 +151,10 @@ class SnapshotLimitsTest {
 
     assertSnapshotSurvivesUnlinks(
         IntStream.range(0, 256)
-            .mapToObj(i -> commit(n -> n.makeSymlink(ROOT, name(i), target, Caller.ROOT)).inode())
+            .mapToObj(
+                i ->
+                    commit(n -> n.creates().makeSymlink(ROOT, name(i), target, Caller.ROOT))
+                        .inode())
             .toList(),
         0);
   }
@@ -162,7 +166,7 @@ class SnapshotLimitsTest {
     byte[] value = new byte[valueBytes];
     for (long inode : inodes) {
       IntStream.range(0, xattrs)
-          .forEach(i -> commit(n -> n.setXattr(inode, name(i), value, XattrMode.SET)));
+          .forEach(i -> commit(n -> n.xattrs().setXattr(inode, name(i), value, XattrMode.SET)));
     }
 
     assertSnapshotSurvivesUnlinks(inodes, xattrs);
@@ -196,10 +200,11 @@ class SnapshotLimitsTest {
   void aPreparedDirectoryAppearsOnlyInTheNextSnapshot() {
     TransactionId id = new TransactionId(1, 1, 1);
     var make = new TransactionParticipantOperation.Make(0, ROOT, 0755, 0, 0, 0, List.of());
-    long inode = ((PrepareVote.Ready) commit(n -> n.prepare(id, List.of(make), 5))).made();
+    long inode =
+        ((PrepareVote.Ready) commit(n -> n.transactions().prepare(id, List.of(make), 5))).made();
 
     install(1, 1, 1);
-    commit(n -> n.conclude(id, 5, true));
+    commit(n -> n.transactions().conclude(id, 5, true));
     install(2, 2, 1, 2);
 
     try (SnapshotNamespaceReader first = new SnapshotNamespaceReader(PARTITION, records, 1);

@@ -82,7 +82,8 @@ final class SnapshotNamespaceSim {
               new FileTime(second, 0),
               (inode, replicas) -> Result.ok(NamespaceFixture.XLOCS),
               DirectoryPlacement.WITH_PARENT,
-              inode -> inode % 3 == 0);
+              inode -> inode % 3 == 0,
+              new ExplicitMtimeTracker());
       next.recordParents(inode -> {});
       next.snapshots().enable(rules);
       return next;
@@ -116,7 +117,7 @@ final class SnapshotNamespaceSim {
     this.rules = rules;
     this.tested = new Partition();
     this.plain = new Partition();
-    change(n -> n.initialize(NamespaceFixture.POLICY));
+    change(n -> n.lifecycle().initialize(NamespaceFixture.POLICY));
     for (int i = 0; i < STEPS; i++) {
       step();
     }
@@ -181,43 +182,53 @@ final class SnapshotNamespaceSim {
     switch (dice.random.nextInt(20)) {
       case 0, 1, 2 -> create(directory, name);
       case 3 ->
-          change(n -> n.makeDirectory(directory, name, 0755, Caller.ROOT))
+          change(n -> n.creates().makeDirectory(directory, name, 0755, Caller.ROOT))
               .ifPresent(
                   a -> {
                     directories.add(a.inode());
                     inodes.add(a.inode());
                   });
       case 4 ->
-          change(n -> n.makeSymlink(directory, name, Name.of("to" + number).bytes(), Caller.ROOT))
+          change(
+                  n ->
+                      n.creates()
+                          .makeSymlink(
+                              directory, name, Name.of("to" + number).bytes(), Caller.ROOT))
               .ifPresent(a -> inodes.add(a.inode()));
-      case 5 -> change(n -> n.link(inode, directory, name));
-      case 6, 7, 8 -> change(n -> n.unlink(directory, name));
-      case 9 -> change(n -> n.removeDirectory(directory, name));
+      case 5 -> change(n -> n.creates().link(inode, directory, name));
+      case 6, 7, 8 -> change(n -> n.unlinks().unlink(directory, name));
+      case 9 -> change(n -> n.unlinks().removeDirectory(directory, name));
       case 10, 11 ->
           change(
               n ->
-                  n.rename(
-                      directory,
-                      name,
-                      other,
-                      newName,
-                      number % 4 == 0 ? RenameMode.EXCHANGE : RenameMode.REPLACE));
-      case 12, 13, 14 -> change(n -> n.setXattr(inode, xattr, value, XattrMode.SET));
-      case 15 -> change(n -> n.removeXattr(inode, xattr));
+                  n.renames()
+                      .rename(
+                          directory,
+                          name,
+                          other,
+                          newName,
+                          number % 4 == 0 ? RenameMode.EXCHANGE : RenameMode.REPLACE));
+      case 12, 13, 14 -> change(n -> n.xattrs().setXattr(inode, xattr, value, XattrMode.SET));
+      case 15 -> change(n -> n.xattrs().removeXattr(inode, xattr));
       case 16 ->
           change(
               n ->
-                  n.setXattr(
-                      inode,
-                      number % 2 == 0 ? Acl.ACCESS : Acl.DEFAULT,
-                      acl(number),
-                      XattrMode.SET));
-      case 17 -> change(n -> n.setAttributes(inode, AttributeChange.NONE.withMode(number)));
+                  n.xattrs()
+                      .setXattr(
+                          inode,
+                          number % 2 == 0 ? Acl.ACCESS : Acl.DEFAULT,
+                          acl(number),
+                          XattrMode.SET));
+      case 17 ->
+          change(n -> n.attributes().setAttributes(inode, AttributeChange.NONE.withMode(number)));
       case 18 ->
           change(n -> n.beginTruncate(inode, number, 0))
               .ifPresent(f -> change(n -> n.endTruncate(inode, f.attributes().truncateEpoch())));
       default ->
-          plain.namespace.orphans(0, 100).forEach(orphan -> change(n -> n.releaseOrphan(orphan)));
+          plain
+              .namespace
+              .orphans(0, 100)
+              .forEach(orphan -> change(n -> n.unlinks().releaseOrphan(orphan)));
     }
   }
 
@@ -233,7 +244,7 @@ final class SnapshotNamespaceSim {
   }
 
   private void create(long directory, Name name) {
-    change(n -> n.createFile(directory, name, 0644, Caller.ROOT, true))
+    change(n -> n.creates().createFile(directory, name, 0644, Caller.ROOT, true))
         .map(f -> f.file().attributes().inode())
         .ifPresent(
             inode -> {
@@ -248,7 +259,7 @@ final class SnapshotNamespaceSim {
   private void changeManyEntries() {
     for (int i = 0; i < 280; i++) {
       Name name = Name.of("many" + i);
-      if (!dice.oneIn(20) && change(n -> n.unlink(FileId.ROOT_INODE, name)).isEmpty()) {
+      if (!dice.oneIn(20) && change(n -> n.unlinks().unlink(FileId.ROOT_INODE, name)).isEmpty()) {
         create(FileId.ROOT_INODE, name);
       }
     }
@@ -514,7 +525,7 @@ final class SnapshotNamespaceSim {
   void removeVolume() {
     Optional<PurgePosition> next = Optional.of(PurgePosition.START);
     while (next.isPresent()) {
-      next = tested.writer.destroyStep(next.get(), 50);
+      next = tested.writer.lifecycle().destroyStep(next.get(), 50);
       commit();
     }
     assertThat(tested.namespace.garbage(0, Integer.MAX_VALUE))

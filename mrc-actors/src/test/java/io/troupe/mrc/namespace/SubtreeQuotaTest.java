@@ -51,7 +51,7 @@ final class SubtreeQuotaTest {
         .commit(
             n -> {
               n.recordParents(inode -> {});
-              return n.createFile(directory, name, 0644, Caller.ROOT, true);
+              return n.creates().createFile(directory, name, 0644, Caller.ROOT, true);
             })
         .file()
         .attributes()
@@ -72,12 +72,15 @@ final class SubtreeQuotaTest {
     long inside = fileIn(subtree, A);
     long outside = fileIn(ROOT, B);
 
-    volume.assertRefused(Errno.EXDEV, n -> n.rename(subtree, A, ROOT, A, RenameMode.REPLACE));
-    volume.assertRefused(Errno.EXDEV, n -> n.rename(ROOT, B, subtree, A, RenameMode.EXCHANGE));
-    volume.assertRefused(Errno.EXDEV, n -> n.link(inside, ROOT, A));
-    volume.assertRefused(Errno.EXDEV, n -> n.link(outside, subtree, B));
-    volume.commit(n -> n.rename(ROOT, Name.of("tree"), ROOT, A, RenameMode.REPLACE));
-    assertThat(volume.commit(n -> n.link(inside, subtree, B)).trees()).containsExactly(subtree);
+    volume.assertRefused(
+        Errno.EXDEV, n -> n.renames().rename(subtree, A, ROOT, A, RenameMode.REPLACE));
+    volume.assertRefused(
+        Errno.EXDEV, n -> n.renames().rename(ROOT, B, subtree, A, RenameMode.EXCHANGE));
+    volume.assertRefused(Errno.EXDEV, n -> n.creates().link(inside, ROOT, A));
+    volume.assertRefused(Errno.EXDEV, n -> n.creates().link(outside, subtree, B));
+    volume.commit(n -> n.renames().rename(ROOT, Name.of("tree"), ROOT, A, RenameMode.REPLACE));
+    assertThat(volume.commit(n -> n.creates().link(inside, subtree, B)).trees())
+        .containsExactly(subtree);
   }
 
   @Test
@@ -85,14 +88,14 @@ final class SubtreeQuotaTest {
     long file = fileIn(ROOT, A);
     long other = volume.directory("other");
 
-    volume.commit(n -> n.rename(ROOT, A, subtree, A, RenameMode.REPLACE));
+    volume.commit(n -> n.renames().rename(ROOT, A, subtree, A, RenameMode.REPLACE));
     assertThat(directoryOf(file)).isEqualTo(subtree);
 
-    volume.commit(n -> n.link(file, ROOT, B));
-    volume.commit(n -> n.rename(ROOT, B, other, B, RenameMode.REPLACE));
+    volume.commit(n -> n.creates().link(file, ROOT, B));
+    volume.commit(n -> n.renames().rename(ROOT, B, other, B, RenameMode.REPLACE));
     assertThat(directoryOf(file)).isZero();
 
-    volume.commit(n -> n.unlink(subtree, A));
+    volume.commit(n -> n.unlinks().unlink(subtree, A));
     assertThat(directoryOf(file)).isEqualTo(other);
   }
 
@@ -102,7 +105,7 @@ final class SubtreeQuotaTest {
     long old = volume.file("old");
     assertThat(directoryOf(old)).isZero();
 
-    volume.commit(n -> n.link(unnamed, subtree, A));
+    volume.commit(n -> n.creates().link(unnamed, subtree, A));
     volume.commit(n -> n.addToSubtree(ROOT, ROOT, List.of(old, subtree)));
 
     assertThat(List.of(directoryOf(unnamed), directoryOf(old))).containsExactly(subtree, ROOT);
@@ -120,8 +123,8 @@ final class SubtreeQuotaTest {
 
     for (TransactionParticipantOperation share : shares) {
       TransactionId id = new TransactionId(1, 1, shares.indexOf(share));
-      volume.commit(n -> n.prepare(id, List.of(share), 1));
-      volume.commit(n -> n.conclude(id, 1, true));
+      volume.commit(n -> n.transactions().prepare(id, List.of(share), 1));
+      volume.commit(n -> n.transactions().conclude(id, 1, true));
     }
 
     assertThat(directoryOf(file)).isEqualTo(far + 1);
@@ -154,7 +157,7 @@ final class SubtreeQuotaTest {
     volume.grow(file, 10);
     limit(Account.ofUser(7), new Amount(5, 0));
 
-    volume.commit(n -> n.setAttributes(file, AttributeChange.NONE.withUid(7)));
+    volume.commit(n -> n.attributes().setAttributes(file, AttributeChange.NONE.withUid(7)));
 
     assertThat(balance(Account.ofUser(7)).used()).isEqualTo(new Amount(10, 1));
     assertThat(balance(Account.ofUser(0)).used()).isEqualTo(new Amount(0, 2));
@@ -174,7 +177,7 @@ final class SubtreeQuotaTest {
         .isEqualTo(40);
     volume.assertRefused(Errno.EDQUOT, n -> n.vouchers().issue(writer(other, 2, 1), 61, 0));
     volume.assertRefused(
-        Errno.EDQUOT, n -> n.makeDirectory(subtree, Name.of("c"), 0755, Caller.ROOT));
+        Errno.EDQUOT, n -> n.creates().makeDirectory(subtree, Name.of("c"), 0755, Caller.ROOT));
     volume.grow(one, 15);
     volume.commit(n -> n.vouchers().release(writer(one, 1, 2), 20));
 

@@ -53,19 +53,20 @@ class VolumeDestructionTest {
   private void fill(PartitionId partition, int files) {
     UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
     NamespaceWriter change = change(partition, overlay);
-    change.initialize(new VolumePolicy(STRIPING, 0755, 0, 0)).orThrow();
+    change.lifecycle().initialize(new VolumePolicy(STRIPING, 0755, 0, 0)).orThrow();
     for (int i = 0; i < files; i++) {
       Name name = Name.of("file" + i);
       long inode =
           change
+              .creates()
               .createFile(FileId.ROOT_INODE, name, 0644, Caller.ROOT, true)
               .orThrow()
               .file()
               .attributes()
               .inode();
-      change.setXattr(inode, Name.of("user.a"), new byte[3], XattrMode.SET).orThrow();
+      change.xattrs().setXattr(inode, Name.of("user.a"), new byte[3], XattrMode.SET).orThrow();
       if (i % 3 == 0) {
-        change.unlink(FileId.ROOT_INODE, name).orThrow();
+        change.unlinks().unlink(FileId.ROOT_INODE, name).orThrow();
       }
     }
     committed.commit(overlay);
@@ -95,7 +96,7 @@ class VolumeDestructionTest {
     Optional<PurgePosition> next = Optional.of(PurgePosition.START);
     while (next.isPresent()) {
       UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(checked);
-      next = change(partition(1), overlay).destroyStep(next.get(), 7);
+      next = change(partition(1), overlay).lifecycle().destroyStep(next.get(), 7);
       overlay.forEach(
           (table, key, value) -> {
             if (value.isEmpty()) {
@@ -119,11 +120,12 @@ class VolumeDestructionTest {
     int steps = 0;
     while (next.isPresent()) {
       UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(committed);
-      next = change(partition(2), overlay).destroyStep(next.get(), perStep);
+      next = change(partition(2), overlay).lifecycle().destroyStep(next.get(), perStep);
       committed.commit(overlay);
       assertThat(new PartitionMetadataReader(partition(2), committed).isLive()).isFalse();
       assertThat(
               change(partition(2), new UncommittedRecordOverlay(committed))
+                  .lifecycle()
                   .initialize(new VolumePolicy(STRIPING, 0755, 0, 0)))
           .as("a volume on its way out is not made again")
           .isInstanceOfSatisfying(
@@ -147,6 +149,7 @@ class VolumeDestructionTest {
     assertThat(committed.table(MetadataTableId.GARBAGE)).isEmpty();
     assertThat(
             change(partition(2), new UncommittedRecordOverlay(committed))
+                .lifecycle()
                 .destroyStep(PurgePosition.START, perStep))
         .isEmpty();
   }

@@ -19,7 +19,7 @@ class WhiteoutTest {
   private final long moved = volume.file("old");
 
   private void rename(Name from, Name to, RenameMode mode) {
-    volume.commit(n -> n.rename(ROOT, from, ROOT, to, mode));
+    volume.commit(n -> n.renames().rename(ROOT, from, ROOT, to, mode));
   }
 
   private Attributes at(Name name) {
@@ -45,7 +45,8 @@ class WhiteoutTest {
   void replacesAsAnyRenameDoes() {
     volume.file("new");
     volume.assertRefused(
-        Errno.EEXIST, n -> n.rename(ROOT, OLD, ROOT, NEW, RenameMode.NO_REPLACE_WHITEOUT));
+        Errno.EEXIST,
+        n -> n.renames().rename(ROOT, OLD, ROOT, NEW, RenameMode.NO_REPLACE_WHITEOUT));
 
     rename(OLD, NEW, RenameMode.WHITEOUT);
 
@@ -60,7 +61,8 @@ class WhiteoutTest {
     long directory = volume.directory("d");
     long other = volume.directory("other");
 
-    volume.commit(n -> n.rename(ROOT, Name.of("d"), other, NEW, RenameMode.NO_REPLACE_WHITEOUT));
+    volume.commit(
+        n -> n.renames().rename(ROOT, Name.of("d"), other, NEW, RenameMode.NO_REPLACE_WHITEOUT));
 
     assertThat(volume.namespace().lookup(other, NEW).orThrow().inode()).isEqualTo(directory);
     assertWhiteout(Name.of("d"));

@@ -56,12 +56,13 @@ final class WriteBackBatchReplayTest {
   private final NamespaceReader namespace = new NamespaceReader(PARTITION, records);
   private final ActorTestKit kit = ActorTestKit.create();
   private final WriteBackClientContext owner = new StubBacklogOwner(false);
+  private final ExplicitMtimeTracker explicitMtimes = new ExplicitMtimeTracker();
   private long reserved;
 
   @BeforeEach
   void begin() {
-    at(100, n -> n.initialize(new VolumePolicy(STRIPING, 0755, 0, 0)));
-    reserved = at(100, n -> n.reserve(8)).first();
+    at(100, n -> n.lifecycle().initialize(new VolumePolicy(STRIPING, 0755, 0, 0)));
+    reserved = at(100, n -> n.reserve(8, "", 0)).first();
   }
 
   @AfterEach
@@ -78,7 +79,8 @@ final class WriteBackBatchReplayTest {
             new FileTime(second, 0),
             (inode, replicas) -> Result.ok(XLOCS),
             DirectoryPlacement.WITH_PARENT,
-            inode -> false);
+            inode -> false,
+            explicitMtimes);
     writer.recordParents(inode -> {});
     T result = change.apply(writer).orThrow();
     records.commit(overlay);
@@ -86,7 +88,7 @@ final class WriteBackBatchReplayTest {
   }
 
   private long create(long second, Name name) {
-    return at(second, n -> n.createFile(ROOT, name, 0644, Caller.ROOT, true))
+    return at(second, n -> n.creates().createFile(ROOT, name, 0644, Caller.ROOT, true))
         .file()
         .attributes()
         .inode();
@@ -96,8 +98,9 @@ final class WriteBackBatchReplayTest {
     at(
         second,
         n ->
-            n.reportSize(
-                inode, 0, 5, Optional.of(new FileTime(second, 0)), false, Optional.empty()));
+            n.sizes()
+                .reportSize(
+                    inode, 0, 5, Optional.of(new FileTime(second, 0)), false, Optional.empty()));
   }
 
   private WriteBackBatchAck flush(long first, BufferedMetadataChange... changes) {
@@ -186,7 +189,7 @@ final class WriteBackBatchReplayTest {
     assertThat(flush(1, make(ROOT, A), rename))
         .isEqualTo(new WriteBackBatchAck(2, List.of(), true));
     assertThat(namespace.lookup(ROOT, B).orThrow().ctime()).isEqualTo(ACKNOWLEDGED);
-    at(140, n -> n.unlink(ROOT, B));
+    at(140, n -> n.unlinks().unlink(ROOT, B));
 
     assertThat(flush(1, make(ROOT, A), rename).conflicts()).isEmpty();
 
@@ -233,7 +236,7 @@ final class WriteBackBatchReplayTest {
     long own = namespace.target(namespace.target(ROOT, LOST), Name.of("0"));
     assertThat(namespace.lostAndFound()).containsExactly(new LostAndFoundDirectory(own, 0, 1));
 
-    at(140, n -> n.rename(own, Name.of(reserved + "-a"), ROOT, B, RenameMode.REPLACE));
+    at(140, n -> n.renames().rename(own, Name.of(reserved + "-a"), ROOT, B, RenameMode.REPLACE));
 
     assertThat(namespace.lostAndFound()).isEmpty();
   }
@@ -241,8 +244,8 @@ final class WriteBackBatchReplayTest {
   @Test
   void aDirectoryThatAnotherUserCanReadReceivesNoFile() {
     create(120, A);
-    long lost = at(120, n -> n.makeDirectory(ROOT, LOST, 0777, Caller.ROOT)).inode();
-    at(120, n -> n.makeDirectory(lost, Name.of("0"), 0700, new Caller(666, 666)));
+    long lost = at(120, n -> n.creates().makeDirectory(ROOT, LOST, 0777, Caller.ROOT)).inode();
+    at(120, n -> n.creates().makeDirectory(lost, Name.of("0"), 0700, new Caller(666, 666)));
 
     replay(make(ROOT, A));
 
@@ -252,9 +255,13 @@ final class WriteBackBatchReplayTest {
   @Test
   void aSymlinkOrAClosedOrForeignDirectoryDoesNotServeAsLostAndFound() {
     create(120, A);
-    at(120, n -> n.makeDirectory(ROOT, LOST, 0700, Caller.ROOT));
-    at(120, n -> n.makeSymlink(ROOT, Name.of("lost+found~1"), new byte[] {'.'}, Caller.ROOT));
-    at(120, n -> n.makeDirectory(ROOT, Name.of("lost+found~2"), 0755, new Caller(666, 666)));
+    at(120, n -> n.creates().makeDirectory(ROOT, LOST, 0700, Caller.ROOT));
+    at(
+        120,
+        n -> n.creates().makeSymlink(ROOT, Name.of("lost+found~1"), new byte[] {'.'}, Caller.ROOT));
+    at(
+        120,
+        n -> n.creates().makeDirectory(ROOT, Name.of("lost+found~2"), 0755, new Caller(666, 666)));
 
     replay(make(ROOT, A));
 
@@ -305,8 +312,8 @@ final class WriteBackBatchReplayTest {
 
   @Test
   void aFileWhoseDirectoryIsGoneIsSetAside() {
-    long directory = at(100, n -> n.makeDirectory(ROOT, B, 0755, Caller.ROOT)).inode();
-    at(120, n -> n.removeDirectory(ROOT, B));
+    long directory = at(100, n -> n.creates().makeDirectory(ROOT, B, 0755, Caller.ROOT)).inode();
+    at(120, n -> n.unlinks().removeDirectory(ROOT, B));
 
     replay(make(directory, A));
 
@@ -351,7 +358,7 @@ final class WriteBackBatchReplayTest {
   void aLaterChmodStays() {
     long file = create(100, A);
     BufferedMetadataChange chmod = chmod(file, 0666);
-    at(120, n -> n.setAttributes(file, AttributeChange.NONE.withMode(0600)));
+    at(120, n -> n.attributes().setAttributes(file, AttributeChange.NONE.withMode(0600)));
 
     assertThat(replay(chmod)).containsExactly(1L);
 
@@ -373,11 +380,11 @@ final class WriteBackBatchReplayTest {
 
   @Test
   void aChownAndUtimesApplyAfterALaterChangeOfOtherAttributes() {
-    long directory = at(100, n -> n.makeDirectory(ROOT, A, 0755, Caller.ROOT)).inode();
+    long directory = at(100, n -> n.creates().makeDirectory(ROOT, A, 0755, Caller.ROOT)).inode();
     FileTime old = new FileTime(5, 0);
     BufferedMetadataChange chown = set(directory, AttributeChange.NONE.withUid(7));
     BufferedMetadataChange touch = set(directory, AttributeChange.NONE.withMtime(old));
-    at(120, n -> n.setAttributes(directory, AttributeChange.NONE.withMode(0700)));
+    at(120, n -> n.attributes().setAttributes(directory, AttributeChange.NONE.withMode(0700)));
 
     assertThat(replay(chown, touch)).isEmpty();
 
@@ -392,8 +399,8 @@ final class WriteBackBatchReplayTest {
     long setuid = create(100, B);
     AttributeChange chown = AttributeChange.NONE.withUid(7);
     BufferedMetadataChange[] batch = {set(owned, chown), set(setuid, chown)};
-    at(120, n -> n.setAttributes(owned, AttributeChange.NONE.withUid(8)));
-    at(120, n -> n.setAttributes(setuid, AttributeChange.NONE.withMode(04755)));
+    at(120, n -> n.attributes().setAttributes(owned, AttributeChange.NONE.withUid(8)));
+    at(120, n -> n.attributes().setAttributes(setuid, AttributeChange.NONE.withMode(04755)));
 
     assertThat(replay(batch)).containsExactly(1L, 2L);
 
@@ -405,8 +412,8 @@ final class WriteBackBatchReplayTest {
   void aNameThatOthersHaveRemovedIsNoConflict() {
     long removed = create(100, A);
     long replaced = create(100, B);
-    at(120, n -> n.unlink(ROOT, A));
-    at(120, n -> n.unlink(ROOT, B));
+    at(120, n -> n.unlinks().unlink(ROOT, A));
+    at(120, n -> n.unlinks().unlink(ROOT, B));
 
     assertThat(replay(unlink(A, removed), make(ROOT, C), rename(C, reserved, B, replaced)))
         .isEmpty();
@@ -426,9 +433,9 @@ final class WriteBackBatchReplayTest {
 
   @Test
   void aDirectoryThatOthersHaveFilledIsNotRemoved() {
-    long empty = at(100, n -> n.makeDirectory(ROOT, A, 0755, Caller.ROOT)).inode();
-    long filled = at(100, n -> n.makeDirectory(ROOT, B, 0755, Caller.ROOT)).inode();
-    at(120, n -> n.createFile(filled, A, 0644, Caller.ROOT, true));
+    long empty = at(100, n -> n.creates().makeDirectory(ROOT, A, 0755, Caller.ROOT)).inode();
+    long filled = at(100, n -> n.creates().makeDirectory(ROOT, B, 0755, Caller.ROOT)).inode();
+    at(120, n -> n.creates().createFile(filled, A, 0644, Caller.ROOT, true));
 
     assertThat(
             replay(
@@ -451,5 +458,30 @@ final class WriteBackBatchReplayTest {
 
     assertThat(names()).isEqualTo(Map.of("b", original));
     assertThat(namespace.garbage(0, 10)).isEmpty();
+  }
+
+  @Test
+  void directAndBufferedUtimensBothSupersedeAnEarlierWrite() {
+    long direct = create(100, A);
+    long buffered = create(100, B);
+    AttributeChange utimens = AttributeChange.NONE.withMtime(new FileTime(5, 0));
+    var request = new VolumeCommand.SetAttributes(direct, utimens, kit.system().ignoreRef());
+
+    at(110, n -> n.apply(request, Optional.empty()).map(_ -> direct));
+    flush(1, new BufferedMetadataChange.SetAttributes(ACKNOWLEDGED, buffered, utimens));
+
+    for (long inode : List.of(direct, buffered)) {
+      assertThat(secondOfMtimeAfterWrite(inode, 109)).isEqualTo(5);
+      assertThat(secondOfMtimeAfterWrite(inode, 111)).isEqualTo(111);
+    }
+  }
+
+  private long secondOfMtimeAfterWrite(long inode, long second) {
+    var report =
+        new BufferedMetadataChange.ReportSize(
+                ACKNOWLEDGED, inode, 0, second, new FileTime(second, 0), false, Optional.empty())
+            .asChange(kit.system().ignoreRef());
+    at(140, n -> n.apply(report, new ChangeOrigin.Direct(true)).map(_ -> inode));
+    return namespace.attributes(inode).orThrow().mtime().seconds();
   }
 }

@@ -66,7 +66,7 @@ final class WriteBackChangePipelineTest {
   private boolean hasClaims = true;
 
   WriteBackChangePipelineTest() {
-    volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(01777)));
+    volume.commit(n -> n.attributes().setAttributes(shared, AttributeChange.NONE.withMode(01777)));
   }
 
   private static <T> ActorRef<T> nobody() {
@@ -232,7 +232,7 @@ final class WriteBackChangePipelineTest {
 
   @Test
   void announcingAnExistingInodeDoesNotMakeItReachable() {
-    long hidden = volume.commit(n -> n.makeDirectory(ROOT, B, 0777, Caller.ROOT)).inode();
+    long hidden = volume.commit(n -> n.creates().makeDirectory(ROOT, B, 0777, Caller.ROOT)).inode();
     BufferedMetadataChange[] batch = {
       make(shared, A, hidden, DIRECTORY), make(hidden, A, first, FILE)
     };
@@ -256,7 +256,7 @@ final class WriteBackChangePipelineTest {
 
   @Test
   void restrictedKeyUsesOnlyItsReservedInodesAndLocationsOnce() {
-    long ofOthers = volume.commit(n -> n.reserve(8)).first();
+    long ofOthers = volume.commit(n -> n.reserve(8, "", 0)).first();
     long ofOtherKey = volume.commit(n -> n.reserve(8, "rw", 0)).first();
     ReplicaLocationList elsewhere = new ReplicaLocationList(9, NamespaceFixture.XLOCS.replicas());
     restricted(
@@ -368,7 +368,8 @@ final class WriteBackChangePipelineTest {
         });
     restricted(make(shared, A, first, FILE));
     long own = volume.namespace().target(volume.namespace().target(shared, LOST), Name.of("2001"));
-    volume.commit(n -> n.rename(own, Name.of(first + "-a"), shared, A, RenameMode.REPLACE));
+    volume.commit(
+        n -> n.renames().rename(own, Name.of(first + "-a"), shared, A, RenameMode.REPLACE));
 
     assertThat(flush(2, reaching(shared), make(shared, B, first + 1, FILE)).upTo()).isOne();
     limit(Amount.NONE);
@@ -377,7 +378,7 @@ final class WriteBackChangePipelineTest {
 
   @Test
   void afterALostPermissionAFileIsSetAsideWithItsSize() {
-    volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(0700)));
+    volume.commit(n -> n.attributes().setAttributes(shared, AttributeChange.NONE.withMode(0700)));
 
     List<String> conflicts =
         restricted(
@@ -398,7 +399,7 @@ final class WriteBackChangePipelineTest {
   @Test
   void anUnreachableFileGetsEachSizeFromItsOwner() {
     restricted(make(shared, A, first, FILE));
-    volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(0700)));
+    volume.commit(n -> n.attributes().setAttributes(shared, AttributeChange.NONE.withMode(0700)));
     hasClaims = false;
 
     assertThat(restricted(size(first, 40), size(first, 50))).isEmpty();
@@ -408,9 +409,11 @@ final class WriteBackChangePipelineTest {
 
   @Test
   void anotherUsersUnreachableFileGetsItsSizeOnlyFromAWriterWithAClaim() {
-    long readOnly = volume.commit(n -> n.makeNode(shared, A, FILE, 0, Caller.ROOT)).inode();
-    long writable = volume.commit(n -> n.makeNode(shared, B, FILE | 0666, 0, Caller.ROOT)).inode();
-    volume.commit(n -> n.setAttributes(shared, AttributeChange.NONE.withMode(0700)));
+    long readOnly =
+        volume.commit(n -> n.creates().makeNode(shared, A, FILE, 0, Caller.ROOT)).inode();
+    long writable =
+        volume.commit(n -> n.creates().makeNode(shared, B, FILE | 0666, 0, Caller.ROOT)).inode();
+    volume.commit(n -> n.attributes().setAttributes(shared, AttributeChange.NONE.withMode(0700)));
 
     restricted(size(readOnly, 40), size(writable, 40));
     hasClaims = false;
@@ -503,8 +506,8 @@ final class WriteBackChangePipelineTest {
   void anotherUsersDirectoryStaysClosedInLostAndFound() {
     restricted(make(ROOT, A, first, DIRECTORY));
     Caller other = new Caller(3000, 3000);
-    long closed = volume.commit(n -> n.makeDirectory(first, A, 0700, other)).inode();
-    long inner = volume.commit(n -> n.makeDirectory(closed, A, 0777, other)).inode();
+    long closed = volume.commit(n -> n.creates().makeDirectory(first, A, 0700, other)).inode();
+    long inner = volume.commit(n -> n.creates().makeDirectory(closed, A, 0777, other)).inode();
 
     assertThat(restricted(make(first, B, first + 1, FILE))).isEmpty();
     assertThat(restricted(make(inner, B, first + 2, FILE))).hasSize(1);

@@ -24,14 +24,14 @@ class XattrLimitsTest {
   }
 
   private static Result<Done> set(NamespaceWriter n, long inode, Name name, int bytes) {
-    return n.setXattr(inode, name, new byte[bytes], XattrMode.SET);
+    return n.xattrs().setXattr(inode, name, new byte[bytes], XattrMode.SET);
   }
 
   @Test
   void namesHave1To255Bytes() {
     for (Name name : List.of(Name.of(""), Name.of("x".repeat(256)))) {
       volume.assertRefused(Errno.ERANGE, n -> set(n, file, name, 1));
-      volume.assertRefused(Errno.ERANGE, n -> n.removeXattr(file, name));
+      volume.assertRefused(Errno.ERANGE, n -> n.xattrs().removeXattr(file, name));
       assertThat(volume.namespace().xattr(file, name)).isEqualTo(Result.failed(Errno.ERANGE));
     }
     volume.commit(n -> set(n, file, Name.of("x".repeat(255)), 0));
@@ -62,7 +62,7 @@ class XattrLimitsTest {
 
     // An existing attribute can be overwritten, and removing one frees a slot.
     volume.commit(n -> set(n, file, numbered(7, 255), 2));
-    volume.commit(n -> n.removeXattr(file, numbered(7, 255)));
+    volume.commit(n -> n.xattrs().removeXattr(file, numbered(7, 255)));
     volume.commit(n -> set(n, file, Name.of("one.more"), 0));
     volume.assertRefused(Errno.ENOSPC, n -> set(n, file, Name.of("two.more"), 0));
   }

@@ -114,7 +114,7 @@ final class StaleReadInterceptorTest {
     UncommittedRecordOverlay made = new UncommittedRecordOverlay(records);
     NamespaceWriter change =
         new NamespaceWriter(partition, made, new FileTime(1, 0), i -> Result.failed(Errno.ENOSPC));
-    change.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0));
+    change.lifecycle().initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0));
     change
         .decide(
             new TransactionId(1, 0, 1),

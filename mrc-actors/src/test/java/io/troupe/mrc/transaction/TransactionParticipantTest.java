@@ -79,7 +79,8 @@ class TransactionParticipantTest {
 
     InMemoryPartition() {
       change(
-          n -> n.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0)), done -> {});
+          n -> n.lifecycle().initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0)),
+          done -> {});
     }
 
     @Override

@@ -72,7 +72,8 @@ final class DeletedFileReaperTest {
     entityProbes = new EntityProbes(node);
     node.online(FIRST, SECOND);
     reaper = reaper(alwaysSyncedVolume(), SETTINGS);
-    change(n -> n.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0)));
+    change(
+        n -> n.lifecycle().initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0)));
   }
 
   /** Wraps the Volume's probe so that sync requests are confirmed immediately. */
@@ -128,12 +129,13 @@ final class DeletedFileReaperTest {
         n -> {
           Name name = Name.of("f" + ++names);
           inode[0] =
-              n.createFile(FileId.ROOT_INODE, name, 0644, Caller.ROOT, true)
+              n.creates()
+                  .createFile(FileId.ROOT_INODE, name, 0644, Caller.ROOT, true)
                   .orThrow()
                   .file()
                   .attributes()
                   .inode();
-          n.unlink(FileId.ROOT_INODE, name).orThrow();
+          n.unlinks().unlink(FileId.ROOT_INODE, name).orThrow();
         },
         osds);
     return inode[0];
@@ -142,7 +144,7 @@ final class DeletedFileReaperTest {
   /** A file whose objects are to be deleted. */
   private long garbage(OsdId... osds) {
     long inode = orphan(osds);
-    change(n -> n.releaseOrphan(inode).orThrow());
+    change(n -> n.unlinks().releaseOrphan(inode).orThrow());
     return inode;
   }
 

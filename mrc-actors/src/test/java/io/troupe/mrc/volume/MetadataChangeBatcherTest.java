@@ -53,14 +53,16 @@ final class MetadataChangeBatcherTest {
   void initialize() {
     batches.recovered(5);
     batches.change(
-        n -> n.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0)), r -> {});
+        n -> n.lifecycle().initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0)),
+        r -> {});
     records.commit(commits.remove());
     batches.committed();
   }
 
   private void make(String name) {
     batches.change(
-        n -> n.makeDirectory(FileId.ROOT_INODE, Name.of(name), 0755, Caller.ROOT), answers::add);
+        n -> n.creates().makeDirectory(FileId.ROOT_INODE, Name.of(name), 0755, Caller.ROOT),
+        answers::add);
   }
 
   @Test
@@ -113,7 +115,7 @@ final class MetadataChangeBatcherTest {
     batches.change(
         n -> {
           make("b");
-          return n.makeDirectory(FileId.ROOT_INODE, Name.of("a"), 0755, Caller.ROOT);
+          return n.creates().makeDirectory(FileId.ROOT_INODE, Name.of("a"), 0755, Caller.ROOT);
         },
         answers::add);
 
@@ -131,7 +133,7 @@ final class MetadataChangeBatcherTest {
     make("a");
     for (String name : List.of("b", "c")) {
       batches.change(
-          n -> n.makeDirectory(FileId.ROOT_INODE, Name.of(name), 0755, Caller.ROOT),
+          n -> n.creates().makeDirectory(FileId.ROOT_INODE, Name.of(name), 0755, Caller.ROOT),
           result -> {
             answers.add(result);
             make("instead of " + name);
@@ -157,7 +159,7 @@ final class MetadataChangeBatcherTest {
     records.corrupt(PARTITION, damaged);
     List<Result<?>> removed = new ArrayList<>();
     make("c");
-    batches.change(n -> n.removeDirectory(FileId.ROOT_INODE, Name.of("a")), removed::add);
+    batches.change(n -> n.unlinks().removeDirectory(FileId.ROOT_INODE, Name.of("a")), removed::add);
     make("d");
 
     while (!commits.isEmpty()) {
@@ -176,7 +178,7 @@ final class MetadataChangeBatcherTest {
     NamespaceReader namespace = new NamespaceReader(PARTITION, records);
     make("a"); // in flight, so that the following changes share a batch
     batches.change(
-        n -> n.makeDirectory(FileId.ROOT_INODE, Name.of("b"), 0755, Caller.ROOT),
+        n -> n.creates().makeDirectory(FileId.ROOT_INODE, Name.of("b"), 0755, Caller.ROOT),
         made -> {
           records.corrupt(PARTITION, FileId.ROOT_INODE);
           answers.add(namespace.attributes(FileId.ROOT_INODE));
@@ -202,7 +204,7 @@ final class MetadataChangeBatcherTest {
     List<Result<?>> removed = new ArrayList<>();
 
     batches.handOver();
-    batches.change(n -> n.removeDirectory(FileId.ROOT_INODE, Name.of("a")), removed::add);
+    batches.change(n -> n.unlinks().removeDirectory(FileId.ROOT_INODE, Name.of("a")), removed::add);
 
     assertThat(((Result.Failed<?>) removed.getFirst()).errno()).isEqualTo(Errno.EAGAIN);
   }
@@ -210,7 +212,7 @@ final class MetadataChangeBatcherTest {
   private void ask(int slot, String name, boolean again) {
     batches.ask(
         new RequestAttemptContext(new OperationId(new UUID(9, 9), slot, 1), again),
-        n -> n.makeDirectory(FileId.ROOT_INODE, Name.of(name), 0755, Caller.ROOT),
+        n -> n.creates().makeDirectory(FileId.ROOT_INODE, Name.of(name), 0755, Caller.ROOT),
         answers::add);
   }
 

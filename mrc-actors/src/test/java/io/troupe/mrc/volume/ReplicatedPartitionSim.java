@@ -134,8 +134,8 @@ final class ReplicatedPartitionSim {
     NamespaceWriter volume =
         new NamespaceWriter(
             PARTITION, emptyVolume, new FileTime(1, 0), i -> Result.ok(SimPartitionProcess.XLOCS));
-    volume.initialize(POLICY);
-    volume.createFile(FileId.ROOT_INODE, Name.of("lasting"), 0644, Caller.ROOT, true);
+    volume.lifecycle().initialize(POLICY);
+    volume.creates().createFile(FileId.ROOT_INODE, Name.of("lasting"), 0644, Caller.ROOT, true);
     for (int i = 0; i < NODES; i++) {
       SimMrcMachine machine = new SimMrcMachine(i, events::epochMicros);
       machine.offset = drift();

@@ -58,6 +58,7 @@ final class SimTransactionPartition {
     UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
     new NamespaceWriter(
             id, overlay, new FileTime(sim.now(), 0), inode -> Result.ok(SimPartitionProcess.XLOCS))
+        .lifecycle()
         .initialize(POLICY)
         .orThrow();
     records.commit(overlay);

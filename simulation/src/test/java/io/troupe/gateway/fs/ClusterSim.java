@@ -154,7 +154,10 @@ final class ClusterSim
     mrc.followOnly(rules.ofSnapshots());
     this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-1"));
     this.directory =
-        mrc.prepare(n -> n.makeDirectory(FileId.ROOT_INODE, Name.of("small"), 0755, Caller.ROOT))
+        mrc.prepare(
+                n ->
+                    n.creates()
+                        .makeDirectory(FileId.ROOT_INODE, Name.of("small"), 0755, Caller.ROOT))
             .inode();
     for (SimMount.Kind kind : scenario.mounts()) {
       mounts.add(new SimMount(mounts.size(), kind, this));

@@ -63,9 +63,9 @@ final class DirectoryTreeWatcherSimTest {
 
     SimulatedVolume(long seed) {
       random = new Random(seed);
-      commit(n -> n.initialize(new VolumePolicy(STRIPING, 0755, 0, 0)));
+      commit(n -> n.lifecycle().initialize(new VolumePolicy(STRIPING, 0755, 0, 0)));
       directories.add(
-          commit(n -> n.makeDirectory(FileId.ROOT_INODE, Name.of("w"), 0755, Caller.ROOT))
+          commit(n -> n.creates().makeDirectory(FileId.ROOT_INODE, Name.of("w"), 0755, Caller.ROOT))
               .orThrow()
               .inode());
       IntStream.range(0, 20).forEach(i -> change());
@@ -93,23 +93,27 @@ final class DirectoryTreeWatcherSimTest {
     void change() {
       switch (random.nextInt(9)) {
         case 0, 1 ->
-            commit(n -> n.makeDirectory(directory(), any(), 0755, Caller.ROOT))
+            commit(n -> n.creates().makeDirectory(directory(), any(), 0755, Caller.ROOT))
                 .map(a -> directories.add(a.inode()));
-        case 2 -> commit(n -> n.createFile(directory(), any(), 0644, Caller.ROOT, true));
-        case 3 -> commit(n -> n.unlink(directory(), any()));
-        case 4 -> commit(n -> n.removeDirectory(directory(), any()));
-        case 5 -> commit(n -> n.link(namespace.target(directory(), any()), directory(), any()));
+        case 2 -> commit(n -> n.creates().createFile(directory(), any(), 0644, Caller.ROOT, true));
+        case 3 -> commit(n -> n.unlinks().unlink(directory(), any()));
+        case 4 -> commit(n -> n.unlinks().removeDirectory(directory(), any()));
+        case 5 ->
+            commit(n -> n.creates().link(namespace.target(directory(), any()), directory(), any()));
         case 6 ->
             commit(
                 n ->
-                    n.rename(
-                        directory(),
-                        any(),
-                        FileId.ROOT_INODE,
-                        Name.of("out" + seconds),
-                        RenameMode.REPLACE));
+                    n.renames()
+                        .rename(
+                            directory(),
+                            any(),
+                            FileId.ROOT_INODE,
+                            Name.of("out" + seconds),
+                            RenameMode.REPLACE));
         default ->
-            commit(n -> n.rename(directory(), any(), directory(), any(), RenameMode.REPLACE));
+            commit(
+                n ->
+                    n.renames().rename(directory(), any(), directory(), any(), RenameMode.REPLACE));
       }
       Collection<Long> inside = tree().values();
       directories.subList(1, directories.size()).retainAll(inside);
@@ -223,8 +227,11 @@ final class DirectoryTreeWatcherSimTest {
     Name name = Name.of(new byte[] {(byte) 0xfe});
 
     long made =
-        volume.commit(n -> n.makeDirectory(root, name, 0755, Caller.ROOT)).orThrow().inode();
-    volume.commit(n -> n.makeDirectory(made, name, 0755, Caller.ROOT));
+        volume
+            .commit(n -> n.creates().makeDirectory(root, name, 0755, Caller.ROOT))
+            .orThrow()
+            .inode();
+    volume.commit(n -> n.creates().makeDirectory(made, name, 0755, Caller.ROOT));
 
     assertThat(watch.next().stream().map(c -> FileNameTextEncoding.escape(c.path())))
         .containsExactly("\\xfe", "\\xfe/\\xfe");

@@ -141,7 +141,7 @@ public final class SimMrc {
     this.rules = rules;
     this.cluster = cluster;
     this.refusals = new BacklogRefusalChecker(events);
-    var unused = prepare(n -> n.initialize(policy));
+    var unused = prepare(n -> n.lifecycle().initialize(policy));
   }
 
   private static MrcSettings settings(Duration claimTimeout) {
@@ -203,7 +203,8 @@ public final class SimMrc {
 
   /** Creates a file in the root directory before the first start, and returns its inode. */
   public long prepareFile(String name) {
-    return prepare(n -> n.createFile(FileId.ROOT_INODE, Name.of(name), 0644, Caller.ROOT, true))
+    return prepare(
+            n -> n.creates().createFile(FileId.ROOT_INODE, Name.of(name), 0644, Caller.ROOT, true))
         .file()
         .attributes()
         .inode();

@@ -1,4 +1,4 @@
-package io.troupe.mrc.volume;
+package io.troupe.mrc.namespace;
 
 import io.troupe.actors.fs.FileTime;
 import java.util.LinkedHashMap;
@@ -8,7 +8,7 @@ import java.util.Map;
  * Tracks files whose mtime was recently set explicitly. Clients report writes up to a second late,
  * and an earlier write must not overwrite that mtime.
  */
-final class ExplicitMtimeTracker {
+public final class ExplicitMtimeTracker {
   /** More files than an archive extraction creates in a second. */
   private static final int MAX_FILES = 10_000;
 
